@@ -178,7 +178,7 @@ it('changes a policy of more than half the size limit together with a user', asy
 it.each([
   ['has passed', -86_400_000],
   ['is too near for the server', 300_000],
-])('ends a key whose expiration %s, and applies the rest', async (_, offsetMs) => {
+])('revokes an access key whose expiration %s, and applies the rest of the file', async (_, offsetMs) => {
   const file = (expiration: unknown, ...policies: string[]): object => ({
     users: [user('owner', ...policies)],
     accessKeys: [{ accessKey: 'ending', secretKey: 'ending-secret', user: 'owner', expiration }],

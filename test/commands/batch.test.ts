@@ -174,7 +174,7 @@ describe('expire', () => {
     expect(await keysIn(s3, 'locked')).toEqual(['COMPLIANCE', 'COMPLIANCE', 'GOVERNANCE']);
   });
 
-  it('has only the permissions of its starter', async () => {
+  it('has only the permissions of the user who started the job', async () => {
     await s3.createBucket('shared');
     for (const key of ['mine', 'theirs']) await s3.put('shared', key, content(1));
     const user = await userWith(

@@ -66,7 +66,7 @@ describe('folder objects', () => {
   });
 });
 
-describe('a local backup', () => {
+describe('a backup in a local backup directory', () => {
   const TIDY = 'find old -mindepth 1 -empty -delete';
   const files = (): string => sh('find old -name .mts-metadata -prune -o -type f -print | LC_ALL=C sort | xargs');
 
@@ -89,15 +89,18 @@ describe('a local backup', () => {
     expect(files()).toBe('old/all/d/second');
   });
 
-  it.each(['mv -r', 'cp -r', 'mirror'])('keeps its age where `%s --preserve` puts its directory', async (command) => {
-    await backUp('all', 'first');
-    const cutoff = await instant();
-    await backUp('all', 'second');
-    expect((await mts(`${command} --preserve old/ ./moved/`)).code).toBe(0);
-    sh('rm -rf old; mv moved old');
-    await mts(`rm -r --force --older-than ${cutoff} old/`);
-    expect(files()).toBe('old/all/d/second');
-  });
+  it.each(['mv -r', 'cp -r', 'mirror'])(
+    'keeps its age when `%s --preserve` moves or copies its directory',
+    async (command) => {
+      await backUp('all', 'first');
+      const cutoff = await instant();
+      await backUp('all', 'second');
+      expect((await mts(`${command} --preserve old/ ./moved/`)).code).toBe(0);
+      sh('rm -rf old; mv moved old');
+      await mts(`rm -r --force --older-than ${cutoff} old/`);
+      expect(files()).toBe('old/all/d/second');
+    },
+  );
 
   it('does not pass its age on to a file that is moved into it', async () => {
     await backUp('monday', 'first');
@@ -114,7 +117,7 @@ describe('a local backup', () => {
     expect(sh(`${TIDY}; ls -A old`)).toBe('');
   });
 
-  it('has its age in find, and shows no bookkeeping', async () => {
+  it('is selected by its backup age in find, which shows no bookkeeping files', async () => {
     await backUp('monday', 'first');
     expect(await lines('find old/monday --older-than 90d')).toEqual([]);
     expect((await mts('ls -r --json old')).objects.map(({ key }) => key)).toEqual(['monday/d/first']);
@@ -164,9 +167,12 @@ describe('a metadata file', () => {
     ['br', 'plain text', brotliCompressSync(text), write(text), undefined],
     ['gzip', 'other compressed text', gzipSync(text), write(gzipSync('edited')), 'gzip'],
     ['gzip', 'the same mislabelled text', text, write(text), 'gzip'],
-  ])('gives the encoding %s to %s only if it applies', async (encoding, _name, content, edit, expected) => {
-    expect(await headersAfter(content, { 'content-encoding': encoding }, edit)).toEqual([expected]);
-  });
+  ])(
+    'sets the stored Content-Encoding %s on a file that now holds %s only if the content is still encoded',
+    async (encoding, _name, content, edit, expected) => {
+      expect(await headersAfter(content, { 'content-encoding': encoding }, edit)).toEqual([expected]);
+    },
+  );
 
   it('gives an edited file neither the checksum nor the time of its earlier content', async () => {
     const headers = {
@@ -237,7 +243,7 @@ describe('a user who may not read tags', () => {
   });
 });
 
-describe('the hint for the beginning of a name', () => {
+describe('the hint for a path that is only the beginning of object names', () => {
   async function followHint(...words: string[]): Promise<void> {
     const { code, stderr } = await harness.run(...words);
     const [, command] = /run `mts (.*)`/.exec(stderr) ?? [];
@@ -245,18 +251,21 @@ describe('the hint for the beginning of a name', () => {
     expect(await harness.run(...sh(`printf '%s\\n' ${command}`).split('\n'))).toMatchObject({ code: 0 });
   }
 
-  it.each(['db-', "it's [1] {a,b}?"])('removes what starts with `%s`, under the same conditions', async (start) => {
-    const key = (name: string): string => `hint/${start.length}/${name}`;
-    const others = [`${start.slice(0, -1)}_1`, `sub/${start}1`, `${start}.keep`].map(key);
-    for (const each of [...others, key(`${start}1`), key(`${start}2/x`)]) await harness.put(each, 'x');
-    await harness.put(key(`${start}2/`), '');
-    const cutoff = await instant();
-    await harness.put(key(`${start}3`), 'x');
-    await followHint('rm', '-r', '--force', '--exclude', '*.keep', '--older-than', cutoff, `loc/bkt/${key(start)}`);
-    expect(await harness.keys('bkt', key(''))).toEqual([...others, key(`${start}3`)].sort());
-  });
+  it.each(['db-', "it's [1] {a,b}?"])(
+    'gives a command that removes the objects that start with `%s`, under the same conditions',
+    async (start) => {
+      const key = (name: string): string => `hint/${start.length}/${name}`;
+      const others = [`${start.slice(0, -1)}_1`, `sub/${start}1`, `${start}.keep`].map(key);
+      for (const each of [...others, key(`${start}1`), key(`${start}2/x`)]) await harness.put(each, 'x');
+      await harness.put(key(`${start}2/`), '');
+      const cutoff = await instant();
+      await harness.put(key(`${start}3`), 'x');
+      await followHint('rm', '-r', '--force', '--exclude', '*.keep', '--older-than', cutoff, `loc/bkt/${key(start)}`);
+      expect(await harness.keys('bkt', key(''))).toEqual([...others, key(`${start}3`)].sort());
+    },
+  );
 
-  it('moves what starts with it', async () => {
+  it('gives a command that moves the objects that start with that path', async () => {
     for (const key of ['inbox/db-1', 'inbox/other']) await harness.put(key, 'x');
     await followHint('mv', '-r', 'loc/bkt/inbox/db-', 'loc/bkt/inbox-done/');
     expect((await harness.keys('bkt', 'inbox')).sort()).toEqual(['inbox-done/db-1', 'inbox/other']);

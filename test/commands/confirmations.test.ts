@@ -75,7 +75,7 @@ const OTHER_MEANING = ['admin heal', 'heal', 'ilm tier add', 'mirror', 'mv', 'rb
 const fileOf = (command: string): string => `${command.replaceAll(' ', '/')}.ts`;
 const filesOf = (commands: readonly string[]): string[] => [...new Set(commands.map(fileOf))].sort();
 
-describe('the tables', () => {
+describe('the tables of commands in this test', () => {
   const [prompting, byFlag] = [PROMPTING.map(({ command }) => command), BY_FLAG.map(([command]) => command)];
 
   it('have a row for each command with --yes, --force or --dangerous', () => {
@@ -96,7 +96,7 @@ describe('the tables', () => {
     expect(sourcesMatching('commands', /confirmByFlag\(/)).toEqual(filesOf(byFlag));
   });
 
-  it('cover all prompts, because no other file asks or makes up a confirmation', () => {
+  it('cover all prompts, because no other source file prompts or fabricates a confirmation', () => {
     const inBoth = (pattern: RegExp): string[] => ['commands', 'src'].flatMap((top) => sourcesMatching(top, pattern));
     expect(inBoth(/@inquirer|readline\/promises|\.question\(/)).toEqual(['cli/framework/command/ask.ts']);
     expect(inBoth(/as Confirmed\b/)).toEqual(['cli/framework/command/confirmation.ts']);
@@ -106,56 +106,59 @@ describe('the tables', () => {
   });
 });
 
-describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim(), row] as const))('%s', (_, row) => {
-  const open = async (): Promise<scenes.Scene> => {
-    const scene = await row.open();
-    if (row.unknown) scene.proxy!.unknown = row.unknown;
-    await scene.add('first');
-    return scene;
-  };
-
-  if (row.variant === undefined || row.variant === 'with orphans')
-    it('is refused without a terminal, and by No, Ctrl-D and Ctrl-C', async () => {
-      const scene = await open();
-      const { words, environment } = scene;
-      expect(await runMts(words, environment)).toMatchObject({
-        code: 1,
-        stderr: expect.stringContaining('--yes') as string,
-      });
-      for (const [keys, code, text] of [
-        ['\r', row.codeOfNo ?? 1, 'Nothing was'],
-        [CTRL_D, 1, 'The prompt was closed without an answer'],
-        [CTRL_C, 130, ''],
-      ] as const) {
-        const ended = await onTerminal(words, [[QUESTION, keys]], environment);
-        expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
-        expect(ended.screen).not.toMatch(LIBRARY_ERROR);
-      }
-      expect(await scene.remaining()).toEqual(['first']);
-    });
-
-  it('keeps what appears after it was shown, and destroys all that was shown', async () => {
-    const scene = await open();
-    const { words, environment, proxy } = scene;
-    const addAndAgree = async (): Promise<string> => {
-      await scene.add('second');
-      return 'y\r';
+describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim(), row] as const))(
+  'the confirmation of `%s`',
+  (_, row) => {
+    const open = async (): Promise<scenes.Scene> => {
+      const scene = await row.open();
+      if (row.unknown) scene.proxy!.unknown = row.unknown;
+      await scene.add('first');
+      return scene;
     };
-    const { screen } = await onTerminal(words, [[QUESTION, addAndAgree]], environment);
-    expect(await scene.remaining(), screen).toContain('second');
-    // A server of 0.5 cannot be told which orphans to keep, so only the command's own comparison protects them.
-    if (row.request !== undefined && !(row.unknown && row.command === 'cluster space')) {
-      proxy!.before = { pattern: row.request, run: () => scene.add('third') };
-      // With --yes, a join may quarantine further versions, because they can be restored.
-      const ended = await (row.command === 'admin replicate add'
-        ? onTerminal(words, [[QUESTION, 'y\r']], environment)
-        : runMts([...words, '--yes'], environment));
-      expect(await scene.remaining(), JSON.stringify(ended)).toContain('third');
-    }
-    expect(await onTerminal(words, [[QUESTION, 'y\r']], environment)).toMatchObject({ code: 0 });
-    expect(await scene.remaining()).toEqual([]);
-  });
-});
+
+    if (row.variant === undefined || row.variant === 'with orphans')
+      it('is refused without a terminal, and by No, Ctrl-D and Ctrl-C', async () => {
+        const scene = await open();
+        const { words, environment } = scene;
+        expect(await runMts(words, environment)).toMatchObject({
+          code: 1,
+          stderr: expect.stringContaining('--yes') as string,
+        });
+        for (const [keys, code, text] of [
+          ['\r', row.codeOfNo ?? 1, 'Nothing was'],
+          [CTRL_D, 1, 'The prompt was closed without an answer'],
+          [CTRL_C, 130, ''],
+        ] as const) {
+          const ended = await onTerminal(words, [[QUESTION, keys]], environment);
+          expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
+          expect(ended.screen).not.toMatch(LIBRARY_ERROR);
+        }
+        expect(await scene.remaining()).toEqual(['first']);
+      });
+
+    it('destroys exactly what the prompt showed, and keeps what appeared afterwards', async () => {
+      const scene = await open();
+      const { words, environment, proxy } = scene;
+      const addAndAgree = async (): Promise<string> => {
+        await scene.add('second');
+        return 'y\r';
+      };
+      const { screen } = await onTerminal(words, [[QUESTION, addAndAgree]], environment);
+      expect(await scene.remaining(), screen).toContain('second');
+      // A server of 0.5 cannot be told which orphans to keep, so only the command's own comparison protects them.
+      if (row.request !== undefined && !(row.unknown && row.command === 'cluster space')) {
+        proxy!.before = { pattern: row.request, run: () => scene.add('third') };
+        // With --yes, a join may quarantine further versions, because they can be restored.
+        const ended = await (row.command === 'admin replicate add'
+          ? onTerminal(words, [[QUESTION, 'y\r']], environment)
+          : runMts([...words, '--yes'], environment));
+        expect(await scene.remaining(), JSON.stringify(ended)).toContain('third');
+      }
+      expect(await onTerminal(words, [[QUESTION, 'y\r']], environment)).toMatchObject({ code: 0 });
+      expect(await scene.remaining()).toEqual([]);
+    });
+  },
+);
 
 describe('admin quarantine empty', () => {
   it.each([undefined, /quarantine\/delete/])(

@@ -7,7 +7,7 @@ import { EDIT_GROUPS, READING_VERBS, WITHOUT_ROW } from '../support/contracts/ed
 import { expectNarrowEdits } from '../support/contracts/edits.js';
 import { AccessServer } from '../support/servers/access-fixture.js';
 
-it('every command has a row, or a reason why it is no edit', () => {
+it('every command is either covered by an edit test or listed with the reason why it edits nothing', () => {
   const lines = Object.values(EDIT_GROUPS).flatMap(({ rows }) => rows.map(([line]) => line.replaceAll(' ', ':')));
   const excused = Object.values(WITHOUT_ROW).flatMap((names) => names.split(/\s+/));
   const missing = readdirSync(join(import.meta.dirname, '../../commands'), { recursive: true, encoding: 'utf8' })

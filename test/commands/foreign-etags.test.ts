@@ -11,7 +11,7 @@ import { convertListener } from '../support/doubles/convert-listener.js';
 import { runMts } from '../support/clients/mts.js';
 import { saveAll } from '../support/drives/rescue-harness.js';
 
-/** What a MinIO with --no-compat, or one that replicates, gives objects: it looks like an MD5 and is none. */
+/** An ETag that looks like an MD5 but is not one, as MinIO returns with --no-compat or for replicas. */
 const ETAG = '6c80d4d43256427da9a27bff7cc5b607';
 const objects = { small: Buffer.alloc(3000, 's'), large: Buffer.alloc(2_500_000, 'l') };
 

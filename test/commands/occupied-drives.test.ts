@@ -115,7 +115,7 @@ it('takes back and heals its own drive on which every object is outdated', async
   await serve('d{1...4}', () => until(() => existsSync(at(`d4/${Bucket}/later/xl.meta`))));
 });
 
-it('refuses the drive of a replica, whose versions have the same IDs and times', async () => {
+it('refuses a drive of a replication target, although its versions have the same IDs and times', async () => {
   for (const name of ['.minio.sys', `${Bucket}/b`]) rmSync(at(`d4/${name}`), { recursive: true });
   const request = { drives: [at('d4')], from: [at('d{1...3}')] };
   expect((await prepare(request)).drives).toHaveLength(1);
@@ -129,7 +129,7 @@ it('refuses the drive of a replica, whose versions have the same IDs and times',
   await expect(prepare(request)).rejects.toThrow(FOREIGN);
 });
 
-it('takes back its own large drive without settings, whose first keys have all expired', async () => {
+it('takes back its own large drive although it has no system data and its first keys have all expired', async () => {
   rmSync(at('d4/.minio.sys'), { recursive: true });
   for (let key = 0; key < 300; key++) cpSync(at(`d4/${Bucket}/a`), at(`d4/${Bucket}/0-${key}`), { recursive: true });
   await serve('d{1...4}');

@@ -44,7 +44,7 @@ async function digestOf(bucket: string, key: string, versionId?: string): Promis
   return hash.digest('hex').slice(0, 8);
 }
 
-it('objects, versions, metadata and tags', async () => {
+it('objects, versions, metadata and tags that release 0.1.0 stored are read intact', async () => {
   const { entries } = await s3.listObjects('photos', {});
   expect(entries.map(({ key }) => key)).toEqual(['late', 'overwritten', 'parts', 'small']);
   for (const key of ['late', 'overwritten', 'small']) expect(await digestOf('photos', key)).toBe('c912db77');
@@ -76,7 +76,7 @@ it('quarantined versions can be restored', async () => {
   expect(JSON.stringify(objects)).toContain('stray');
 });
 
-it('aliases', async () => {
+it('aliases that release 0.1.0 stored are read', async () => {
   const { objects } = await runMts(['alias', 'list', '--json', 'mine'], environment);
   expect(objects).toMatchObject([{ alias: 'mine', URL: 'http://127.0.0.1:24811', ...keys }]);
 });

@@ -42,26 +42,29 @@ it.each([
   ['first', 'first+'],
   ['first+', 'extra+'],
   ['extra+'],
-])('restores no secret key that 0.5 has removed or replaced, in starts with %s and later files', async (...files) => {
-  using folder = temporaryFolder('released');
-  execFileSync('tar', ['xzf', ARCHIVE, '-C', String(folder)]);
-  const apply = join(String(folder), 'file.json');
-  let hasNewUser = false;
-  for (const name of files) {
-    const file = JSON.parse(readFileSync(join(String(folder), `${name.replace('+', '')}.json`), 'utf8')) as {
-      users: object[];
-    };
-    if (name.endsWith('+')) file.users.push({ accessKey: 'new', secretKey: 'new-secret', policies: ['readwrite'] });
-    hasNewUser ||= name.endsWith('+');
-    writeFileSync(apply, JSON.stringify(file));
-    await using server = await startServer({ drives: [join(String(folder), 'drive')], apply });
-    const found = await working(server, CREDENTIALS);
-    const others = found.filter((pair) => pair !== 'cat:cat-secret');
-    expect(others, name).toEqual(['ann:second-secret', ...(hasNewUser ? ['new:new-secret'] : [])]);
-    // The same file changes nothing, and an edited one attaches the policy of cat again.
-    if (name.startsWith('second')) expect(found.length > others.length, name).toBe(name === 'second+');
-  }
-});
+])(
+  'never restores a secret key that release 0.5 removed or replaced, when started with %s and then with later files',
+  async (...files) => {
+    using folder = temporaryFolder('released');
+    execFileSync('tar', ['xzf', ARCHIVE, '-C', String(folder)]);
+    const apply = join(String(folder), 'file.json');
+    let hasNewUser = false;
+    for (const name of files) {
+      const file = JSON.parse(readFileSync(join(String(folder), `${name.replace('+', '')}.json`), 'utf8')) as {
+        users: object[];
+      };
+      if (name.endsWith('+')) file.users.push({ accessKey: 'new', secretKey: 'new-secret', policies: ['readwrite'] });
+      hasNewUser ||= name.endsWith('+');
+      writeFileSync(apply, JSON.stringify(file));
+      await using server = await startServer({ drives: [join(String(folder), 'drive')], apply });
+      const found = await working(server, CREDENTIALS);
+      const others = found.filter((pair) => pair !== 'cat:cat-secret');
+      expect(others, name).toEqual(['ann:second-secret', ...(hasNewUser ? ['new:new-secret'] : [])]);
+      // The same file changes nothing, and an edited one attaches the policy of cat again.
+      if (name.startsWith('second')) expect(found.length > others.length, name).toBe(name === 'second+');
+    }
+  },
+);
 
 function deploymentOf06() {
   const folder = temporaryFolder('released');
@@ -79,7 +82,7 @@ function deploymentOf06() {
 }
 const USERS = ['ann', 'bob', 'cat', 'dan'].map((name) => `${name}:${name}-secret`);
 
-it('only reports the differences from the file of 0.6, and deletes the record once there are none', async () => {
+it('with the unchanged provisioning file of release 0.6, only reports differences, and deletes the 0.6 record once there are none', async () => {
   using old = deploymentOf06();
   await (await old.start()).close();
   {
@@ -98,13 +101,16 @@ it('only reports the differences from the file of 0.6, and deletes the record on
 it.each([
   { secretKey: 'minioadmin', startsUnedited: false },
   { secretKey: 'another-root-secret', startsUnedited: true },
-])('applies an edit of the file of 0.6 without a secret key that its record shows as used: %o', async (row) => {
-  using old = deploymentOf06();
-  old.forgetRetired();
-  if (row.startsUnedited) await (await old.start(row.secretKey)).close();
-  old.edit();
-  await (await old.start(row.secretKey)).close();
-  expect(old.hasRecord()).toBe(false);
-  await using server = await old.start(row.secretKey);
-  expect(await working(server, USERS)).toEqual(USERS.filter((pair) => !pair.startsWith('bob')));
-});
+])(
+  'applies an edited provisioning file of release 0.6, but no secret key that the 0.6 record shows as already used: %o',
+  async (row) => {
+    using old = deploymentOf06();
+    old.forgetRetired();
+    if (row.startsUnedited) await (await old.start(row.secretKey)).close();
+    old.edit();
+    await (await old.start(row.secretKey)).close();
+    expect(old.hasRecord()).toBe(false);
+    await using server = await old.start(row.secretKey);
+    expect(await working(server, USERS)).toEqual(USERS.filter((pair) => !pair.startsWith('bob')));
+  },
+);

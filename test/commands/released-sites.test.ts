@@ -58,13 +58,13 @@ async function expectReplication(): Promise<void> {
   await expect.poll(() => sitesOf('cleo'), WAIT).toEqual([]);
 }
 
-it('equal sites continue by themselves', async () => {
+it('sites of release 0.6 that are in sync keep replicating after the upgrade without operator action', async () => {
   await upgrade('equal');
   await expectReplication();
   expect(await sitesOf('bob')).toEqual(SITES);
 });
 
-it('sites stop at an undelivered revocation and show it, and a promotion applies it everywhere', async () => {
+it('upgraded sites stop and report a revocation that release 0.6 had not delivered, and a promotion applies it everywhere', async () => {
   await upgrade('undelivered');
   for (const site of SITES)
     await expect

@@ -62,7 +62,7 @@ function write(name: string): void {
   writeFileSync(at(name), 'kept');
 }
 
-it('leaves only a marker that names the new arguments, and keeps and names everything else', async () => {
+it('a finished resize leaves only a marker with the new arguments on the old drives, and keeps and lists files that it does not own', async () => {
   const [old, wanted] = [at('d{1...2}'), at('d{1...2}/.mts')];
   await move(old, wanted);
   await expect(restart(old)).rejects.toHaveProperty('hint', expect.stringContaining(`so start with "${wanted}"`));

@@ -163,7 +163,7 @@ test.each([
   ['mirror src loc/bkt', 'put', 6],
   ['cp loc/locked/a a', 'get', 2],
   ['ls loc/bkt', 'list', 3],
-])('%s sends a failing %s %i times with that value of --retries', async (line, failing, retries) => {
+])('`%s` attempts a failing %s request %i times if --retries has that value', async (line, failing, retries) => {
   let count = 0;
   rule = ({ kind }) => kind === failing && ++count > 0 && { respond: errorResponse(503, 'ServiceUnavailable') };
   expect([(await run(`${line} --retries ${retries}`)).code, count]).toEqual([1, retries]);
@@ -172,7 +172,7 @@ test.each([
 test.each([
   ['http', 'ls loc --timeout 100ms --contimeout 0'],
   ['https', 'ls loc --timeout 0 --contimeout 100ms'],
-])('a silent %s server ends %s', async (scheme, line) => {
+])('an unresponsive %s server makes `%s` fail with a timeout', async (scheme, line) => {
   const server = createServer((socket) => socket.on('error', () => undefined).resume());
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `${scheme}://user:password@127.0.0.1:${(server.address() as AddressInfo).port}`;

@@ -252,7 +252,7 @@ describe('an --exclude that other tools match in every directory', () => {
     ['mirror', 'mirror --remove FILTER source loc/bkt/mirror', ['keep']],
     ['rm', 'rm -r --force FILTER loc/bkt/rm/', []],
     ['mv', 'mv -r FILTER loc/bkt/mv/ loc/bkt/moved/', []],
-  ])('makes %s keep the deeper entry and fail, until the pattern is unambiguous', async (prefix, line, copied) => {
+  ])('makes %s keep the nested entry and fail, until the pattern is made unambiguous', async (prefix, line, copied) => {
     harness.file('source/keep', 'a');
     for (const name of ['notes.txt', 'd/notes.txt', 'd/other']) await harness.put(`${prefix}/${name}`, name);
     const run = (...filter: string[]): Promise<Ended> =>
@@ -269,7 +269,7 @@ describe('an --exclude that other tools match in every directory', () => {
     expect(await left()).toEqual([...copied, 'notes.txt']);
   });
 
-  it('is no failure if the deeper entry stays for its age', async () => {
+  it('is not a failure if the nested entry is kept anyway because of its age', async () => {
     await harness.put('young/d/notes.txt', 'a');
     harness.file('young/d/notes.txt', 'a');
     for (const line of [
@@ -382,7 +382,7 @@ describe('find --watch', () => {
   });
 });
 
-it('cat and cp refuse a preset of mc that is also a directory', async () => {
+it('cat and cp refuse a name that is both a preset alias of mc and a local directory', async () => {
   const aliases = { play: { url: 'https://play.min.io', accessKey: 'Q3AM3UQ867SPQQA43P2F', secretKey: 'unused' } };
   harness.file('presets/config.json', JSON.stringify({ version: '10', aliases }));
   mkdirSync(harness.path('play'));

@@ -48,7 +48,7 @@ it('explains decisions in the simulator and in traces', async () => {
   await vi.waitFor(isTraced, { timeout: WAIT_MS, interval: 200 }).finally(() => trace.kill());
 });
 
-it('refuses questions that no request can pose, and callers who may not read the requester', async () => {
+it('the policy simulator refuses impossible requests, and callers who may not read the simulated user', async () => {
   const server = await AccessServer.start();
   const ada = await server.addUser('ada', OFFICE, { Effect: 'Allow', Action: 'admin:GetPolicy' });
   await server.admin('PUT', 'add-service-account', { ...keysOf('app'), targetUser: 'ada', policy: policyOf(OFFICE) });

@@ -318,29 +318,32 @@ it('deletes the data of a deleted bucket although the tier refuses to delete one
   await expect.poll(() => versionsIn(remote, 'holding'), SOON).toMatchObject([{ key }]);
 });
 
-describe('one bad object', () => {
-  it.each(['truncated', 403, 507] as const)('(%s) fails its restore and a recall, but not its tier', async (fault) => {
-    const bucket = `bad-${fault}`;
-    await tieredBucket(bucket);
-    for (const size of [100, 200]) await s3.put(bucket, size === 100 ? 'bad' : 'good', content(size));
-    await expect.poll(() => classes(bucket), SOON).toEqual([bucket.toUpperCase(), bucket.toUpperCase()]);
-    await removeRules(bucket);
-    const { key, versionId } = (await onTier(bucket)).find(({ sizeBytes }) => sizeBytes === 100)!;
-    onTestFinished(() => void (link.statusFor = undefined));
-    if (fault !== 'truncated') link.statusFor = ({ url = '' }) => (url.includes(key) ? fault : undefined);
-    else {
-      await remote.delete('archive', key, { versionId });
-      await remote.put('archive', key, content(10), { versionId });
-    }
-    await restore(bucket, 'bad');
-    await expect.poll(() => restoreOf(bucket, 'bad'), SOON).toBeUndefined();
-    const jobs = new JobsClient(s3);
-    const id = await tiers.recall(bucket.toUpperCase());
-    await expect.poll(() => jobs.status(id), SOON).toMatchObject({ state: 'failed', failures: [{ key: 'bad' }] });
-    expect(await classes(bucket)).toEqual([bucket.toUpperCase(), 'STANDARD']);
-  });
+describe('one faulty object on a tier', () => {
+  it.each(['truncated', 403, 507] as const)(
+    '(%s) fails its own restore and a recall, but does not mark the tier as offline',
+    async (fault) => {
+      const bucket = `bad-${fault}`;
+      await tieredBucket(bucket);
+      for (const size of [100, 200]) await s3.put(bucket, size === 100 ? 'bad' : 'good', content(size));
+      await expect.poll(() => classes(bucket), SOON).toEqual([bucket.toUpperCase(), bucket.toUpperCase()]);
+      await removeRules(bucket);
+      const { key, versionId } = (await onTier(bucket)).find(({ sizeBytes }) => sizeBytes === 100)!;
+      onTestFinished(() => void (link.statusFor = undefined));
+      if (fault !== 'truncated') link.statusFor = ({ url = '' }) => (url.includes(key) ? fault : undefined);
+      else {
+        await remote.delete('archive', key, { versionId });
+        await remote.put('archive', key, content(10), { versionId });
+      }
+      await restore(bucket, 'bad');
+      await expect.poll(() => restoreOf(bucket, 'bad'), SOON).toBeUndefined();
+      const jobs = new JobsClient(s3);
+      const id = await tiers.recall(bucket.toUpperCase());
+      await expect.poll(() => jobs.status(id), SOON).toMatchObject({ state: 'failed', failures: [{ key: 'bad' }] });
+      expect(await classes(bucket)).toEqual([bucket.toUpperCase(), 'STANDARD']);
+    },
+  );
 
-  it('that the tier rejects is not retried as in an outage', async () => {
+  it('that the tier rejects is not retried as if the tier were offline', async () => {
     await tieredBucket('rejected');
     onTestFinished(() => void (link.statusFor = undefined));
     const before = link.refused;

@@ -71,7 +71,7 @@ it('writes through no link in the target, and keeps a replaced link in the backu
   expect(sh('cat t/a t/keep/a.jpg; readlink old/a')).toBe('new\nonly\nkeep/a.jpg');
 });
 
-it('prunes a local backup by its own age, not by that of its content', async () => {
+it('prunes a local backup by the time of the backup, not by the modification time of its files', async () => {
   sh('echo old > t/a; touch -d 2001-01-01 t/a t/keep/a.jpg');
   await mts('mirror --overwrite --remove --backup-dir ./old s t');
   await mts('rm -r --force --older-than 90d old/');

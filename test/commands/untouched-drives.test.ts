@@ -53,7 +53,7 @@ it.each(['life-xl4', ...(IS_SOAK ? ['life-fs'] : [])])(
           ]),
     ];
     for (const words of commands) {
-      // Only what does its work proves anything.
+      // A command that fails early would prove nothing, so each must succeed.
       expect(await runMts(words, {}), words.join(' ')).toMatchObject({ code: 0, stderr: '' });
     }
     drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));

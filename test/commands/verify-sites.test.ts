@@ -143,7 +143,7 @@ it("prints commands that recreate root's access key with all of its restrictions
   expect(await losses()).toEqual([]);
 });
 
-it('takes the time of a delete marker for a loss only if the marker hides another version', async () => {
+it('treats a different time of a delete marker as a loss only if the marker hides another version', async () => {
   const [versionId, markerId] = ['5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b12', '5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b13'];
   const source = (time: string) => ({ 'x-minio-source-mtime': time, 'x-minio-source-replication-request': 'true' });
   const mark = async (s3: S3, key: string, time: string): Promise<void> => {

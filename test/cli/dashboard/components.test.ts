@@ -25,15 +25,15 @@ describe('the components', () => {
   });
 });
 
-describe('keys of the terminal', () => {
-  it('have names', () => {
+describe('terminal key presses', () => {
+  it('are translated to key names', () => {
     expect(keyNames('', { upArrow: true })).toEqual(['up']);
     expect(keyNames('', { tab: true, shift: true })).toEqual(['shift-tab']);
     expect(keyNames('c', { ctrl: true })).toEqual(['ctrl-c']);
     expect(keyNames('', { delete: true })).toEqual(['backspace']);
   });
 
-  it('that arrive together are separated', () => {
+  it('that arrive in one read are separated', () => {
     expect(keyNames('ab\t\r\u007f\u0003', {})).toEqual(['a', 'b', 'tab', 'enter', 'backspace', 'ctrl-c']);
   });
 });

@@ -6,7 +6,7 @@ import { reduce } from '../../../src/cli/dashboard/reducer.js';
 import type { Effect, HealJob, State } from '../../../src/cli/dashboard/state.js';
 import { dashboard, NOW_MS, request, type Given } from '../../support/doubles/dashboard-states.js';
 
-/** A dashboard after some keys, and what they caused. */
+/** Presses the keys, and returns the dashboard's state and the effects that they caused. */
 function press(
   state: State,
   ...keys: readonly string[]
@@ -35,7 +35,7 @@ const job = (more: Partial<HealJob> = {}): HealJob => ({
   ...more,
 });
 
-describe('keys', () => {
+describe("the dashboard's keys", () => {
   it('move between panels', () => {
     expect(after(['tab']).panel).toBe('nodes');
     expect(after(['tab', 'tab', 'shift-tab']).panel).toBe('nodes');
@@ -128,7 +128,7 @@ describe('a filter', () => {
   });
 });
 
-describe('a heal', () => {
+describe('a heal in the dashboard', () => {
   it('starts only when its prompt is confirmed with y', () => {
     const asked = after(['tab', 'tab', 'down', 'h']);
     expect(textOf(asked)).toContain('Heal bucket logs of prod?');
@@ -168,7 +168,7 @@ describe('a heal', () => {
     expect(textOf(done)).toContain('Healed bucket photos: 400 objects, 3 healed, 1 failed in 40s');
   });
 
-  it('waits for an overlapping one that is running', () => {
+  it('waits for a running heal of an overlapping path', () => {
     const running = reduce(dashboard(), { kind: 'heal', job: job() }).state;
     expect(press(running, 'h').state).toMatchObject({
       question: undefined,
@@ -216,7 +216,7 @@ describe('a trace', () => {
   });
 });
 
-describe('a resize', () => {
+describe('a resize of the terminal', () => {
   it('is drawn immediately', () => {
     const { columns, rows } = reduce(dashboard(), { kind: 'size', columns: 200, rows: 60 }).state;
     expect({ columns, rows }).toEqual({ columns: 200, rows: 60 });

@@ -30,11 +30,11 @@ test.each([
   ['ls -- -json', 'ls -- -json'],
   ['bogus -json', 'bogus -json'],
   ['ls loc alias', 'ls loc alias'],
-])('%s is understood as %s', (typed, meant) => {
+])('the command line %s is normalized to %s', (typed, meant) => {
   expect(normalizeArguments(typed.split(' '), table).join(' ')).toBe(meant);
 });
 
-test('an ordinary command line needs no table', () => {
+test('an ordinary command line skips normalization, unlike one with a single-dash long flag or a leading global flag', () => {
   expect(needsNormalizing(['ls', 'loc', '--json', '-r'])).toBe(false);
   expect(needsNormalizing(['ls', 'loc', '-json'])).toBe(true);
   expect(needsNormalizing(['--json', 'ls'])).toBe(true);

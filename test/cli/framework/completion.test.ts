@@ -9,7 +9,7 @@ const table = JSON.parse(
 ) as CommandTable;
 const at = (line: string): ReturnType<typeof expected> => expected(line.split(' '), table);
 
-describe('at TAB', () => {
+describe('shell completion', () => {
   it.each([
     ['mts al', ['alias']],
     ['mts alias ', ['export', 'import', 'list', 'remove', 'set']],
@@ -20,11 +20,11 @@ describe('at TAB', () => {
     ['mts hea', ['head', 'heal']],
     ['mts heal --sc', ['--scan']],
     ['mts admin decom ', ['cancel', 'start', 'status']],
-  ])('%s is one of %j', (line, words) => {
+  ])('of "%s" offers %j', (line, words) => {
     expect(at(line)).toEqual({ kind: 'words', words });
   });
 
-  it('completes every other name of a command as it does the command', () => {
+  it('treats every alias of a command like the command itself', () => {
     for (const [id, { aliases = [], hiddenAliases = [] }] of Object.entries(table.commands))
       for (const name of [...aliases, ...hiddenAliases])
         for (const begun of ['--', 'lo'])
@@ -42,7 +42,7 @@ describe('at TAB', () => {
     ['mts admin info lo', { kind: 'alias', begun: 'lo' }],
     ['mts alias remove lo', { kind: 'alias', begun: 'lo' }],
     ['mts admin user svcacct list lo', { kind: 'alias', begun: 'lo' }],
-  ])('%s completes a path', (line, location) => {
+  ])('of "%s" offers paths', (line, location) => {
     expect(at(line)).toEqual(location);
   });
 });

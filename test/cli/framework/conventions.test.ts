@@ -122,7 +122,7 @@ it("every command's help has a short usage line, and its own flags and examples 
 describe('the default alias', () => {
   const LIST = ['admin', 'user', 'list'];
 
-  it('is declared by the reports and no other command', () => {
+  it('is used by the read-only report commands, and by no other command', () => {
     const declaring = commands.filter(({ args }) => JSON.stringify(args).includes('MTS_ALIAS'));
     expect(declaring.map(({ id }) => id)).toEqual(REPORTS);
   });
@@ -155,7 +155,7 @@ describe('the default alias', () => {
     expect([heal.length > 5, requests]).toEqual([true, []]);
   });
 
-  it('is not chosen among several, which every report lists', async () => {
+  it('is not chosen if there are several aliases; every report command lists them instead', async () => {
     for (const id of REPORTS) {
       const { code, stderr } = await mts(wordsOf(id), { MC_HOST_one: host, MC_HOST_two: host });
       expect.soft(stderr, id).toContain('needs an alias. Specify one, or set MTS_ALIAS to one: one, two.');
@@ -176,7 +176,7 @@ describe('the default alias', () => {
     expect(stderr).toContain(`\`${value}\` in MTS_ALIAS is not an alias.`);
   });
 
-  it('is none of the presets of mc and mts, unless the user has changed it', async () => {
+  it('is never a preset alias of mc or mts, unless the user has changed that preset', async () => {
     using folder = temporaryFolder('conventions');
     const entry = (at: string, accessKey: string): object => ({
       url: at,

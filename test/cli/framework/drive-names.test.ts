@@ -6,11 +6,11 @@ const labels = (names: readonly string[]): string[] => names.map(distinctNames(n
 const pod = (node: number, drive: number): string =>
   `https://mts-${node}.mts-svc.data.svc.cluster.local:9000/export-${drive}`;
 
-it('keeps the end of names that differ there', () => {
+it('shortened drive names keep their end if they differ there', () => {
   expect(labels([pod(0, 0), pod(0, 1)])).toEqual(['…local:9000/export-0', '…local:9000/export-1']);
 });
 
-it('keeps what differs at the start and at the end', () => {
+it('shortened drive names keep the parts that differ at the start and at the end', () => {
   expect(labels([pod(0, 0), pod(0, 1), pod(1, 0)])).toEqual([
     '…://mts-0…/export-0',
     '…://mts-0…/export-1',

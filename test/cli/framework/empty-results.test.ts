@@ -50,7 +50,7 @@ it.each([
   ['find srv/empty', 'Nothing found.', ''],
   ['diff srv/empty srv/empty', 'No differences.', ''],
   ['anonymous links srv/empty', 'No public objects.', ''],
-])('`%s` says "%s" only on a terminal', async (line, sentence, piped) => {
+])('with an empty result, `%s` prints "%s" on a terminal but not into a pipe', async (line, sentence, piped) => {
   expect((await screenOf(line)).trim()).toBe(sentence);
   expect(await runMts(line.split(' '), environment)).toMatchObject({ code: 0, stdout: piped, stderr: '' });
   expect(await screenOf(`${line} --json`)).not.toContain(sentence);
@@ -71,7 +71,7 @@ it('shows something on a terminal for every `list` command, and no table without
   expect(lists.length).toBeGreaterThan(15);
 });
 
-it('leaves out the empty rows and columns of `cluster space`, and the remainder from its shares', () => {
+it('`cluster space` omits empty rows and columns, and does not count the unexplained remainder in its percentages', () => {
   const use = (bytes: number): { bytes: number; inodes: number } => ({ bytes, inodes: Math.sign(bytes) });
   const counted = {
     ageMs: 0,

@@ -25,7 +25,7 @@ it('finds commands by their names, whatever follows', () => {
     expect(isFound(...line.split(' ')), line).toBe(true);
 });
 
-it('leaves help, topics, aliases and unknown commands to the framework', () => {
+it('leaves help, topics, aliases and unknown commands to oclif', () => {
   for (const line of [
     'admin',
     'ls --help',

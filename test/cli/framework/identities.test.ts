@@ -122,6 +122,6 @@ it.each([
   [8 * 86_400_000, '1 week from now'],
   [100 * 86_400_000, '3 months from now'],
   [800 * 86_400_000, '2 years from now'],
-])('%i ms are %s', (ms, text) => {
+])('an offset of %i ms from now is shown as "%s"', (ms, text) => {
   expect(formatFromNow(new Date(NOW_MS + ms), NOW_MS)).toBe(text);
 });

@@ -23,7 +23,7 @@ test.each([
   [10_239, '10 KiB'],
   [20_000_000, '19 MiB'],
   [5 * 1024 ** 4, '5.0 TiB'],
-])('%i bytes are %s', (bytes, text) => {
+])('%i bytes are shown as %s', (bytes, text) => {
   expect(formatSize(bytes)).toBe(text);
   expect(formatTightSize(bytes)).toBe(text.replace(' ', ''));
 });

@@ -148,7 +148,7 @@ describe('the advice to replace a drive', () => {
     expect(textOf(withDrives([faulty]))).not.toContain(LAST_RESORT);
   });
 
-  it('is withheld if the drives with different faults together exceed the parity', () => {
+  it('is withheld if the number of faulty drives, of any kind of fault, exceeds the parity', () => {
     const text = textOf(withDrives([readOnly, slow, slow, faulty, fast, fast]));
     expect(text).toContain(KEEP);
     expect(text).not.toMatch(/replace/i);
@@ -170,7 +170,7 @@ describe('the advice to replace a drive', () => {
   it.each([
     ['the server does not report the stored parity', { ...withDrives([faulty]), mts: {} }],
     ['uncounted versions may need one of two failed drives', withFault('failed')],
-  ])('is the last resort if %s', (_, info) => {
+  ])('is given only as the last resort if %s', (_, info) => {
     expect(textOf(info)).toContain(LAST_RESORT);
   });
 

@@ -60,11 +60,11 @@ describe.each(Object.entries(SIZES))('a deployment of %s drives', (size, healthy
   const screens = (textOf: (state: ClusterState) => string): string =>
     states.map(([name, state]) => `=== ${name} ===\n${textOf(state)}\n`).join('\n');
 
-  it('has these statuses', async () => {
+  it('has a status output that matches its snapshot in each state', async () => {
     await expect(screens((state) => clusterText(state, style))).toMatchFileSnapshot(`screens/status-${size}.txt`);
   });
 
-  it('has these dashboards', async () => {
+  it('has a dashboard that matches its snapshot in each state', async () => {
     const textOf = (state: ClusterState): string =>
       screenOf(state)
         .map((line) => plainText(line).trimEnd())
@@ -238,7 +238,7 @@ describe('admin heal without a bucket', () => {
   });
 });
 
-it('each translation has the values of its English text', () => {
+it('each translated phrase uses the same placeholders as its English text', () => {
   const valuesOf = (id: PhraseId, texts?: typeof CHINESE_STATUS): string[] => {
     const names = new Set<string>();
     phraseText(phrase(id, new Proxy({}, { get: (_, name) => void names.add(String(name)) })), texts);
@@ -253,6 +253,6 @@ it.each([
   [{ LANG: 'en_US.UTF-8', LC_ALL: 'C' }, false],
   [{ LC_CTYPE: 'C.utf8', TERM: 'linux' }, false],
   [{}, false],
-])('the environment %j decides on Unicode', (environment, expected) => {
+])('decides from the environment %j whether to draw with Unicode', (environment, expected) => {
   expect(hasUnicode(environment)).toBe(expected);
 });

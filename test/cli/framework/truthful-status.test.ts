@@ -13,7 +13,7 @@ import type { HealResultItem } from '../../../src/shared/client/admin/types.js';
 import { answer, withServer, type Reply } from '../../support/doubles/fake-server.js';
 import { dashboard, request } from '../../support/doubles/dashboard-states.js';
 
-test('the objects of buckets that no scan has seen are null, not 0', async () => {
+test('the object count of a bucket that has not been scanned yet is null, not 0', async () => {
   await using server = await startServer();
   const { url, accessKey, secretKey } = server;
   const s3 = new S3({ name: 'x', url, accessKey, secretKey, api: 's3v4', path: 'on', source: '' });
@@ -48,7 +48,7 @@ test.each([35, 65])('a dashboard of 160 x 50 shows drive paths of %i characters 
   expect(text).toContain(path);
 });
 
-test("the dashboard omits only the errors that doctor's checks expect", async () => {
+test('the dashboard hides only the failed requests that the checks of `doctor` are expected to cause', async () => {
   const traced = (funcname: string, statuscode: number, agent: string, path = '/'): string =>
     JSON.stringify({
       funcname,

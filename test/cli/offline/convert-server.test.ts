@@ -26,7 +26,10 @@ import { asOtherService } from '../../support/doubles/fake-server.js';
 
 let root: string;
 let server: RunningServer;
-/** mts, and the same behind a name that promises nothing: another S3, to which versions come without ids and times. */
+/**
+ * The same mts server twice: as itself, and disguised as another S3 service, which gets versions without their IDs and
+ * times.
+ */
 let exactLocation: RemoteLocation;
 let location: RemoteLocation;
 let proxy: Server;
@@ -91,7 +94,7 @@ function run(
   });
 }
 
-/** What the manifest promises, asked of the server; versions are found by their order. */
+/** Checks the server against the fixture's manifest. Versions are matched by their order. */
 async function expectAll({ manifest }: Fixture, withOtherEtag: readonly string[] = []): Promise<number> {
   const { s3 } = location;
   let seen = 0;
@@ -131,10 +134,10 @@ async function expectAll({ manifest }: Fixture, withOtherEtag: readonly string[]
 }
 
 for (const { name, unknownParts } of [
-  // A drive of 2017 without erasure coding does not tell part sizes; these are not such that they could be guessed.
+  // An FS drive of 2017 does not record part sizes, and those of these objects cannot be guessed.
   { name: '2017-fs', unknownParts: ['multi/three-parts'] },
   { name: '2020-xl4', unknownParts: [] },
-  // These can.
+  // Here the part sizes can be guessed.
   { name: 'life-fs', unknownParts: [] },
 ])
   describe(`the drives of ${name}`, ofFixture(name), () => {
@@ -195,27 +198,30 @@ it.each([
   { source: 'enabled', present: 'Suspended', after: 'Suspended' },
   { source: 'enabled', present: 'Enabled', after: 'Enabled' },
   { source: 'suspended', present: undefined, after: 'Suspended' },
-] as const)('versioning $source on the source and $present on the server ends $after', async (row) => {
-  const { s3 } = exactLocation;
-  const excludedPrefixes = row.present === 'Enabled' ? ['cache/'] : [];
-  await ensureBucket(s3, 'photos', false);
-  if (row.present !== undefined) await s3.setVersioning('photos', row.present, { excludedPrefixes });
-  const source = await openSource(unpackFixture('2021-xl4', root).layout, silentLog);
-  try {
-    const [first] = await source.store.listBuckets();
-    const settings = { ...(await source.store.bucketSettings(first!.name)), documents: new Map() };
-    const options = { keysFor: contentKeys({}), signal: new AbortController().signal };
-    const target = await openServerTarget(source.store, exactLocation, options);
-    const notes = await target.beginBucket('photos', { ...settings, versioning: row.source });
-    expect(await s3.versioningOf('photos')).toBe('Enabled');
-    await target.endBucket('photos');
-    expect(await s3.versioningState('photos')).toMatchObject({ status: row.after, excludedPrefixes });
-    const isDifferent = row.after.toLowerCase() !== row.source;
-    expect(notes.map(({ document }) => document)).toEqual(isDifferent ? ['VersioningConfigXML'] : []);
-  } finally {
-    await source.close();
-  }
-});
+] as const)(
+  'with versioning $source on the source and $present on the server, the bucket ends with versioning $after',
+  async (row) => {
+    const { s3 } = exactLocation;
+    const excludedPrefixes = row.present === 'Enabled' ? ['cache/'] : [];
+    await ensureBucket(s3, 'photos', false);
+    if (row.present !== undefined) await s3.setVersioning('photos', row.present, { excludedPrefixes });
+    const source = await openSource(unpackFixture('2021-xl4', root).layout, silentLog);
+    try {
+      const [first] = await source.store.listBuckets();
+      const settings = { ...(await source.store.bucketSettings(first!.name)), documents: new Map() };
+      const options = { keysFor: contentKeys({}), signal: new AbortController().signal };
+      const target = await openServerTarget(source.store, exactLocation, options);
+      const notes = await target.beginBucket('photos', { ...settings, versioning: row.source });
+      expect(await s3.versioningOf('photos')).toBe('Enabled');
+      await target.endBucket('photos');
+      expect(await s3.versioningState('photos')).toMatchObject({ status: row.after, excludedPrefixes });
+      const isDifferent = row.after.toLowerCase() !== row.source;
+      expect(notes.map(({ document }) => document)).toEqual(isDifferent ? ['VersioningConfigXML'] : []);
+    } finally {
+      await source.close();
+    }
+  },
+);
 
 it('a file added to an FS drive manually gets the ETag of its content, and is reported', async () => {
   const fixture = unpackFixture('2017-fs', root); // has one more with another ETag
@@ -277,7 +283,7 @@ for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
   );
 
 it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
-  'data that %s encrypted or compressed keeps its encryption, and is reported without the keys, a KMS or TLS',
+  'objects of the fixture %s stay encrypted when copied, and are reported if the keys, a KMS or TLS are missing',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const { env, customerKey, buckets } = fixture.manifest;

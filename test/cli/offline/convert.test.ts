@@ -50,7 +50,7 @@ function run(
   });
 }
 
-/** What the manifest promises, read from the target's drives. */
+/** Checks the target's drives against the fixture's manifest. */
 async function expectAll(fixture: Fixture, target: string): Promise<void> {
   const opened = await openSource([target], silentLog);
   const { store } = opened;

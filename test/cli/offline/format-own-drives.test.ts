@@ -164,7 +164,7 @@ it.each<[string, () => Scene, RegExp]>([
     }),
     /127\.0\.0\.1 in the layout may be the machine of the peer/,
   ],
-])('asks for the drives and writes nothing with %s', async (_, arrange, message) => {
+])('asks the user to name the drives, and writes nothing, with %s', async (_, arrange, message) => {
   const scene = arrange();
   const before = treeOf(root);
   await expect(planOf(scene)).rejects.toMatchObject({

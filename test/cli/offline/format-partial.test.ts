@@ -29,7 +29,7 @@ afterAll(() => {
   rmSync(root, { recursive: true });
 });
 
-test('a slot that may belong to an unseen drive is not suggested, and gets a warning', async () => {
+test('a slot that may belong to a drive on another machine is not suggested, and gets a warning', async () => {
   const request = { drives: [drives[3]!], from: [drives[0]!] };
   await expect(prepare(request)).rejects.toMatchObject({ hint: expect.not.stringMatching(/--slot \d/) as string });
   expect((await prepare({ ...request, slots: ['1/1/2'] })).warnings).toEqual([

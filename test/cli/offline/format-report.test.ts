@@ -130,7 +130,7 @@ describe('format inspect of synthetic drives', () => {
     ['another order', { sets: [[uuid(2), uuid(1), uuid(3), uuid(4)]] }, 'a different drive order'],
     ['another member', { sets: [[uuid(1), uuid(2), uuid(3), uuid(9)]] }, 'lists different drives'],
     ['another algorithm', { algorithm: 'CRCMOD' }, 'CRCMOD'],
-  ])('a table with %s disagrees', async (_, changes, remark) => {
+  ])('a drive whose list of sets has %s is reported as disagreeing with the others', async (_, changes, remark) => {
     const report = await inspectFormats([
       drive(formatOf(1, changes)),
       drive(formatOf(2)),

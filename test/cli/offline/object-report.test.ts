@@ -151,7 +151,7 @@ describe('inspect', () => {
     );
     const legacyOf = async () => (await inspectObject(folder)).versions.find(({ kind }) => kind === 'legacy')!;
     expect((await legacyOf()).object!.faults).toEqual(['part.1 is missing']);
-    // Two data shards of a 3-byte object, without frames as 2017 wrote them.
+    // Two data shards of a 3-byte object, without bitrot frames, as releases of 2017 wrote them.
     writeFileSync(join(folder, 'part.1'), 'ab');
     expect((await legacyOf()).object!.faults).toEqual([]);
     expect((await inspectObject(folder)).others).not.toContain('part.1');

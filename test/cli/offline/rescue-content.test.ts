@@ -54,7 +54,7 @@ describe('encrypted and compressed objects', () => {
       const paths = scrambleDrives(fixture.drives, 11);
       const before = driveSnapshot(join(into, name, 'drives'));
       expectSaved(fixture, await saveAll(paths, join(into, 'saved'), { keys: keysOf(fixture) }));
-      // Run again, it finds all of them there.
+      // A second run finds all objects already saved.
       expect(
         (await saveAll(paths, join(into, 'saved'), { keys: keysOf(fixture) })).every(
           ({ outcome }) => outcome === 'present',

@@ -105,7 +105,7 @@ function subjectsOf({ manifest, drives }: Fixture): Subject[] {
   );
 }
 
-/** Whether enough is left of a version on the damaged drives. */
+/** Whether the damaged drives still have enough shards of a version. */
 function isLeft({ bucket, path, version, shards, set }: Subject, drives: readonly string[]): boolean {
   const { dataShards, distribution } = version.erasure;
   const holders = set.map((i, slot) => {
@@ -127,7 +127,7 @@ function isLeft({ bucket, path, version, shards, set }: Subject, drives: readonl
   return version.parts.every(({ number, size }) => {
     const found = holders.map(({ folder, entry, inline, shard }) => {
       const file = partFile(folder, version.dataDir, number);
-      // How the file of an old object is to be checked only its own record says.
+      // Only a legacy object's own record says how its part file is hashed.
       if (version.dataDir === LEGACY_DATA_DIR && entry === undefined)
         return { bytes: undefined, shard, original: undefined, whole: false };
       const bytes = isInline
@@ -169,7 +169,7 @@ function isSameFile(bytes: Uint8Array, original: Uint8Array): boolean {
   return Buffer.compare(bytes.subarray(0, original.length), original) === 0;
 }
 
-/** Harms an object on the drives of its set; most of the time as many of them as the parity bears, give or take one. */
+/** Damages an object, mostly on as many drives as its parity, give or take one. */
 function damage({ bucket, path, version, set }: Subject, drives: readonly string[], random: Random): void {
   const { parityShards } = version.erasure;
   const folders = set.map((i) => join(drives[i]!, bucket, path));
@@ -181,11 +181,11 @@ function damage({ bucket, path, version, set }: Subject, drives: readonly string
     (folder) => eachFile(folder, (file) => flip(file, random)),
     (folder) =>
       version.parts.forEach(({ number }) => rmSync(partFile(folder, version.dataDir, number), { force: true })),
-    // A state of before this version, or before this content of it.
+    // The metadata from before this version, or from before its last overwrite.
     (folder) => makeStale(folder, version, random),
   ];
   for (const folder of chosen) if (existsSync(folder)) kinds[random(kinds.length)]!(folder);
-  // Somebody copied folders back to the wrong drives.
+  // An operator copied folders back to the wrong drives.
   if (random(4) === 0) swap(folders[random(folders.length)]!, folders[random(folders.length)]!);
 }
 
@@ -219,7 +219,7 @@ function makeStale(folder: string, version: ObjectVersion, random: Random): void
   );
 }
 
-/** The same, of an xl.json: a second older, and of another content whose hashes are not those of the part files that lie there. */
+/** Makes an xl.json stale: a second older, with hashes that do not match the part files beside it. */
 function makeOldStale(folder: string, version: ObjectVersion): void {
   const document = JSON.parse(readFileSync(metaFile(folder), 'utf8')) as {
     stat: { modTime: string };

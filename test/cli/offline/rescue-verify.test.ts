@@ -88,7 +88,7 @@ describe('verify', () => {
       wrong: 1,
       states: { unfit: 1 },
     });
-    // What is saved from such drives is right all the same: the ETag tells, and another drive is asked.
+    // A rescue from these drives is still correct: the ETag reveals the wrong shard, and another drive is read.
     const saved = await saveAll(fixture.drives, join(root, 'saved'));
     const result = saved.find(({ key }) => key === 'edge-1m')!;
     expect(sha256Of(result.target)).toBe(fixture.manifest.buckets[bucket]!.objects['edge-1m']!.at(-1)!.sha256);

@@ -81,7 +81,7 @@ const OLD = [
 ];
 const FIXTURES = [...OLD, '2021-xl4', '2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'];
 
-describe('drives without names and format.json', () => {
+describe('rescue from drives that have neither their original directory names nor a format.json', () => {
   for (const name of FIXTURES)
     it(
       `${name}: finds sets and slots, reports all objects as intact, saves them, and leaves the drives unchanged`,
@@ -261,7 +261,7 @@ it('a small object whose metadata changed while a drive was offline is read from
   await using testSet = await TestSet.begin(4);
   const bytes = content(5000);
   await testSet.put('small', bytes);
-  // Tells that the drives are of one set.
+  // This object shows that the drives belong to one set.
   await testSet.put('untouched', bytes);
   await testSet.idle();
   const [kept = '', , old = ''] = testSet.paths;
@@ -339,7 +339,7 @@ describe('more drives lost than there is parity', () => {
           ).toBe(true);
         }
         expect(saved).toBeGreaterThan(0);
-        // What is not a hole is what was there: the original with the same holes.
+        // Apart from its holes, the saved file must equal the original.
         const whole = unpackFixture(fixtureName, join(into, 'whole'));
         const originals = await saveAll(whole.drives, join(into, 'originals'));
         for (const result of results.filter(({ outcome }) => outcome === 'partial')) {
@@ -349,7 +349,7 @@ describe('more drives lost than there is parity', () => {
           for (const { start, length } of result.holes) original.fill(0, start, start + length);
           expect(Buffer.compare(readFileSync(result.target), original), result.key).toBe(0);
         }
-        // What a data shard that is left holds of an object was saved; of small objects that may be all.
+        // The bytes in the remaining data shards were saved. For a small object, that may be all of it.
         const missing = (result: CopyResult): number => result.holes.reduce((sum, { length }) => sum + length, 0);
         const partial = results.filter(({ outcome }) => outcome === 'partial');
         expect(partial.some((result) => missing(result) > 0)).toBe(true);
@@ -362,7 +362,7 @@ describe('more drives lost than there is parity', () => {
         });
         await rescue.close();
         expect(report.objects).toMatchObject({ whole: 0, degraded: saved, lost: all.length - saved });
-        // Server's own objects are kept with eight parity shards of sixteen.
+        // System objects have eight parity shards of sixteen.
         if (fixtureName === '2025-xl16') expect(report.system).toMatchObject({ lost: 0 });
         expect(left.map(driveSnapshot)).toEqual(before);
         rmSync(into, { recursive: true });

@@ -34,7 +34,7 @@ test('a negated set matches no slash, and stars match line breaks', async () => 
   expect(['abc', 'a/c', 'axc', 'x\ny'].filter((name) => rules.selects(name))).toEqual(['abc', 'a/c']);
 });
 
-test('a pattern with many stars ends', async () => {
+test('matching a pattern with many stars does not hang', async () => {
   const rules = await readRules({ filter: [`- ${'*a'.repeat(30)}b`, `- ${'**a'.repeat(30)}b`] });
   expect([rules.selects('a'.repeat(1000)), rules.selects(`${'a'.repeat(1000)}b`)]).toEqual([true, false]);
 });

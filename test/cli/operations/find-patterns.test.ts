@@ -19,7 +19,7 @@ test.each<[PathPatterns, string[]]>([
   [{ name: '[0-9].*' }, ['keep/1.tar']],
   [{ name: 'é[1]' }, ['daily/é[1]']],
   [{ name: '?\\[1\\]' }, ['daily/é[1]']],
-])('%j selects %j', (patterns, selected) => {
+])('find with %j selects %j', (patterns, selected) => {
   const matches = makePathTest(patterns, { prefix: 'm/bkt/', anchor: 'm/bkt/', hasLeadingSlash: false });
   expect(NAMES.filter((name) => matches(`m/bkt/${name}`))).toEqual(selected);
 });

@@ -37,7 +37,7 @@ test.each<[slip: string, uses: readonly LocationUse[], said: RegExp]>([
   ['/.', REMOVALS, /root directory/],
   ['site//', ['clear'], /empty path element/],
   ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
-])('`%s` is rejected as a mistake for %j', (slip, uses, said) => {
+])('the path `%s` is rejected as a likely typo for a command with %j', (slip, uses, said) => {
   for (const use of uses) expect(() => session.location(slip, use), use).toThrow(said);
 });
 
@@ -53,7 +53,7 @@ test.each<[text: string, uses: readonly LocationUse[]]>([
   [join(folder, 'new', 'one'), CHANGES],
   [`${folder}//site/one`, ['source', 'target', 'remove']],
   ['/.', ['source', 'target']],
-])('`%s` is accepted for %j', (text, uses) => {
+])('the path `%s` is accepted for a command with %j', (text, uses) => {
   for (const use of uses) expect(session.location(text, use).text).toBe(text);
 });
 
@@ -66,7 +66,7 @@ test('read-only commands accept an extra slash before the bucket, as mc does', (
   expect(session.location('S//bkt/key', 'look')).toMatchObject({ bucket: 'bkt', key: 'key' });
 });
 
-test('the remote paths of other tools do not become local names', () => {
+test('a remote path in the syntax of another tool is refused instead of being used as a local name', () => {
   const check = (text: string) => () => refuseForeignSyntax(text, 'target', (name) => name === 'm');
   for (const text of [
     's3://bkt/',

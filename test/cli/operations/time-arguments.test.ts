@@ -27,7 +27,7 @@ describe('a duration', () => {
     expect(parseDurationMs(text)).toBe(milliseconds);
   });
 
-  test.each(['', '7', 'd7', '7x', '-1h', '1 month', '7 days ago', '7dogs', 'h'])('is not %j', (text) => {
+  test.each(['', '7', 'd7', '7x', '-1h', '1 month', '7 days ago', '7dogs', 'h'])('refuses the text %j', (text) => {
     expect(parseDurationMs(text)).toBeUndefined();
     expect(() => parseAgeMs(text, '--expire')).toThrow(UsageError);
     expect(() => parseCutoff(text, '--older-than', 0)).toThrow(UsageError);

@@ -10,7 +10,7 @@ class SetClock extends SystemClock {
   }
 }
 
-it('gives mod times that increase through a small step back, and follow a correction', () => {
+it('modification times keep increasing if the clock steps back slightly, but follow a large correction', () => {
   const clock = new SetClock();
   const first = clock.nextModTimeNs();
   clock.wallMs -= 500;

@@ -18,12 +18,12 @@ describe('order of keys', () => {
     expect(compareKeys('\u{1F600}', '\uFFFD')).toBeGreaterThan(0);
   });
 
-  it('has nothing between a key and the key after it', () => {
+  it('has no key between a key and its computed successor', () => {
     expect(compareKeys('a', keyAfter('a'))).toBeLessThan(0);
     expect(compareKeys(keyAfter('a'), 'a\0\0')).toBeLessThan(0);
   });
 
-  it('has every key of a prefix below the bound after that prefix', () => {
+  it('sorts every key with a prefix below the computed upper bound of that prefix', () => {
     fc.assert(
       fc.property(key, key, (prefix, rest) => {
         fc.pre(!rest.startsWith('\u{10FFFF}'));

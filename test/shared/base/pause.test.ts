@@ -5,7 +5,7 @@ import { scheduleAligned } from '../../../src/shared/base/index.js';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('aligned polls meet, once per interval, whenever they start and however long they take', () => {
+it('aligned polls run at the same moment, once per interval, whenever they start and however long they take', () => {
   const poll = fc.record({ startMs: fc.nat(1999), workMs: fc.integer({ min: 10, max: 1900 }) });
   fc.assert(
     fc.property(fc.array(poll, { minLength: 2 }), (polls) => {

@@ -11,7 +11,7 @@ import {
 const isMapped = (size: number): boolean =>
   (allocateBytes(size).buffer as ArrayBuffer & { readonly resizable: boolean }).resizable;
 
-it('maps a buffer only if it is large and the process has a burst', () => {
+it('allocates a buffer by memory mapping only if it is large and the process has a burst of requests', () => {
   onTestFinished(() => setBurst(false));
   expect(isMapped(LARGE_BUFFER_BYTES)).toBe(false);
   setBurst(true);
@@ -21,7 +21,7 @@ it('maps a buffer only if it is large and the process has a burst', () => {
   expect(bytes.length).toBe(0);
 });
 
-it('shares a later burst with a running thread', async () => {
+it('a thread that is already running learns of a burst that begins later', async () => {
   const script = `import { getEnvironmentData, parentPort } from 'node:worker_threads';
     parentPort.once('message', () => parentPort.postMessage(getEnvironmentData('mts.burst')[0]));`;
   const thread = startThread(new URL(`data:text/javascript,${encodeURIComponent(script)}`), 3);

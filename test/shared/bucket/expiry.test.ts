@@ -34,7 +34,7 @@ const rule = (more: Partial<LifecycleRule>): LifecycleRule => ({
   noncurrentTransitions: [],
   ...more,
 });
-/** What goes at noon of a day, as indexes of the versions. */
+/** The indexes of the versions that expire at noon of the given day. */
 const gone = (rules: readonly LifecycleRule[], versions: readonly DatedVersion[], day: number): number[] =>
   dueNow(rules, 'logs/a', versions, noon(day)).map(({ version }) => versions.indexOf(version));
 

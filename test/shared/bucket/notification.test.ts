@@ -32,7 +32,7 @@ describe('a notification configuration', () => {
     ['s3:ObjectRemoved:Delete', 'anything', ['audit:kafka']],
     ['s3:ObjectRemoved:DeleteMarkerCreated', 'anything', []],
     ['s3:ObjectAccessed:Get', 'photos/1.jpg', []],
-  ] as const)('%s of %s: %j', (event, key, targets) => {
+  ] as const)('sends the event %s for the key %s to the targets %j', (event, key, targets) => {
     expect(targetsOf(rules, event, key)).toEqual(targets);
   });
 

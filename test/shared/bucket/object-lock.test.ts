@@ -42,7 +42,7 @@ describe('a default retention', () => {
     ['Days', 36_500, '2132-02-04T12:00:00Z'],
     ['Years', 1, '2033-02-28T12:00:00Z'],
     ['Years', 100, '2132-02-28T12:00:00Z'],
-  ])('in %s of %i ends on %s', (unit, count, end) => {
+  ])('with the unit %s and the count %i ends on %s', (unit, count, end) => {
     const sent = document(MODE + xml(unit, String(count)));
     const stored = Buffer.from(objectLockDocument(parseObjectLock(sent)));
     expect(retentionBy(stored)).toEqual({ mode: 'COMPLIANCE', untilMs: Date.parse(end) });
@@ -108,7 +108,7 @@ describe('object lock and versioning', () => {
   });
 });
 
-describe('the documents of a version', () => {
+describe('the retention and legal hold documents of a version', () => {
   it('round-trip', () => {
     for (const retention of [governance(1), compliance(0), undefined])
       expect(parseRetention(Buffer.from(retentionDocument(retention)))).toEqual(retention);
@@ -147,7 +147,7 @@ describe('the lock of a version', () => {
     [{ retention: governance(1) }, true, false],
     [{ retention: compliance(0) }, true, true],
     [{ retention: compliance(-1) }, false, false],
-  ])('%j protects it: %s, and against a bypass: %s', (lock, protects, despiteBypass) => {
+  ])('%j blocks a deletion: %s, and blocks it with a governance bypass: %s', (lock, protects, despiteBypass) => {
     expect(isLocked(lock, { nowMs: NOW_MS })).toBe(protects);
     expect(isLocked(lock, { nowMs: NOW_MS, mayBypass: true })).toBe(despiteBypass);
   });
@@ -161,7 +161,7 @@ describe('the lock of a version', () => {
     [compliance(5), undefined, 'never'],
     [governance(5), governance(4), 'with a bypass'],
     [governance(5), undefined, 'with a bypass'],
-  ])('changes from %j to %j %s', (before, retention, when) => {
+  ])('may change from the retention %j to %j: %s', (before, retention, when) => {
     for (const bypass of [{}, { mayBypass: true }]) {
       const change = (): VersionLock =>
         changedLock({ retention: before, legalHold: 'ON' }, { retention }, { nowMs: NOW_MS, ...bypass });

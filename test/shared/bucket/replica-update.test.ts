@@ -42,17 +42,20 @@ it.each([
   ['sets a legal hold', 'one', 'OFF', 'ON', 'ON'],
   ['releases no legal hold', 'one', 'ON', 'OFF', 'ON'],
   ['does not apply to a null version, which may be a later write', 'null', 'OFF', 'ON', 'OFF'],
-] as const)('a change that a late clock dates before its version %s', (_, versionId, before, legalHold, after) => {
-  const metaUser = withLock(new Map(), { legalHold: before });
-  const update = { metaUser: new Map(), tags: undefined, lock: { legalHold } };
-  const result = updatedReplica(
-    { ...VERSION, versionId, metaUser, metaSys: new Map() },
-    { ...update, changeTimesNs: { legalHold: MOD_TIME_NS - 5_000_000_000n } },
-    { nowMs: 0, mayBypass: false },
-    MOD_TIME_NS,
-  );
-  expect(lockOf(result.metaUser).legalHold).toBe(after);
-});
+] as const)(
+  'a replicated change that a slow clock dates before the version itself %s',
+  (_, versionId, before, legalHold, after) => {
+    const metaUser = withLock(new Map(), { legalHold: before });
+    const update = { metaUser: new Map(), tags: undefined, lock: { legalHold } };
+    const result = updatedReplica(
+      { ...VERSION, versionId, metaUser, metaSys: new Map() },
+      { ...update, changeTimesNs: { legalHold: MOD_TIME_NS - 5_000_000_000n } },
+      { nowMs: 0, mayBypass: false },
+      MOD_TIME_NS,
+    );
+    expect(lockOf(result.metaUser).legalHold).toBe(after);
+  },
+);
 
 it('keeps a legal hold against an earlier release, although a copy onto the version has renewed its time', () => {
   const metaSys = withChangeTime(new Map(), 'legalHold', MOD_TIME_NS - 1_000_000_000n);
@@ -71,7 +74,7 @@ it.each([
   ['the same write applies, although a listing has truncated its time', 'null', -1n, ['sent', 'sent']],
   ['a later write applies', 'null', 1_000_000n, ['sent', 'sent']],
   ['a version with an ID applies, whatever its time', 'one', -1_000_000n, ['sent', 'sent']],
-])('the metadata of %s', (_, versionId, offsetNs, expected) => {
+])('replicated metadata of %s', (_, versionId, offsetNs, expected) => {
   const modTimeNs = MOD_TIME_NS + 500_000n;
   const names = ['X-Amz-Meta-State', 'X-Amz-Tagging'];
   const update = { metaUser: new Map([['X-Amz-Meta-State', 'sent']]), tags: 'sent', lock: {}, changeTimesNs: {} };

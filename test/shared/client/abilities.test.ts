@@ -13,11 +13,14 @@ it.each<[versions: string[], metainfo: object, replicatesExpiry: boolean, outcom
   [['2024-02-06T21:36:22Z', '2022-10-24T18:35:07Z'], CURRENT, false, /RELEASE.2022-10-24, but/],
   [['DEVELOPMENT.GOGET'], CURRENT, true, /^joins$/],
   [['DEVELOPMENT.GOGET'], {}, false, /an unknown release/],
-])('decides on the nodes %j with %j and expiration %s', async (versions, metainfo, replicatesExpiry, outcome) => {
-  const request = ({ plainPath = '' }: S3Request): object => {
-    const body = plainPath.endsWith('/info') ? { servers: versions.map((version) => ({ version })) } : metainfo;
-    return { body: Readable.from([Buffer.from(JSON.stringify(body))]) };
-  };
-  const s3 = { alias: { name: 'old' }, request } as unknown as S3;
-  expect(await requireJoinable(s3, { replicatesExpiry }).then(() => 'joins', String)).toMatch(outcome);
-});
+])(
+  'decides whether a server with the node versions %j and the site info %j may join (replicating expiration: %s)',
+  async (versions, metainfo, replicatesExpiry, outcome) => {
+    const request = ({ plainPath = '' }: S3Request): object => {
+      const body = plainPath.endsWith('/info') ? { servers: versions.map((version) => ({ version })) } : metainfo;
+      return { body: Readable.from([Buffer.from(JSON.stringify(body))]) };
+    };
+    const s3 = { alias: { name: 'old' }, request } as unknown as S3;
+    expect(await requireJoinable(s3, { replicatesExpiry }).then(() => 'joins', String)).toMatch(outcome);
+  },
+);

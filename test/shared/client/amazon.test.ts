@@ -42,15 +42,18 @@ test.each([
   ['s3.amazonaws.com', 307, 'TemporaryRedirect', '', 'data.s3.us-west-2.amazonaws.com'],
   ['s3.amazonaws.com', 400, 'IllegalLocationConstraintException', 'af-south-1', 'data.s3.af-south-1.amazonaws.com'],
   [PRIVATE_LINK, 301, 'PermanentRedirect', 'us-west-2', PRIVATE_LINK],
-])('at %s, %i %s corrects the route of every request that failed', (host, status, Code, Region, expected) => {
-  const routes = routesOf(host);
-  const failed = routes.of('data');
-  const others = { Message: '', BucketName: '', Key: '', Resource: '', RequestID: '', HostID: '', Server: '' };
-  const error = new S3Error(status, { ...others, Code, Region }, 'data.s3-us-west-2.amazonaws.com');
-  expect([routes.correct('data', failed, error), routes.correct('data', failed, error)]).toEqual([true, true]);
-  expect(routes.of('data').origin.host).toBe(expected);
-  expect(routes.correct('data', routes.of('data'), error)).toBe(false);
-});
+])(
+  "at %s, the response %i %s corrects the bucket's host and region for every request that failed with it",
+  (host, status, Code, Region, expected) => {
+    const routes = routesOf(host);
+    const failed = routes.of('data');
+    const others = { Message: '', BucketName: '', Key: '', Resource: '', RequestID: '', HostID: '', Server: '' };
+    const error = new S3Error(status, { ...others, Code, Region }, 'data.s3-us-west-2.amazonaws.com');
+    expect([routes.correct('data', failed, error), routes.correct('data', failed, error)]).toEqual([true, true]);
+    expect(routes.of('data').origin.host).toBe(expected);
+    expect(routes.correct('data', routes.of('data'), error)).toBe(false);
+  },
+);
 
 const data = Buffer.from('retained');
 const refusal = answer(

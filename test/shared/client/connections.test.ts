@@ -92,7 +92,7 @@ const clientOf = ({ port }: AddressInfo): S3 =>
     source: '',
   });
 
-describe('silence', () => {
+describe('inactivity', () => {
   const OPTIONS = { idleTimeoutMs: 500 };
   const PAUSE_MS = 2000;
 

@@ -8,12 +8,15 @@ it.each([
   ['versionsQuarantined', 'returning', false, false],
   ['versionsQuarantined', 'doubtful', true, false],
   ['accessRevoked', 'returning', true, false],
-] as const)('more %s on a %s site, with --yes: %s, are allowed: %s', (effect, site, isUnattended, isAllowed) => {
-  const shown = new JoinPlan(['doubtful']);
-  shown.note(site, effect, 'first');
-  const executed = new JoinPlan(['doubtful'], shown.limits(isUnattended));
-  executed.note(site, effect, 'first');
-  const exceed = (): void => executed.note(site, effect, 'second');
-  if (isAllowed) expect(exceed).not.toThrow();
-  else expect(exceed).toThrow('more than was confirmed');
-});
+] as const)(
+  'decides whether a join may exceed the confirmed count of %s on a %s site (with --yes: %s): %s',
+  (effect, site, isUnattended, isAllowed) => {
+    const shown = new JoinPlan(['doubtful']);
+    shown.note(site, effect, 'first');
+    const executed = new JoinPlan(['doubtful'], shown.limits(isUnattended));
+    executed.note(site, effect, 'first');
+    const exceed = (): void => executed.note(site, effect, 'second');
+    if (isAllowed) expect(exceed).not.toThrow();
+    else expect(exceed).toThrow('more than was confirmed');
+  },
+);

@@ -7,8 +7,8 @@ const put = (s3: S3, key = 'k'): Promise<unknown> => withRetry(() => s3.put('bkt
 const cut: Reply = (_request, response) => void response.destroy();
 const refusal = (status: number, code: string): Reply => answer(status, `<Error><Code>${code}</Code></Error>`);
 
-describe.concurrent('an outage', () => {
-  it('does not use up the attempts once the server has answered', async ({ expect }) => {
+describe.concurrent('an outage of the server', () => {
+  it('does not use up the retry attempts once the server has responded before', async ({ expect }) => {
     const replies = [answer(200), cut, answer(502), answer(503), answer(504), cut, answer(200)];
     const use = async (s3: S3, requests: readonly unknown[]): Promise<void> => {
       await s3.headBucket('bkt');
@@ -26,7 +26,9 @@ describe.concurrent('an outage', () => {
     await withServer([answer(502)], use, {}, LONG);
   });
 
-  it('is waited for once, not by each queued item, and again after the server was back', async ({ expect }) => {
+  it('is waited for once, not by each queued item, and is waited for again if the server returns and fails again', async ({
+    expect,
+  }) => {
     let [isDown, refusals] = [false, 0];
     const reply: Reply = (request, response) => answer(isDown || refusals-- > 0 ? 503 : 200)(request, response);
     const use = async (s3: S3, requests: readonly unknown[]): Promise<void> => {
@@ -44,7 +46,7 @@ describe.concurrent('an outage', () => {
     await withServer([reply], use, {}, { outage: { limitMs: 3000 } });
   });
 
-  it('is not assumed for one object while others are served', async ({ expect }) => {
+  it('is not assumed because one object fails while others are served', async ({ expect }) => {
     let client: S3;
     const reply: Reply = (request, response) => {
       if (request.url.endsWith('good')) answer(200)(request, response);
@@ -68,7 +70,7 @@ it.each([
   [409, 'ConditionalRequestConflict'],
   [400, 'RequestTimeout'],
   [400, 'Throttling'],
-])('retries %i %s', async (status, code) => {
+])('is assumed, and the request retried, after the response %i %s', async (status, code) => {
   await withServer([refusal(status, code), answer(200)], async (s3, requests) => {
     await s3.put('bkt', 'k', Buffer.from('x'));
     expect(requests).toHaveLength(2);

@@ -16,14 +16,17 @@ test.each([
   ['minio', 'MinIO behind a proxy', { ...HOST, ...XSS, 'x-amz-request-id': timedId() }],
   ['amazon', 'Amazon S3', { server: 'AmazonS3', ...RANDOM_ID }],
   ['other', 'a service with other request IDs', { server: 'nginx', 'x-amz-request-id': 'tx00000a-0065' }],
-])('recognizes %s in a refusal by %s, without another request', async (product, _name, headers) => {
-  await withServer([answer(403, '', headers), answer(502, '', { server: 'nginx' })], async (s3, asked) => {
-    await expect(s3.request({ method: 'HEAD', bucket: 'bkt' })).rejects.toThrow('Access Denied');
-    expect([await s3.identify(), asked.length]).toEqual([product, 1]);
-    await expect(s3.request({ method: 'HEAD', bucket: 'bkt', attempts: 1 })).rejects.toThrow('502');
-    expect(s3.product).toBe(product);
-  });
-});
+])(
+  'identifies the product %s from an error response of %s, without another request',
+  async (product, _name, headers) => {
+    await withServer([answer(403, '', headers), answer(502, '', { server: 'nginx' })], async (s3, asked) => {
+      await expect(s3.request({ method: 'HEAD', bucket: 'bkt' })).rejects.toThrow('Access Denied');
+      expect([await s3.identify(), asked.length]).toEqual([product, 1]);
+      await expect(s3.request({ method: 'HEAD', bucket: 'bkt', attempts: 1 })).rejects.toThrow('502');
+      expect(s3.product).toBe(product);
+    });
+  },
+);
 
 describe('a server whose headers are ambiguous', () => {
   const ambiguous = answer(200, '', { ...HOST, ...XSS, ...RANDOM_ID });
@@ -34,7 +37,7 @@ describe('a server whose headers are ambiguous', () => {
     ['other', 404, '<?xml version="1.0"?>\n<Error>\n<Code>NoSuchBucket</Code></Error>'],
     ['unknown', 403, '<html>403 Forbidden</html>'],
     ['unknown', 404, ''],
-  ])('is %s after one unsigned request that gets %i', async (product, status, body) => {
+  ])('is identified as %s after one unsigned request that gets status %i', async (product, status, body) => {
     await withServer([ambiguous, answer(status, body)], async (s3, asked) => {
       await s3.request({ method: 'HEAD', bucket: 'bkt' });
       expect([s3.product, await s3.identify(), await s3.identify()]).toEqual(['unknown', product, product]);
@@ -49,7 +52,7 @@ describe('a server whose headers are ambiguous', () => {
     await withServer(replies, check, {}, { attempts: 1 });
   });
 
-  test('is not taken for another service', async () => {
+  test('makes calls that depend on the product fail, instead of being treated as a generic S3 service', async () => {
     await withServer([answer(403, '<html>403 Forbidden</html>')], async (s3, asked) => {
       await expect(acceptsReplicas(s3)).rejects.toThrow('Cannot determine whether');
       // For MinIO, the change of a secret key would also enable the user.

@@ -20,7 +20,7 @@ it.each<[number, string, string, Feature, string, string]>([
   [400, 'InvalidRequest', '', 'conditional writes', 'conditional writes', 'conditional writes'],
   [403, 'AccessDenied', 'Access Denied', 'storage class', 'storage class', ''],
 ])(
-  'after %i %s "%s" for %s, leaves out "%s" and remembers "%s"',
+  'after the error %i %s "%s" for the optional feature %s, retries without "%s" and remembers "%s" for the bucket',
   async (status, Code, Message, refused, left, learned) => {
     const support = new Support();
     const { omitted } = await support.attempt('b', WANTED, (without) =>

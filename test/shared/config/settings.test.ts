@@ -1,4 +1,4 @@
-/** Settings as they are typed, kept, shown, and as they count. */
+/** Settings as they are entered, stored and shown, and their effective values. */
 import { describe, expect, it } from 'vitest';
 
 import {

@@ -19,7 +19,7 @@ it('derives one key for up to 1,024 bodies, and gives each its own nonce', async
   expect(await unsealPayload('secret', bodies[7]!)).toEqual(PLAIN);
 });
 
-it('keeps a salt for an access key, but does not reveal that another has the same secret key', async () => {
+it('reuses the salt of an access key, but does not reveal that another access key has the same secret key', async () => {
   const seal = (accessKey: string) => payloadKeysOf({ accessKey, secretKey: 'same' }).seal(PLAIN, kind);
   const [one, other, again] = (await Promise.all(['one', 'other', 'one'].map(seal))).map(saltOf);
   expect(again).toBe(one);

@@ -5,7 +5,7 @@ import { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, type Slab } from '../../../src
 /** An arena with room for so many large slabs. */
 const arenaOf = (slots: number) => new Arena({ sizeBytes: slots * LARGE_SLAB_SIZE });
 
-describe('an arena', () => {
+describe('an arena, which hands out fixed-size buffers (slabs) of shared memory,', () => {
   it('holds the stripe of a 1 MiB block of any shape, with its hashes, in a large slab', () => {
     for (let k = 1; k <= 15; k++) {
       for (let m = 0; m <= Math.min(k, 16 - k); m++)

@@ -46,7 +46,7 @@ describe.each(Object.values(bodies))("the server's self-test, with the $name imp
     [8, 4, 0x03ba5e9b41bf07f0n],
     [12, 3, 0xd5ce58368ae90b13n],
     [8, 7, 0x50748e0099d657e8n],
-  ])('passes at %i+%i', (k, m, hash) => {
+  ])('passes with %i data and %i parity shards', (k, m, hash) => {
     const size = Math.ceil(256 / k);
     const block = Uint8Array.from({ length: size * k }, (_, i) => (i < 256 ? i : 0));
     const data = Array.from({ length: k }, (_, i) => block.subarray(i * size, (i + 1) * size));

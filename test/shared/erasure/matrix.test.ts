@@ -29,7 +29,7 @@ describe('GF(2^8)', () => {
     expect(() => inverse(0)).toThrow('zero');
   });
 
-  it('raises as repeated multiplication does, zero to the zeroth being one', () => {
+  it('computes powers as repeated multiplication does, with zero to the power of zero being one', () => {
     fc.assert(
       fc.property(byte, fc.integer({ min: 0, max: 20 }), (base, exponent) => {
         expect(raise(base, exponent)).toBe(Array.from({ length: exponent }, () => base).reduce(multiply, 1));
@@ -48,7 +48,7 @@ describe('the encoding matrix', () => {
       '1a84ba33e710c627 841a33ba10e727c6 ba331a84c627e710 33ba841a27c610e7 e710c6271a84ba33 10e727c6841a33ba c627e710ba331a84 27c610e733ba841a',
     ],
     [12, 4, 'afb4968cf5e8c4d81b1c1214 b4af8c96e8f5d8c41c1b1412 968cafb4c4d8f5e812141b1c 8c96b4afd8c4e8f514121c1b'],
-  ])('of %i+%i is the one of the drive format', (k, m, rows) => {
+  ])("for %i data and %i parity shards is the one that MinIO's drive format uses", (k, m, rows) => {
     const matrix = encodingMatrix(k, m);
     expect(hex(matrix.slice(0, k))).toEqual(hex(identity(k)));
     expect(hex(matrix.slice(k))).toEqual(rows.split(' '));

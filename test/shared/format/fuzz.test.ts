@@ -1,5 +1,5 @@
 // @module-tag long
-/** Bytes that nobody vouches for, into every codec of the room: they may be refused, never more than that. */
+/** Feeds untrusted bytes to every codec of the module. A codec may refuse them, but must not crash or hang. */
 import { describe } from 'vitest';
 import {
   decodeBucketMetadata,

@@ -70,7 +70,8 @@ describe('an xl.meta that is spliced in memory', () => {
     today[40]! ^= 1;
     expect(SpliceableMeta.open(today)).toBeUndefined();
 
-    // No checksum covers the name of inline data. What is left of a rotten one must not stand before what a heal brings.
+    // No checksum covers the name of inline data. The remains of a corrupted entry must not hide the one that a heal
+    // adds.
     const entry = encodeVersion(versionOf('null', NOW), { shardIndex: 1 });
     const small = Buffer.from(serializeXlMeta({ versions: [entry], inline: new Map([['null', Buffer.from('data')]]) }));
     small[small.lastIndexOf('null') - 1]! ^= 0x80;

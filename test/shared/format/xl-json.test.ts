@@ -166,7 +166,7 @@ describe('xl.json', () => {
     expect(() => parseXlMeta(bytesOf(value))).toThrow(StorageError);
   });
 
-  it('becomes the record that 2025 makes of it, byte for byte', () => {
+  it('is converted to the same xl.meta record as by MinIO of 2025, byte for byte', () => {
     const [, legacy] = parseXlMeta(singleFile('legacy-slot-1.xl.meta')).versions;
     const { parts, erasure, metaUser } = decodeVersion(legacy!) as ObjectVersion;
     const written = {

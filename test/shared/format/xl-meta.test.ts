@@ -449,7 +449,7 @@ describe('xl.meta of earlier releases', () => {
     expect(entryShardIndex(entry!)).toBe(3);
   });
 
-  it('with a legacy version keeps it, decodes it and signs it as 2025 does', () => {
+  it('with a legacy version keeps that version, decodes it, and computes its signature as MinIO of 2025 does', () => {
     const metas = ['legacy-slot-1.xl.meta', 'legacy-slot-2.xl.meta'].map((name) => ({
       bytes: singleFile(name),
       meta: parseXlMeta(singleFile(name)),
@@ -480,7 +480,7 @@ describe('xl.meta of earlier releases', () => {
   });
 });
 
-describe('damage', () => {
+describe('damage to an xl.meta', () => {
   it('anywhere in the index is noticed', () => {
     for (let at = 13; at < 377; at++) {
       const bytes = ONE_BYTE.slice();
@@ -515,7 +515,7 @@ describe('damage', () => {
     expect(refusal(() => parseXlMeta(bytes))).toContain(sentence);
   });
 
-  it('of the inline data loses that and what follows, and keeps the versions', () => {
+  it('in the inline data loses the damaged entry and those after it, but keeps the versions', () => {
     const other = { ...OBJECT, versionId: MARKER.versionId, modTimeNs: 5n };
     const whole = insertVersion(parseXlMeta(ONE_BYTE), encodeVersion(other, { shardIndex: 1 }), text('second'));
     const bytes = serializeXlMeta(whole);

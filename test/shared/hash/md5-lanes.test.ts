@@ -45,9 +45,9 @@ describe('one call of `work`', () => {
     return streams.map((stream) => stream.bytes.length / kernel.windowSize);
   }
 
-  it('brings chunks of one size back in step', () => expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
+  it('realigns streams whose chunks have the same size', () => expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
   it('leaves no MD5 lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
-  it('keeps its limit', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
+  it('hashes no more windows than requested', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });
 
 describe('MD5 in SIMD lanes', () => {
@@ -82,7 +82,7 @@ describe('MD5 in SIMD lanes', () => {
     expect(Buffer.from(stream.finish()).toString('hex')).toBe(hash.digest('hex'));
   });
 
-  /** What happens, by the number of a body: it brings a chunk, or is given up; or the kernel works for a stretch. */
+  /** A random event for the numbered body: it gets a chunk or is abandoned, or the kernel runs for a while. */
   const chunk = fc.record({
     body: fc.nat(19),
     length: fc.oneof(fc.nat(200), fc.constantFrom(64, 4096, 16_384, 65_536), fc.nat(150_000)),

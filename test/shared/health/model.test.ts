@@ -71,17 +71,20 @@ describe('stopping a node', () => {
   it.each([
     [['n0', 'n2', 'n3', 'n4'], []],
     [['n0', 'n2', 'n4'], ['n1 is running but did not report which drives it can use']],
-  ])('with a node that did not report and that %j cannot reach is refused for %j', (viewers, expected) => {
-    const views = viewers.map((name): [string, Partial<NodeFacts>] => [name, { unreachableNodes: ['n1'] }]);
-    const nodes = { ...Object.fromEntries(views), n1: { isOnline: false, unreported: 'missed writes' } };
-    expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes }), 'n0')).toEqual(expected);
-  });
+  ])(
+    'depends on who can still reach a node that did not report: if %j cannot, the reasons to refuse are %j',
+    (viewers, expected) => {
+      const views = viewers.map((name): [string, Partial<NodeFacts>] => [name, { unreachableNodes: ['n1'] }]);
+      const nodes = { ...Object.fromEntries(views), n1: { isOnline: false, unreported: 'missed writes' } };
+      expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes }), 'n0')).toEqual(expected);
+    },
+  );
 
   it('is allowed beside a node that is stopping, if the layout can spare both', () => {
     expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes: { n1: { isOnline: false } } }), 'n0')).toEqual([]);
   });
 
-  it('is allowed exactly if every remaining node can still change an object that each lagging drive lacks', () => {
+  it('is allowed exactly if every remaining node could still write an object that all lagging drives lack', () => {
     const rarely = <T>(...faults: T[]): fc.Arbitrary<T | undefined> =>
       fc.oneof({ weight: 14, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: fc.constantFrom(...faults) });
     const layouts = fc.constantFrom<[number, number, number]>([3, 2, 3], [4, 4, 4], [4, 1, 2], [8, 2, 6], [5, 1, 2]);
@@ -131,12 +134,12 @@ describe('the health of a cluster', () => {
     sets: [...sets, ...cluster([1, 1, 1, 1], 2).sets.map((set) => ({ ...set, pool: 1 }))],
   });
 
-  it('has no tolerance left with a broken link, but still serves', () => {
+  it('has no failure tolerance left with a broken link between nodes, but still serves requests', () => {
     const { health, sets } = clusterHealth(cluster([2, 2, 2], 3, { nodes: { n1: { unreachableNodes: ['n2'] } } }));
     expect([health, sets[0]?.readFailuresLeft, sets[0]?.writeFailuresLeft]).toEqual(['degraded', 1, 0]);
   });
 
-  it('takes writes beside a full pool, but not beside a read-only one', () => {
+  it('is writable if one of two pools is full, but not if one is read-only', () => {
     expect(clusterHealth(refusing('full'))).toMatchObject({ health: 'no-writes', isOutOfSpace: true });
     expect(clusterHealth(withSecondPool(refusing('full')))).toMatchObject({ health: 'degraded', canWrite: true });
     expect(clusterHealth(withSecondPool(refusing('read-only')))).toMatchObject({ canWrite: false, canRead: true });

@@ -48,7 +48,7 @@ const ok: RequestHandler = (request, response) => {
   request.on('end', () => response.end('ok'));
 };
 
-/** A raw connection; `answer` gives all that came until the server closed. */
+/** Sends text on a raw connection. `answer` resolves to everything received until the server closed it. */
 async function raw(listener: Listener, text: string): Promise<{ socket: Socket; answer: Promise<string> }> {
   const socket = connect(listener.port, '127.0.0.1');
   let received = '';
@@ -66,7 +66,7 @@ it.each([
   ['https://host', '/'],
   ['http://host?a', '/?a'],
   ['/http://host/k', '/http://host/k'],
-])('a request for %s is one for %s', async (target, path) => {
+])('the request target %s is normalized to %s', async (target, path) => {
   const listener = await open((request, response) => response.end(request.url));
   const { answer } = await raw(listener, `GET ${target} HTTP/1.0\r\n\r\n`);
   expect((await answer).split('\r\n\r\n')[1]).toBe(path);

@@ -46,12 +46,15 @@ it.each<[string, string, unknown, string[], boolean]>([
   ['ForAllValues:StringLike', SOURCE, 'docs/*', ['/docs/a', 'docs/a'], true],
   ['ForAllValues:StringLike', SOURCE, 'docs/*', ['/logs/a', 'logs/a'], false],
   ['ForAllValues:StringLike', SOURCE, 'docs/*', [], true],
-])('%s on %s with %j, for the values %j, is %s', (operator, key, wanted, values, holds) => {
-  for (const rules of ['aws', 'minio'] as const)
-    expect(decision([statement('Allow', operator, key, wanted)], values, rules)).toBe(holds ? 'allowed' : 'open');
-  const everything = { Effect: 'Allow', Action: 's3:*', Resource: '*' };
-  expect(decision([everything, statement('Deny', operator, key, wanted)], values)).toBe(holds ? 'denied' : 'allowed');
-});
+])(
+  'the operator %s on the key %s with the policy values %j and the request values %j evaluates to %s',
+  (operator, key, wanted, values, holds) => {
+    for (const rules of ['aws', 'minio'] as const)
+      expect(decision([statement('Allow', operator, key, wanted)], values, rules)).toBe(holds ? 'allowed' : 'open');
+    const everything = { Effect: 'Allow', Action: 's3:*', Resource: '*' };
+    expect(decision([everything, statement('Deny', operator, key, wanted)], values)).toBe(holds ? 'denied' : 'allowed');
+  },
+);
 
 it.each<[string, string, unknown, string]>([
   ['StringEquals', 'aws:username', 7, 'expected a string'],
@@ -94,8 +97,11 @@ it.each([
   ['aws:SecureTransport', ['true', 'false'], 'yes', 'true or false'],
   ['aws:CurrentTime', [NOON], 'noon', 'a time'],
   ['s3:max-keys', ['10'], 'ten', 'a whole number'],
-])('names the values that a request can have for %s', (key, possible, impossible, expected) => {
-  for (const value of possible) expect(expectedInstead(key, value)).toBeUndefined();
-  expect(expectedInstead(key, impossible)).toContain(expected);
-  expect(expectedInstead('aws:UserAgent', impossible)).toBeUndefined();
-});
+])(
+  'describes the possible values of the key %s if a condition compares it with an impossible one',
+  (key, possible, impossible, expected) => {
+    for (const value of possible) expect(expectedInstead(key, value)).toBeUndefined();
+    expect(expectedInstead(key, impossible)).toContain(expected);
+    expect(expectedInstead('aws:UserAgent', impossible)).toBeUndefined();
+  },
+);

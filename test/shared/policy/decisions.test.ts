@@ -48,7 +48,7 @@ it.each<[object, string, string, boolean]>([
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${jwt:sub, 'guest'}*` }, 's3:GetObject', 'a/${jwt:sub}', false],
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${other}` }, 's3:GetObject', 'a/${other}', true],
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${aws:username}/*` }, 's3:GetObject', 'a/ada/why?', true],
-])('decides %j for %s on "%s"', (statements, action, path, expected) => {
+])('the statements %j allow or deny %s on "%s" as expected', (statements, action, path, expected) => {
   expect(isAllowed(statements, action, path)).toBe(expected);
 });
 

@@ -93,25 +93,28 @@ it.each([
       },
     ],
   ],
-])('needs no reserve for the longest key under a policy with many %s', (_, statements) => {
-  const Statement = [...statements, { ...ALLOW, Effect: 'Deny', Resource: 'arn:aws:s3:::other/*' }];
-  const policy = parsePolicy(validatePolicy({ Statement }));
-  const values: Record<string, string[]> = {
-    username: ['warehouse'],
-    versionid: ['v'],
-    Referer: ['https://www.example.com/'],
-  };
-  const key = `${tenant(1999)}/${'year=2026/month=01/'.repeat(50)}part.csv`;
-  const budget = new EvaluationBudget();
-  // Beyond this, a shortfall of the allowance would have used up the reserve.
-  for (let count = 0; count < 1000 && budget.spent < 10_000_000; count++)
-    expect(
-      decide([policy], {
-        action: 's3:DeleteObject',
-        bucket: 'data',
-        key,
-        conditionValues: (name) => values[name],
-        budget,
-      }),
-    ).toBe('allowed');
-});
+])(
+  'evaluates the longest key within the per-decision budget, without the reserve, under a policy with many %s',
+  (_, statements) => {
+    const Statement = [...statements, { ...ALLOW, Effect: 'Deny', Resource: 'arn:aws:s3:::other/*' }];
+    const policy = parsePolicy(validatePolicy({ Statement }));
+    const values: Record<string, string[]> = {
+      username: ['warehouse'],
+      versionid: ['v'],
+      Referer: ['https://www.example.com/'],
+    };
+    const key = `${tenant(1999)}/${'year=2026/month=01/'.repeat(50)}part.csv`;
+    const budget = new EvaluationBudget();
+    // Beyond this, a shortfall of the allowance would have used up the reserve.
+    for (let count = 0; count < 1000 && budget.spent < 10_000_000; count++)
+      expect(
+        decide([policy], {
+          action: 's3:DeleteObject',
+          bucket: 'data',
+          key,
+          conditionValues: (name) => values[name],
+          budget,
+        }),
+      ).toBe('allowed');
+  },
+);

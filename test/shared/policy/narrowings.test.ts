@@ -21,7 +21,7 @@ const DELETE = 's3:DeleteBucket';
 const TAGS = 's3:RequestObjectTagKeys';
 const REFERRED = when('StringEquals', 'aws:Referer', 'site');
 
-describe('the first statement', () => {
+describe('the check for policies that grant less than on MinIO', () => {
   const first = (statements: object): ReturnType<typeof narrowingsOf>[number] | undefined =>
     narrowingsOf({ Statement: [statements].flat() }).find(({ statement }) => statement === 0);
 
@@ -34,7 +34,7 @@ describe('the first statement', () => {
     [allow('*', '*')],
     [allow('s3:GetObject', 'a/*', when('ForAllValues:StringNotEquals', 'aws:username', 'ada'))],
     [deny('s3:DeleteObjectVersion', 'a/*')],
-  ])('of %j means the same as on MinIO', (statements) => {
+  ])('does not report the first statement of %j', (statements) => {
     expect(first(statements)).toBeUndefined();
   });
 
@@ -73,7 +73,7 @@ describe('the first statement', () => {
     ],
     [deny('s3:GetObject', 'a/*', when('Null', 'aws:Referer', 'true')), 'remove the statement', []],
     [allow('s3:GetObject', 'a/* b/${*}'), 'are substituted. Check that this is intended', undefined],
-  ])('of %j is reported', (statements, text, corrected) => {
+  ])('reports the first statement of %j', (statements, text, corrected) => {
     const found = first(statements);
     expect(found?.text).toContain(text);
     expect(found?.corrected).toEqual(corrected);

@@ -8,9 +8,12 @@ it.each([
   ['DateLessThan', '2030-01-01T23:59:59.999+01:00', '2030-01-01T22:59:59Z', '2030-01-01T23:59:59Z'],
   ['Bool', false, 'false', 'False'],
   ['NumericEquals', '010', 10, '8'],
-])('takes %s of %s for the form that MinIO stores, and not for another value', (operator, written, stored, other) => {
-  const permissions = (key: unknown): string[] =>
-    policyPermissions({ Statement: { Condition: { [operator]: { key } } } });
-  expect(permissions(written)).toEqual(permissions([stored]));
-  expect(permissions(written)).not.toEqual(permissions(other));
-});
+])(
+  'treats the %s value %s as equal to the normalized form that MinIO stores, and as different from another value',
+  (operator, written, stored, other) => {
+    const permissions = (key: unknown): string[] =>
+      policyPermissions({ Statement: { Condition: { [operator]: { key } } } });
+    expect(permissions(written)).toEqual(permissions([stored]));
+    expect(permissions(written)).not.toEqual(permissions(other));
+  },
+);

@@ -31,7 +31,7 @@ interface Recorded {
   readonly allowed?: string;
 }
 
-/** What a real server answered to 26 requests, by a user or by nobody, under each of 300 random policies. */
+/** MinIO's recorded responses to 26 requests, signed or anonymous, under each of 300 random policies. */
 const [head, ...recorded] = readFileSync(join(import.meta.dirname, 'recorded.jsonl'), 'utf8')
   .trim()
   .split('\n')
@@ -173,7 +173,7 @@ describe('policies', () => {
     }
   });
 
-  it("deny only the listed requests in addition by AWS's rules, and are then reported", () => {
+  it("deny more under AWS's rules than under MinIO's only for the listed requests, and are then reported", () => {
     const narrowed = answered.flatMap(([index, one]) => {
       const answers = answersOf(one, 'aws');
       const changed = head.requests.filter((_, at) => answers[at] !== one.allowed?.[at]);
@@ -195,7 +195,7 @@ describe('policies', () => {
     `);
   });
 
-  it('grant nothing more by one more Deny', () => {
+  it('never grant more after a Deny is added', () => {
     const stored = recorded
       .filter((one) => one.on === 'user' && one.stored === true)
       .map((one) => ({ policy: read(one), denying: read({ ...one, policy: allDeny(one.policy) }) }));

@@ -117,7 +117,7 @@ const policy = (Effect: 'Allow' | 'Deny', action: string, more: object = {}): ob
 const ABORT = { AbortIncompleteMultipartUpload: { DaysAfterInitiation: 1 } };
 const [OLD_MINIO, MINIO] = [{ minio: '2023-08-01' }, { minio: '2025-10-15' }];
 
-describe('a setting', () => {
+describe('a bucket setting in a provisioning file', () => {
   it.each<[object, string, string?]>([
     [{ versioning: { Status: 'Enabled', ExcludedPrefixes: [{ Prefix: 'tmp/' }], ExcludeFolders: true } }, 'versioning'],
     [encryption('key'), 'encryption', 'DELETE'],
@@ -193,7 +193,7 @@ describe('a setting', () => {
     expect((await apply(settings, { before })).writes).toEqual(writes);
   });
 
-  it('has no rate or request quota', async () => {
+  it('with a rate or request quota is not written, and causes a warning', async () => {
     for (const quota of [{ rate: 1 }, { requests: 1 }])
       expect(await apply({ quota }, { before: {} })).toMatchObject({
         writes: [],
@@ -235,14 +235,14 @@ describe('a new bucket', () => {
     ['HEAD bucket', 403, 'Looking up bucket logs failed'],
     ['PUT bucket', 403, 'Changing bucket logs failed'],
     ['GET info', 500, 'Refused'],
-  ])('is not assumed if %s fails with %i', async (request, status, message) => {
+  ])('is reported as a failure if the request %s fails with %i', async (request, status, message) => {
     await expect(apply(notifying(), { isEmpty: true, failures: { [request]: [status, 'Refused'] } })).rejects.toThrow(
       message,
     );
   });
 });
 
-describe('a confirmation', () => {
+describe('whether a change needs a confirmation', () => {
   const [EXPIRES, PERMANENTLY, LOCKS] = ['can expire', 'permanently', 'cannot be undone'];
   const noncurrent = (NoncurrentVersionExpiration: object, Prefix = ''): object => ({
     NoncurrentVersionExpiration,
@@ -290,13 +290,13 @@ describe('a confirmation', () => {
     ['a default retention', lock(), lock({ Days: 1 }), LOCKS],
     ['the end of a default retention', lock({ Days: 1 }), lock()],
     ['tags beside a default retention', lock({ Days: 1 }), { ...lock({ Days: 1 }), tags: { a: 'b' } }],
-  ])('for %s', async (_, before, settings, reason) => {
+  ])('is decided correctly for %s', async (_, before, settings, reason) => {
     expect((await apply(settings, { before })).changes).toMatchObject([
       { confirmation: reason && (expect.stringContaining(reason) as string) },
     ]);
   });
 
-  it('for suspended versioning beside a stored rule that would be invalid in a file', async () => {
+  it('is decided for suspending versioning although a stored rule would be invalid in a file', async () => {
     const rule = `<Rule><ID>${'x'.repeat(300)}</ID><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule>`;
     const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
     expect((await apply(SUSPENDED, { before: VERSIONED, lifecycleXml })).changes).toMatchObject([
@@ -307,13 +307,16 @@ describe('a confirmation', () => {
   it.each([
     ['enabled', '1', 'Status must be Enabled or Disabled'],
     ['Enabled', '1.5', 'must be a whole number'],
-  ])('is not decided beside a stored rule with the status %s and %s days', async (status, count, message) => {
-    const rule = `<Rule><Status>${status}</Status><Expiration><Days>${count}</Days></Expiration></Rule>`;
-    const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
-    await expect(apply(SUSPENDED, { before: VERSIONED, lifecycleXml })).rejects.toThrow(message);
-  });
+  ])(
+    'is not guessed, and the run fails, if a stored rule has the invalid status %s or days %s',
+    async (status, count, message) => {
+      const rule = `<Rule><Status>${status}</Status><Expiration><Days>${count}</Days></Expiration></Rule>`;
+      const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
+      await expect(apply(SUSPENDED, { before: VERSIONED, lifecycleXml })).rejects.toThrow(message);
+    },
+  );
 
-  it('is not needed for an empty bucket, but a failed listing does not prove that', async () => {
+  it('depends on the bucket being empty, which a failed listing does not prove', async () => {
     expect((await apply(rules(days(1)), { before: {}, isEmpty: true })).changes).toMatchObject([
       { confirmation: undefined },
     ]);

@@ -26,10 +26,10 @@ import {
   type Export,
 } from './identity-server.js';
 
-describe('the hold of an interrupted run', () => {
+describe('the temporary deny-all policy (hold) that an interrupted run left on a user', () => {
   const LEAVE = group({ members: [], policies: ['write'] });
 
-  it('stays if a file does not declare its user', async () => {
+  it('stays if the file does not declare that user', async () => {
     expect(await planOf(HELD, named('write', WRITE))).toMatchObject({
       changes: [],
       steps: [],
@@ -41,7 +41,7 @@ describe('the hold of an interrupted run', () => {
     ]);
   });
 
-  it('keeps its policy while another hold ends', async () => {
+  it("is not deleted when another user's hold ends", async () => {
     const server = {
       ...HELD,
       users: { bob: { secretKey: 'bob-secret' } },
@@ -50,7 +50,7 @@ describe('the hold of an interrupted run', () => {
     expect((await requestsOf(server, bob())).slice(1)).toEqual(['policies.replace [] {user=bob}']);
   });
 
-  it('of an undeclared user ends with the file that began it, and with no other', async () => {
+  it('ends for an undeclared user only when the file that began the hold is applied again', async () => {
     const [marker = ''] = /mts-apply-in-progress-\w+/.exec((await requestsOf(team(''), LEAVE)).join()) ?? [];
     const server = {
       ...team('write', { members: [] }),
@@ -79,7 +79,7 @@ describe('MinIO with LDAP', () => {
     expect((await planOf(server, file, { minio: { info: { services: { ldap: {} } } } })).changes).toHaveLength(1);
   });
 
-  it('is not ruled out if the server does not say', async () => {
+  it('is assumed to be possible, and the run refused, if the server does not report whether it uses LDAP', async () => {
     await expect(planOf({}, ann({ policies: [] }), { minio: {} })).rejects.toThrow('admin:ServerInfo');
   });
 
@@ -93,7 +93,7 @@ describe('MinIO with LDAP', () => {
   });
 });
 
-describe('the caller', () => {
+describe('the caller who applies a file', () => {
   const FROM_OFFICE = { ...MANAGE, Condition: { IpAddress: { 'aws:SourceIp': ['192.0.2.0/24'] } } };
   const ADMIN = {
     policies: { manage: policyOf(MANAGE), spare: policyOf(MANAGE) },
@@ -139,7 +139,7 @@ describe('the caller', () => {
       { ...ann({ policies: ['manage', 'deny'] }), ...group({ members: ['ann'] }) },
     ],
     ['a group of ann would be disabled', 'user', {}, group({ members: ['ann'], status: 'disabled' })],
-  ])('is not locked out: %s (%s)', async (reason, caller, server, file) => {
+  ])('is protected from locking themselves out by a refusal: %s (caller: %s)', async (reason, caller, server, file) => {
     await expect(planAs(caller, server, file)).rejects.toThrow(`whose credentials apply it: ${reason}`);
   });
 
@@ -195,7 +195,7 @@ describe('the caller', () => {
     ['restrict its key to the admin API', 'key', ownKey(), key({ policy: policyOf(MANAGE) })],
     ['change a policy without admin actions', 'ldap', {}, named('read', WRITE)],
     ['change any policy', 'root', {}, named('manage', READ)],
-  ])('may %s (%s)', async (_, caller, server, file) => {
+  ])('may %s (caller: %s)', async (_, caller, server, file) => {
     expect((await planAs(caller, server, file)).changes).toHaveLength(1);
   });
 });

@@ -145,7 +145,7 @@ describe('the comparison', () => {
   });
 });
 
-describe('the requests', () => {
+describe('the admin requests that apply a file', () => {
   const CREATE_KEY = 'accessKeys.create {accessKey=KEY secretKey=key-secret targetUser=ann}';
 
   it.each<[string, Export, object, string[]]>([
@@ -289,7 +289,7 @@ describe('the requests', () => {
         CREATE_KEY,
       ],
     ],
-  ])('for %s', async (_, server, file, requests) => {
+  ])('are the expected ones, in order, for %s', async (_, server, file, requests) => {
     const made = await requestsOf(server, file);
     expect(made.map((request) => request.replace(/(?<=in-progress) \[Deny.*/, ''))).toEqual(requests);
   });
@@ -369,7 +369,7 @@ describe('the requests', () => {
   });
 });
 
-describe('a hold', () => {
+describe('the temporary deny-all policy (hold) for a user', () => {
   const JOIN = group({ members: ['ann'], policies: ['write'] });
 
   it.each<[string, boolean, Export, object]>([
@@ -434,7 +434,7 @@ describe('a hold', () => {
       { ...ann({ policies: [] }), ...group({ status: 'enabled' }) },
     ],
     ['a group gets a policy while it is left', true, team(''), group({ members: [], policies: ['write'] })],
-  ])('when %s: %s', async (_, isHeld, server, file) => {
+  ])('is decided correctly when %s (needed: %s)', async (_, isHeld, server, file) => {
     expect((await planOf(server, file)).warnings).toEqual(
       isHeld ? [`All requests of user ann are denied until the run ends, by the policy ${HOLD_POLICY}.`] : [],
     );

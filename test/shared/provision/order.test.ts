@@ -109,7 +109,7 @@ async function statesBetween(before: State, after: State, random: Random): Promi
   return states;
 }
 
-it('grants no access in between, and finishes from any interruption', async () => {
+it('applying a file grants no unintended access between its steps, and a new run finishes after any interruption', async () => {
   const seed = process.env['MTS_TEST_SEED'];
   const random = new Random(seed ?? '1');
   let before = emptyState();

@@ -114,7 +114,7 @@ describe('a disabled user of a MinIO site', () => {
   });
 
   it.each([[['write']], [['read', 'deny']]])(
-    'is not enabled while a key would exceed %j on the peers',
+    'is not enabled with the policies %j while an access key of that user could have more permissions on the peers',
     async (policies) => {
       const file = ann({ status: 'enabled', policies });
       await expect(planOf({ ...DISABLED, ...ownKey() }, file, options)).rejects.toThrow('access key KEY');
@@ -133,7 +133,7 @@ it.each([
   ['Deny', 'Resource', '*secret*'],
   ['Allow', 'NotResource', '*secret*'],
   ['Allow', 'Resource', 'secret*'],
-])('gives MinIO the reading of a leading wildcard that grants less: %s with %s', (Effect, field, pattern) => {
+])('sends MinIO the stricter interpretation of a leading wildcard: %s with %s', (Effect, field, pattern) => {
   const { Statement } = minioPolicy(policyOf({ Effect, Action: 's3:GetObject', [field]: '*secret*' }), false);
   expect(Statement).toMatchObject([{ [field]: [`arn:aws:s3:::${pattern}`] }]);
 });

@@ -113,7 +113,7 @@ it.each<[string, object[], object[], object[]]>([
   ['widens a prefix', [rule('a', 'a/b/', 30)], [rule('a', 'a/', 30)], [rule('a', 'a/b/', 30)]],
   ['widens a prefix and lengthens its rule', [rule('a', 'a/b/', 30)], [rule('a', 'a/', 365)], []],
 ])(
-  'a start with an edit that %s expires only what both the server and the file expire',
+  "a start with a lifecycle edit that %s expires only the objects that both the stored rules and the file's rules expire",
   async (_, before, wanted, kept) => {
     const { isAsked, settings } = await started({ lifecycle: { Rules: before } }, { lifecycle: { Rules: wanted } });
     expect(isAsked).toBe(true);

@@ -19,7 +19,7 @@ function measure(
   return meter.add(clusterState({ ...responses, nowMs: 0 }), responses.info.servers, seconds * 1000);
 }
 
-it('measures growth without parity, and takes neither a rebuild nor an outage for it', () => {
+it('measures the growth of stored data without parity, and does not mistake a rebuild or an outage for growth', () => {
   const meter = new CapacityMeter();
   expect(measure(meter, 0, [100, 100, 100, 100, 100, 0])).toMatchObject({
     usedBytes: 300,

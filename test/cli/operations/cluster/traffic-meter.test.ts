@@ -18,7 +18,7 @@ it('the traffic of a server that updates its counters every ten seconds is smoot
   expect(perSecond.slice(31)).toEqual(Array<number>(10).fill(0));
 });
 
-it('the first traffic sample of such a server is not overstated', () => {
+it('the first traffic sample of a server with delayed counters is not overstated', () => {
   const meter = new TrafficMeter();
   expect(
     [0, 0, 0, 50].map(

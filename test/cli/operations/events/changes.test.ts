@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Changes } from '../../../../src/cli/operations/events/changes.js';
 
-it('releases a file when it is idle, and a file that is never idle after five seconds', () => {
+it('reports a changed file once it is idle, and a file that keeps changing after five seconds', () => {
   const changes = new Changes(() => {});
   const taken: unknown[] = [];
   changes.add('once', 0);
@@ -15,13 +15,13 @@ it('releases a file when it is idle, and a file that is never idle after five se
   ]);
 });
 
-it('records a gap instead of an unbounded number of names', () => {
+it('records that events were missed instead of keeping an unbounded number of changed names', () => {
   const changes = new Changes(() => {});
   for (let index = 0; index < 20_000; index += 1) changes.add(String(index), 0);
   expect([changes.take(1_000).length, changes.takeGap(), changes.takeGap()]).toEqual([10_000, true, false]);
 });
 
-it('wakes its reader for the first name and for a gap, and says how long it may wait', () => {
+it('wakes its reader at the first changed name and after missed events, and says how long the reader may wait', () => {
   let wakes = 0;
   const changes = new Changes(() => wakes++);
   const steps = [() => {}, () => changes.add('a', 0), () => changes.add('b', 0), () => changes.addGap()];

@@ -27,7 +27,10 @@ describe('event records from servers', () => {
     ]);
   });
 
-  it.each(['', ' ', '{"Records":null}', 'broken', '{"Records":[{}]}', 'null', '[]'])('ignore %j', (line) => {
-    expect(parseEvents(line)).toEqual([]);
-  });
+  it.each(['', ' ', '{"Records":null}', 'broken', '{"Records":[{}]}', 'null', '[]'])(
+    'are ignored if they are empty or malformed: %j',
+    (line) => {
+      expect(parseEvents(line)).toEqual([]);
+    },
+  );
 });

@@ -20,7 +20,7 @@ function watched(entries: string) {
 it.each([
   ['ENOSPC', true],
   ['EACCES', false],
-])('if a watch fails with %s, polls the directory after one warning: %s', async (code, isPolled) => {
+])('decides whether to warn once and poll a directory whose watch fails with %s: %s', async (code, isPolled) => {
   const { changes, warn, source, watch } = watched('s/');
   watch.mockImplementation(() => {
     throw Object.assign(new Error(code), { code });
@@ -63,7 +63,7 @@ it.each([
   [s3Error(403, 'Denied'), true],
   [new ConnectionError('reset', 'ECONNRESET', undefined), true],
   [new Error('bug'), false],
-])('after the subscription to a server has failed with %s, polls it: %s', async (error, isPolled) => {
+])('decides whether to poll a server whose event subscription has failed with %s: %s', async (error, isPolled) => {
   const open = vi.spyOn(EventStream, 'open').mockRejectedValue(error);
   onTestFinished(() => open.mockRestore());
   const source = new WatchedServer(new Scene().x.at('b'), new Changes(() => {}), new AbortController().signal);

@@ -24,7 +24,7 @@ it.each<[Partial<LifecycleRule>, { count?: number; hasOlder?: boolean; updatedAt
   [{ deleteMarkerDays: 2 }, {}, true],
   [{ deleteMarkerDays: 3 }, {}, false],
 ])(
-  'the rule %j, with %j, may have removed the version of two days ago: %s',
+  'decides whether the lifecycle rule %j, with %j, may have removed a version that was current two days ago: %s',
   (own, { updatedAt, ...history }, expected) => {
     const rules = [{ isEnabled: true, filter: { tags: [] }, ...own } as LifecycleRule];
     const found = expiringRule(

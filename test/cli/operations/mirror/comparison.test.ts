@@ -59,7 +59,7 @@ describe('a comparison', () => {
     }
   });
 
-  it('takes a name that is not UTF-8 for a difference, and reports an unreadable directory once', async () => {
+  it('treats a name that is not UTF-8 as a difference, and reports an unreadable directory once', async () => {
     const scene = new Scene('s/d/ t/d/a t/d/b u/');
     for (const side of ['s/', 'u/']) writeFileSync(Buffer.concat([Buffer.from(scene.path(side)), Buffer.of(0xff)]), '');
     expect([await compare(scene, 'u t/none'), await compare(scene, 't/none u')]).toEqual(['\uFFFDff:5', '\uFFFDff:6']);
@@ -90,7 +90,7 @@ describe('a comparison', () => {
     [131_073, '', 0],
     [131_073, '-2', 1],
   ])(
-    'reads objects of %i bytes whose MD5 ETags differ, with the suffix "%s", %i times',
+    'of two objects of %i bytes with different MD5 ETags (ETag suffix "%s") needs %i downloads',
     async (size, suffix, count) => {
       const scene = new Scene();
       scene.x.set('b/k', Buffer.alloc(size), { etag: '0'.repeat(32) });
@@ -101,7 +101,7 @@ describe('a comparison', () => {
   );
 
   it.each(['opaque', `${'0'.repeat(32)}-9`])(
-    'reads an object whose ETag %s does not follow from the file',
+    'downloads an object whose ETag %s cannot be computed from the file',
     async (etag) => {
       const scene = new Scene('s/k');
       scene.x.set('b/k', '1', { etag });
@@ -114,7 +114,7 @@ describe('a comparison', () => {
     ['is removed', (scene) => fs.rmSync(scene.path('s/k'))],
     ['becomes a directory', (scene) => (fs.rmSync(scene.path('s/k')), scene.add('s/k/'))],
     ['has a counterpart that is replaced', ({ x }) => x.set('b/k', '1', { etag: 'other' })],
-  ])('proves nothing about a file that %s after the listing, and caches nothing', async (_, change) => {
+  ])('does not report a file as equal, or cache it, if it %s after the listing', async (_, change) => {
     const [scene, known] = [new Scene('s/k'), KnownPairs.inMemory()];
     scene.x.set('b/k', '1', { etag: 'opaque' });
     const [source, target] = [scene.at('s'), scene.at('x/b')];
@@ -164,13 +164,13 @@ describe('a comparison', () => {
     [s3Error(403, 'Denied'), true, /reported `a` cannot be read/],
     [s3Error(503, 'SlowDown'), false, /^!SlowDown/],
     [REFUSED, true, /^!refused/],
-  ])('that fails with %s (strict: %s) gives %s', async (error, isStrict, expected) => {
+  ])('whose download fails with %s (strict: %s) has the result %s', async (error, isStrict, expected) => {
     const scene = new Scene('s/a x/b/a=2');
     vi.spyOn(scene.x, 'get').mockRejectedValue(error);
     expect(await compare(scene, 's x/b', isStrict ? { isStrict } : {})).toMatch(matching(expected));
   });
 
-  it('caches pairs until a complete run has not seen them', async () => {
+  it('keeps a pair of equal entries in its cache until a complete run no longer sees them', async () => {
     const scene = new Scene();
     const open = (): Promise<KnownPairs> => KnownPairs.open(scene.config, scene.at('s'), scene.at('t'));
     const names = Array.from({ length: 1100 }, (_, index) => String(index));
@@ -223,19 +223,25 @@ it.each([
   ['12', true],
   ['13', false],
   ['123', false],
-])('takes the object %s for the beginning of the file 123: %s', async (content, isPrefix) => {
-  const scene = new Scene(`s/k=123 x/b/k=${content}`);
-  const [source, target] = [scene.at('s'), scene.at('x/b')];
-  const [from, to] = await Promise.all(
-    [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
-  );
-  const comparison = new ContentComparison(source, target, KnownPairs.inMemory(), scene.context());
-  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3000);
-  onTestFinished(() => now.mockRestore());
-  const get = vi.spyOn(scene.x, 'get');
-  expect([await comparison.isPrefix(from!, to!), await comparison.isPrefix(from!, to!)]).toEqual([isPrefix, isPrefix]);
-  expect(get.mock.calls).toHaveLength(content === '123' ? 0 : 1 + +isPrefix);
-});
+])(
+  'decides whether an object with the content %s is a truncated copy of a file with the content 123: %s',
+  async (content, isPrefix) => {
+    const scene = new Scene(`s/k=123 x/b/k=${content}`);
+    const [source, target] = [scene.at('s'), scene.at('x/b')];
+    const [from, to] = await Promise.all(
+      [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
+    );
+    const comparison = new ContentComparison(source, target, KnownPairs.inMemory(), scene.context());
+    const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3000);
+    onTestFinished(() => now.mockRestore());
+    const get = vi.spyOn(scene.x, 'get');
+    expect([await comparison.isPrefix(from!, to!), await comparison.isPrefix(from!, to!)]).toEqual([
+      isPrefix,
+      isPrefix,
+    ]);
+    expect(get.mock.calls).toHaveLength(content === '123' ? 0 : 1 + +isPrefix);
+  },
+);
 
 it.each([
   ['ab', ''],

@@ -145,7 +145,7 @@ const cases = Array.from({ length: scaled(1, 10) }, (_, index) => FIRST_SEED + i
 );
 
 it.concurrent.for(cases)(
-  'reaches the state of the source: $kinds, seed $seed',
+  'mirror --watch makes the target equal to the source after random changes and outages: $kinds, seed $seed',
   { timeout: 600_000 },
   async (each, context) => {
     const id = `${each.kinds.replace(' ', '-')}-${each.seed}`;

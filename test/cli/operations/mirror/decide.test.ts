@@ -77,7 +77,7 @@ it.each<[Partial<Facts>, Decision]>([
   [{ origin: 'initial', watchesFiles: true, overwrite: 'never', isFragment: true }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],
   [{ isFragment: true }, 'conflict'],
-])('with %j, the decision is %s', (facts, decision) => {
+])('for a pair of entries with the facts %j, mirror decides: %s', (facts, decision) => {
   expect(decide({ ...LISTED, ...COSTLY, ...facts })).toBe(decision);
 });
 
@@ -90,8 +90,11 @@ it.each<[Partial<Facts>, string]>([
   [{ overwrite: 'older' }, 'isWritable hasSameContent isTargetNewer'],
   [{ ...ALL, origin: 'growing' }, 'isWritable hasSameContent'],
   [{ watchesFiles: true }, 'isWritable hasSameContent isFragment'],
-])('with %j, determines only the costly facts "%s"', async (facts, expected) => {
-  const asked: string[] = [];
-  await decideWith({ ...LISTED, ...facts }, (fact) => (asked.push(fact), COSTLY[fact]));
-  expect(asked.join(' ')).toBe(expected);
-});
+])(
+  'for a pair of entries with the facts %j, mirror looks up only these expensive facts: "%s"',
+  async (facts, expected) => {
+    const asked: string[] = [];
+    await decideWith({ ...LISTED, ...facts }, (fact) => (asked.push(fact), COSTLY[fact]));
+    expect(asked.join(' ')).toBe(expected);
+  },
+);

@@ -96,25 +96,28 @@ it.each<[string, string, Options, string | RegExp, string?]>([
     /^!t\(The entries that the source lacks are kept.* !t\/a\(.*is unchanged/,
     'k s/a=2 t/a t/e',
   ],
-])('with %s, mirrors %s with %j as its dry run says', async (entries, route, options, expected, after) => {
-  const scene = new Scene(entries);
-  const before = scene.state;
-  const [dry, real] = [new TransferTotals(), new TransferTotals()];
-  expect(await mirror(scene, route, { ...options, isDryRun: true }, dry)).toMatch(matching(expected));
-  expect(scene.state).toBe(before);
-  const events = await mirror(scene, route, options, real);
-  expect(events).toMatch(matching(expected));
-  expect([dry, scene.state]).toEqual([real, after ?? scene.state]);
-  const count = (pattern: RegExp): number => events.match(pattern)?.length ?? 0;
-  expect(real).toMatchObject({
-    doneCount: count(/\+[\w/]+/g),
-    removedCount: count(/ ?(?<![\w-])-(?:[xy]\/\S+|t\/\S*\w(?!\S))/g),
-    conflictCount: count(/~/g),
-    failedCount: count(/[!~]/g),
-  });
-  for (const [, name] of events.matchAll(/(?:^| )-(\S+)/g))
-    expect(scene.state.split(' ').includes(name!) || existsSync(scene.path(name!))).toBe(false);
-});
+])(
+  'a real run does what its dry run predicts (entries: %s, source and target: %s, options: %j)',
+  async (entries, route, options, expected, after) => {
+    const scene = new Scene(entries);
+    const before = scene.state;
+    const [dry, real] = [new TransferTotals(), new TransferTotals()];
+    expect(await mirror(scene, route, { ...options, isDryRun: true }, dry)).toMatch(matching(expected));
+    expect(scene.state).toBe(before);
+    const events = await mirror(scene, route, options, real);
+    expect(events).toMatch(matching(expected));
+    expect([dry, scene.state]).toEqual([real, after ?? scene.state]);
+    const count = (pattern: RegExp): number => events.match(pattern)?.length ?? 0;
+    expect(real).toMatchObject({
+      doneCount: count(/\+[\w/]+/g),
+      removedCount: count(/ ?(?<![\w-])-(?:[xy]\/\S+|t\/\S*\w(?!\S))/g),
+      conflictCount: count(/~/g),
+      failedCount: count(/[!~]/g),
+    });
+    for (const [, name] of events.matchAll(/(?:^| )-(\S+)/g))
+      expect(scene.state.split(' ').includes(name!) || existsSync(scene.path(name!))).toBe(false);
+  },
+);
 
 it('counts skipped entries, backups and removals, and copies a file after the directory in its way is removed', async () => {
   const [scene, totals] = [new Scene('s/a s/b=22 s/broken>none s/c t/a t/b/d t/c=2'), new TransferTotals()];
@@ -145,13 +148,13 @@ it.each([
   expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([false, error === REFUSED && !isSkippingErrors]);
 });
 
-it('keeps an extra whose backup fails', async () => {
+it('keeps a target entry that the source lacks if its backup fails', async () => {
   const scene = new Scene('s/a t/a t/e k');
   expect(await mirror(scene, 's t', { ...REMOVE, backup: 'k' })).toMatch(/^!t\/e\(.*is unchanged/);
   expect(scene.state).toBe('k s/a t/a t/e');
 });
 
-it('counts a conflict as failed, and removes more than one request takes', async () => {
+it('counts a conflict as a failure, and removes more objects than fit in one delete request', async () => {
   const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');
@@ -212,14 +215,17 @@ it.each([
   ['darwin', 't', /^!t\/a\(.*another spelling.*\) \+t\/b$/],
   ['darwin', 'x/b', '+x/b/a +x/b/b'],
   ['linux', 't', '+t/a +t/b'],
-])('on %s, copies to %s a name that exists in another case: %s', async (platform, target, expected) => {
-  const scene = new Scene('s/a s/b t/');
-  const system = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
-  const conflicts = vi.spyOn(ExactNames.prototype, 'conflictIn');
-  conflicts.mockImplementation((name) => (name === 'a' ? 'A' : undefined));
-  onTestFinished(() => [system, conflicts].forEach((spy) => spy.mockRestore()));
-  expect(await mirror(scene, `s ${target}`)).toMatch(matching(expected));
-});
+])(
+  'on %s, mirroring to %s refuses a name that exists there in another letter case only if they would collide: %s',
+  async (platform, target, expected) => {
+    const scene = new Scene('s/a s/b t/');
+    const system = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
+    const conflicts = vi.spyOn(ExactNames.prototype, 'conflictIn');
+    conflicts.mockImplementation((name) => (name === 'a' ? 'A' : undefined));
+    onTestFinished(() => [system, conflicts].forEach((spy) => spy.mockRestore()));
+    expect(await mirror(scene, `s ${target}`)).toMatch(matching(expected));
+  },
+);
 
 it.each<[string, (scene: Scene) => unknown, string | RegExp]>([
   [
@@ -239,7 +245,7 @@ it.each<[string, (scene: Scene) => unknown, string | RegExp]>([
     ({ y }) => vi.spyOn(y, 'delete').mockResolvedValue({ key: 'z', error: { code, message: '' } } as never),
     code === 'Locked' ? '!y/b/z(Locked)' : '-y/b/z',
   ]),
-])('reports a removal if %s', async (_, change, expected) => {
+])('reports an entry instead of removing it if %s', async (_, change, expected) => {
   const scene = new Scene('x/b/a y/b/a y/b/z');
   change(scene);
   expect(await mirror(scene, 'x/b y/b', REMOVE)).toMatch(matching(expected));
@@ -254,15 +260,18 @@ it.each<[string, string, Options, RegExp?]>([
   ['s x/b/t', 'x/b/tt', {}],
   ['s x/b/t', 'x', {}, /in a bucket/],
   ['s x/b/t', 'x/none', {}, /NoSuchBucket/],
-])('mirroring %s, checks the backup directory "%s" with %j', async (route, backup, options, failure) => {
-  const scene = new Scene('s/ t/');
-  const [source, target] = route.split(' ').map((name) => scene.at(name));
-  const result = await checkBackupDir(source!, target!, optionsOf(scene, { ...options, backup })).then(
-    () => '',
-    String,
-  );
-  expect(result).toMatch(failure ?? /^$/);
-});
+])(
+  'a mirror of %s accepts or refuses the backup directory "%s" with the options %j',
+  async (route, backup, options, failure) => {
+    const scene = new Scene('s/ t/');
+    const [source, target] = route.split(' ').map((name) => scene.at(name));
+    const result = await checkBackupDir(source!, target!, optionsOf(scene, { ...options, backup })).then(
+      () => '',
+      String,
+    );
+    expect(result).toMatch(failure ?? /^$/);
+  },
+);
 
 it.each<[string, Options, string, number]>([
   ['x', { excludeBuckets: ['e'], exclude: ['d/*'] }, 'b +c', 2],
@@ -270,14 +279,17 @@ it.each<[string, Options, string, number]>([
   ['x/c', {}, '', 1],
   ['s', {}, '+c', 2],
   ['s', { followsLinks: true }, '+c +to', 3],
-])('creates the buckets of %s with %j', async (source, options, expected, count) => {
-  const scene = new Scene('x/c/a x/d/a x/e/a s/c/ s/f s/lost+found/ s/to>c');
-  const buckets = mirrorBuckets(scene.at(source), scene.y.at(''), optionsOf(scene, options), '');
-  expect([await scene.list(buckets, ({ name, isNew }) => (isNew ? '+' : '') + name), scene.y.buckets.size]).toEqual([
-    expected,
-    count,
-  ]);
-});
+])(
+  'mirroring the buckets of %s with the options %j creates those that are selected and missing',
+  async (source, options, expected, count) => {
+    const scene = new Scene('x/c/a x/d/a x/e/a s/c/ s/f s/lost+found/ s/to>c');
+    const buckets = mirrorBuckets(scene.at(source), scene.y.at(''), optionsOf(scene, options), '');
+    expect([await scene.list(buckets, ({ name, isNew }) => (isNew ? '+' : '') + name), scene.y.buckets.size]).toEqual([
+      expected,
+      count,
+    ]);
+  },
+);
 
 describe('a bucket that is created like its source', () => {
   const LOCK = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>%</ObjectLockConfiguration>';
@@ -291,25 +303,28 @@ describe('a bucket that is created like its source', () => {
     [UNSUPPORTED, UNSUPPORTED, undefined, 'plain'],
     [UNSUPPORTED, '{}', DENIED, 'plain policy deleted !Denied'],
     [DENIED, '{}', undefined, '!Denied'],
-  ])('gets its object lock and policy, or does not stay (%#)', async (lock, policy, failure, expected) => {
-    const [scene, calls] = [new Scene('x/c/a'), [] as string[]];
-    const record = (call: string): Promise<unknown> => Promise.resolve(calls.push(call));
-    const answer = (text: string | Error): Promise<object> =>
-      text instanceof Error ? Promise.reject(text) : Promise.resolve({ body: responseBody([Buffer.from(text)]) });
-    Object.assign(scene.x, { request: ({ query }: { query: object }) => answer('policy' in query ? policy : lock) });
-    Object.assign(scene.y, {
-      createBucket: (_: string, { withLock }: { withLock: boolean }) => record(withLock ? 'locked' : 'plain'),
-      deleteBucket: () => record('deleted'),
-      request: ({ query }: { query: object }) => record(Object.keys(query)[0]!).then(() => answer(failure ?? '')),
-    });
-    const options = optionsOf(scene, {});
-    const preserving = { ...options, transfer: { ...options.transfer, isPreserving: true } };
-    for await (const { error } of mirrorBuckets(scene.at('x'), scene.y.at(''), preserving, ''))
-      if (error instanceof Error) calls.push(`!${error.message}`);
-    expect(calls.join(' ')).toBe(expected);
-  });
+  ])(
+    "gets the source's object lock and policy, or is removed again (case %#)",
+    async (lock, policy, failure, expected) => {
+      const [scene, calls] = [new Scene('x/c/a'), [] as string[]];
+      const record = (call: string): Promise<unknown> => Promise.resolve(calls.push(call));
+      const answer = (text: string | Error): Promise<object> =>
+        text instanceof Error ? Promise.reject(text) : Promise.resolve({ body: responseBody([Buffer.from(text)]) });
+      Object.assign(scene.x, { request: ({ query }: { query: object }) => answer('policy' in query ? policy : lock) });
+      Object.assign(scene.y, {
+        createBucket: (_: string, { withLock }: { withLock: boolean }) => record(withLock ? 'locked' : 'plain'),
+        deleteBucket: () => record('deleted'),
+        request: ({ query }: { query: object }) => record(Object.keys(query)[0]!).then(() => answer(failure ?? '')),
+      });
+      const options = optionsOf(scene, {});
+      const preserving = { ...options, transfer: { ...options.transfer, isPreserving: true } };
+      for await (const { error } of mirrorBuckets(scene.at('x'), scene.y.at(''), preserving, ''))
+        if (error instanceof Error) calls.push(`!${error.message}`);
+      expect(calls.join(' ')).toBe(expected);
+    },
+  );
 
-  it('is known to the rest of a dry run', async () => {
+  it('is treated as existing for the rest of a dry run', async () => {
     const scene = new Scene('x/c/a');
     const options = optionsOf(scene, { isDryRun: true });
     await scene.list(mirrorBuckets(scene.at('x'), scene.y.at(''), options, ''), String);
@@ -317,7 +332,7 @@ describe('a bucket that is created like its source', () => {
   });
 });
 
-it('lists a changed object from its HEAD, and neither an excluded bucket nor the pages of an excluded prefix', async () => {
+it('a watch looks up a changed object with HEAD, and lists neither an excluded bucket nor an excluded prefix', async () => {
   const scene = new Scene('x/b/a x/b/skip/1 x/b/skip/2 x/b/skip/3 x/c/a');
   const { listObjects } = scene.x;
   const list = vi
@@ -339,7 +354,7 @@ it('lists a changed object from its HEAD, and neither an excluded bucket nor the
   expect(await scene.list(listNames(scene.at('x/b'), ['a'], signal, filter), describeEntry)).toMatch(/^!refused/);
 });
 
-it('estimates the copies after a name by their sizes', async () => {
+it('estimates the copies that remain after a given name by comparing only sizes', async () => {
   const scene = new Scene('s/a s/b s/c=2 s/d=22 t/c t/d t/e');
   const items = estimateCopies({ source: scene.at('s'), target: scene.at('t'), options: optionsOf(scene, BOTH) }, 'a');
   expect(await scene.list(items, ({ name }) => name)).toBe('b d');
@@ -352,7 +367,7 @@ it.each<[string, Error | object | undefined, string]>([
   ['x/b', s3Error(403, 'Denied'), 'a d/e'],
   ['x/b', s3Error(405, ''), 'd/e'],
   ['x/b', s3Error(500, 'Failed'), '!Failed'],
-])('lists changed names in %s once each, if HEAD gives %j', async (side, head, expected) => {
+])('lists each changed name in %s once if HEAD responds with %j', async (side, head, expected) => {
   const scene = new Scene('s/a s/d/e s/skip/f s/to>d x/b/a x/b/d/e x/b/skip/f');
   if (head)
     vi.spyOn(scene.x, 'head').mockImplementation(() =>

@@ -125,7 +125,7 @@ const keys = async (): Promise<string[]> => (await s3.listObjects(bucket)).entri
 
 describe('contents are compared, not clocks', () => {
   it.each([-30 * HOUR_S, -HOUR_S, 0, HOUR_S, 30 * HOUR_S])(
-    'a file of the same size is mirrored again when its clock is %d s off, both ways',
+    'a changed file of the same size is mirrored again, in both directions, if its time is %d s off',
     async (skewS) => {
       const at = Date.now() / 1000 + skewS;
       file('src/f', 'old');

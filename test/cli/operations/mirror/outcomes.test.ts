@@ -1,4 +1,7 @@
-/** The names that a mirror does not make equal, and what that means for its removals and backups. */
+/**
+ * The names that a mirror does not make equal, and the effect on its removals and backups. An "extra" is an entry of
+ * the target that the source lacks.
+ */
 import {
   chmodSync,
   readdirSync,
@@ -33,7 +36,7 @@ function beforeCopies(scene: Scene, change: () => unknown): void {
   vi.spyOn(scene.x, 'get').mockImplementation((...call) => (once(), get(...call)));
 }
 
-it('removes an extra although a skipped file has the same content', async () => {
+it('removes a target entry that the source lacks although a skipped source file has the same content', async () => {
   const scene = new Scene('s/new=ab t/new t/old=ab');
   expect(await mirror(scene, 's t', { ...REMOVE, isKeepingExisting: true })).toBe('-t/old');
 });
@@ -43,7 +46,7 @@ describe('a file that vanishes before its copy', () => {
     ['s/a s/tmp/b x/b/stale=22', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp'), { recursive: true })],
     ['s/a s/tmp/b x/b/stale', 's x/b', (scene: Scene) => rmSync(scene.path('s/tmp/b'))],
     ['x/b/a x/b/tmp y/b/stale=22', 'x/b y/b', (scene: Scene) => scene.x.objects.delete('b/tmp')],
-  ])('is no failure, and holds back no extra (%s)', async (entries, route, vanish) => {
+  ])('is not a failure, and does not prevent removals from the target (%s)', async (entries, route, vanish) => {
     const [scene, totals] = [new Scene(entries), new TransferTotals()];
     beforeCopies(scene, () => vanish(scene));
     expect(await mirror(scene, route, BOTH, totals)).toMatch(/^[^!]*-.\/b\/stale$/);
@@ -60,7 +63,7 @@ describe('a file that vanishes before its copy', () => {
 describe('--ignore-errors', () => {
   const IGNORING = { ...BOTH, isIgnoringErrors: true, followsLinks: true };
 
-  it('removes after a failed copy, except below its name, and counts only those for --max-delete', async () => {
+  it('still removes extra entries after a failed copy, except below the failed name, and counts only real removals for --max-delete', async () => {
     const scene = new Scene('s/a s/b x/b/a/old x/b/a.rclonelink x/b/ab x/b/b');
     vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(403, 'Denied'));
     expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(The entries that the source lacks are kept[^-]*$/);
@@ -74,7 +77,7 @@ describe('--ignore-errors', () => {
     expect(await mirror(scene, 's x/b', IGNORING)).toBe('-x/b/z ?s/d/ ?s/m');
   });
 
-  it('removes after a full target too', async () => {
+  it('still removes extra entries after the target was full', async () => {
     const scene = new Scene('s/a x/b/z');
     vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
     expect(await mirror(scene, 's x/b', { ...IGNORING, isSkippingErrors: true })).toContain('-x/b/z');
@@ -94,7 +97,7 @@ describe('filters and removals', () => {
     },
   );
 
-  it('removes the other extras only if the copy that had to wait for a removal succeeds', async () => {
+  it('if a copy needs a removal first, the other extra entries are removed only if that copy succeeds', async () => {
     const cleared = new Scene('s/d t/d/a t/z');
     expect(await mirror(cleared, 's t', BOTH)).toBe('+t/d -t/d/ -t/d/a -t/z');
     expect(await mirror(new Scene('s/d/a t/d'), 's t', BOTH)).toBe('+t/d/a -t/d');
@@ -104,7 +107,7 @@ describe('filters and removals', () => {
     );
   });
 
-  it('keeps a deeper name that an exclusion at the top would protect in other tools, and does not count it', async () => {
+  it('keeps and reports a nested name that an --exclude for the top level would protect in other tools, and does not count it for --max-delete', async () => {
     const scene = new Scene('s/a t/a t/top.db t/d/top.db t/d/x.log t/stop.db');
     expect(await mirror(scene, 's t', { ...REMOVE, exclude: ['top.db', '*.log'], deleteMax: 1 })).toMatch(
       /^!t\/d\/top.db\(.*--exclude 'top.db' matches only at the top.*\) -t\/stop.db$/,
@@ -115,12 +118,15 @@ describe('filters and removals', () => {
     ['etc/', ['etc/'], false],
     ['var/ empty/', ['var/'], true],
     ['etc/ etc/a var/ var/log/ var/log/b', [], true],
-  ])('the list "%s" leaves out the contents of %j', async (names, unmatched, hasMatch) => {
-    const rules = new NameList();
-    for (const name of names.split(' ')) rules.add(name);
-    await mirror(new Scene('s/etc/a s/etc/other s/var/log/b s/empty/'), 's t', { rules });
-    expect([rules.unmatched(), rules.hasMatch]).toEqual([unmatched, hasMatch]);
-  });
+  ])(
+    'the file list "%s" reports the directories %j as having no listed contents',
+    async (names, unmatched, hasMatch) => {
+      const rules = new NameList();
+      for (const name of names.split(' ')) rules.add(name);
+      await mirror(new Scene('s/etc/a s/etc/other s/var/log/b s/empty/'), 's t', { rules });
+      expect([rules.unmatched(), rules.hasMatch]).toEqual([unmatched, hasMatch]);
+    },
+  );
 });
 
 describe('a target that appears after the listing', () => {
@@ -131,14 +137,17 @@ describe('a target that appears after the listing', () => {
     ['s x/b', 'x/b/b', {}, /^[^~!]*$/, 'x/b/a x/b/b'],
     ['s x/b', 'x/b/b=late', OVERWRITE, /^[^~!]*$/, 'x/b/a x/b/b x/c'],
     ['x/c t', 't/b=late', {}, /^[^~!]*$/, 't/b=late'],
-  ])('of %s, such as %s, is replaced only with --overwrite (%j)', async (route, late, options, events, state) => {
-    const scene = new Scene('s/a s/b x/c/a x/c/b');
-    beforeCopies(scene, () => scene.add(late));
-    expect([await mirror(scene, route, options), scene.state]).toEqual([
-      expect.stringMatching(events),
-      expect.stringContaining(state),
-    ]);
-  });
+  ])(
+    'of the mirror %s, such as %s, is replaced only with --overwrite (options: %j)',
+    async (route, late, options, events, state) => {
+      const scene = new Scene('s/a s/b x/c/a x/c/b');
+      beforeCopies(scene, () => scene.add(late));
+      expect([await mirror(scene, route, options), scene.state]).toEqual([
+        expect.stringMatching(events),
+        expect.stringContaining(state),
+      ]);
+    },
+  );
 
   it('is not replaced with a link by cp --no-overwrite', async () => {
     const scene = new Scene('x/b/l.rclonelink=elsewhere t/');
@@ -327,7 +336,7 @@ describe('--rewind', () => {
     expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
   });
 
-  it('has no doubt because the rules have changed since', async () => {
+  it("removes a newer key although the bucket's lifecycle rules were deleted after the rewind time", async () => {
     const headers = { 'x-minio-lifecycleconfig-updatedat': '19700101T000016Z' };
     const removed = Object.assign(s3Error(404, 'NoSuchLifecycleConfiguration'), { headers });
     expect(await mirror(versioned('x/b/a x/b/new', removed), 'x/b x/b', ROLLBACK)).toBe('-x/b/new');
@@ -356,7 +365,7 @@ describe('--rewind', () => {
   it.each([
     ['an object', { etag: 'e' }],
     ['a delete marker', Object.assign(s3Error(404, 'NoSuchKey'), { headers: { 'x-amz-delete-marker': 'true' } })],
-  ])('keeps the copy of %s that the server does not list', async (_, head) => {
+  ])("keeps the target's copy of %s that the source server does not list", async (_, head) => {
     const scene = versioned('x/b/a t/a t/d/hidden');
     vi.spyOn(scene.x, 'head').mockImplementation((_bucket, key) =>
       key === 'd/'
@@ -401,15 +410,18 @@ describe('a copy with --preserve', () => {
   it.each([
     ['retention or legal hold', HOLD, 'ObjectLock'],
     ['encryption', SSE, 'KMS'],
-  ])('that loses its %s is stored once, and fails in every run', async (property, headers, message) => {
-    const scene = refusing(headers, message);
-    for (const own of [{}, {}, OVERWRITE]) {
-      const events = await mirror(scene, 'x/b y/b', { ...PRESERVE, ...own, memoryDir: scene.config });
-      expect(events.match(new RegExp(`!y/b/.\\([^(]*does not keep the ${property}`, 'g'))).toHaveLength(2);
-      expect(scene.y.objects.get('b/b')![0]!.modifiedAt.getTime()).toBe(20_000);
-    }
-    expect(await mirror(scene, 'x/b y/b')).toBe('');
-  });
+  ])(
+    'whose %s the target refuses is stored once, and is reported as a failure in every run',
+    async (property, headers, message) => {
+      const scene = refusing(headers, message);
+      for (const own of [{}, {}, OVERWRITE]) {
+        const events = await mirror(scene, 'x/b y/b', { ...PRESERVE, ...own, memoryDir: scene.config });
+        expect(events.match(new RegExp(`!y/b/.\\([^(]*does not keep the ${property}`, 'g'))).toHaveLength(2);
+        expect(scene.y.objects.get('b/b')![0]!.modifiedAt.getTime()).toBe(20_000);
+      }
+      expect(await mirror(scene, 'x/b y/b')).toBe('');
+    },
+  );
 
   it('is encrypted by a later run with --overwrite', async () => {
     const scene = refusing(SSE, 'KMS');

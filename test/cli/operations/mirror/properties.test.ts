@@ -46,7 +46,7 @@ it.each([
   expect([await mirror(scene, route, options), head.mock.calls]).toEqual(['', []]);
 });
 
-it('sets a new mode of a file also after a dry run, and replaces a file that has another name', async () => {
+it('--preserve applies a new mode even after a run without it, and replaces a hard-linked file instead of changing its mode', async () => {
   const scene = untagged('t/a t/b t/plain x/b/plain');
   for (const key of ['b/a', 'b/b']) scene.x.set(key, '1', { headers: attributes(0o100600) });
   for (const name of ['t/a', 't/b']) chmodSync(scene.path(name), 0o644);
@@ -116,13 +116,16 @@ it.each<[Options, string]>([
   [{ ...BOTH, transfer: { ...PRESERVE.transfer, keepsNewer: true } }, '700 700'],
   [{ ...BOTH, transfer: COPY }, '700 700'],
   [{ ...BOTH, exclude: ['d/*'] }, '750 700'],
-])('with %j, leaves the target and its directory with the modes %s', async (options, expected) => {
-  const scene = new Scene('s/a s/d/a t/a t/d/a');
-  for (const name of ['s', 's/d']) chmodSync(scene.path(name), 0o750);
-  for (const name of ['t', 't/d']) chmodSync(scene.path(name), 0o700);
-  await mirror(scene, 's t', { ...PRESERVE, ...options });
-  expect(`${modeOf(scene, 't')} ${modeOf(scene, 't/d')}`).toBe(expected);
-});
+])(
+  "--preserve with the options %j leaves the target's root and subdirectory with the modes %s",
+  async (options, expected) => {
+    const scene = new Scene('s/a s/d/a t/a t/d/a');
+    for (const name of ['s', 's/d']) chmodSync(scene.path(name), 0o750);
+    for (const name of ['t', 't/d']) chmodSync(scene.path(name), 0o700);
+    await mirror(scene, 's t', { ...PRESERVE, ...options });
+    expect(`${modeOf(scene, 't')} ${modeOf(scene, 't/d')}`).toBe(expected);
+  },
+);
 
 it('stores a changed directory in its folder object, which it does not count as a copy or a removal', async () => {
   const scene = untagged('s/d/a s/e/a');
@@ -136,15 +139,18 @@ it('stores a changed directory in its folder object, which it does not count as 
 it.each([
   [{}, undefined, '755'],
   [{ rewindMs: 15_000 }, 'deleted', '700'],
-])('with %j, restores a directory without attributes that is %s with mode %s', async (options, state, mode) => {
-  const scene = untagged();
-  Object.assign(scene.x, { isVersioned: true, versioningState: () => Promise.resolve({ status: 'Enabled' }) });
-  scene.add('x/b/d/a');
-  if (state !== undefined) await scene.x.delete('b', 'd/a');
-  scene.add('usual/');
-  await mirror(scene, 'x/b t', { ...PRESERVE, ...options });
-  expect(modeOf(scene, 't/d')).toBe(mode === '755' ? modeOf(scene, 'usual') : mode);
-});
+])(
+  'with the options %j, restores a directory without stored attributes (state: %s) with the mode %s',
+  async (options, state, mode) => {
+    const scene = untagged();
+    Object.assign(scene.x, { isVersioned: true, versioningState: () => Promise.resolve({ status: 'Enabled' }) });
+    scene.add('x/b/d/a');
+    if (state !== undefined) await scene.x.delete('b', 'd/a');
+    scene.add('usual/');
+    await mirror(scene, 'x/b t', { ...PRESERVE, ...options });
+    expect(modeOf(scene, 't/d')).toBe(mode === '755' ? modeOf(scene, 'usual') : mode);
+  },
+);
 
 const ENCRYPTED = { headers: { 'x-amz-server-side-encryption': 'AES256' } };
 

@@ -61,7 +61,7 @@ describe('nothing is removed', () => {
     expect([await mirror(scene, 's x/b', BOTH), scene.x.contents]).toEqual([expect.stringMatching(/EIO/), ['b/z=1']]);
   });
 
-  it('if the lookup of an extra in the source fails', async () => {
+  it('if checking the source for an entry that only the target lists fails', async () => {
     const scene = new Scene('s/a x/b/a x/b/z');
     failing(scene, 'lstat', 's/z');
     expect(await mirror(scene, 's x/b', BOTH)).toMatch(/^!x\/b\(.*`z` could not be listed.* \?s\/z$/);
@@ -100,7 +100,7 @@ describe('a symbolic link', () => {
   });
 });
 
-it('fails a name if the time of its target cannot be read for --update', async () => {
+it('reports a failure for a name whose target time cannot be read for --update', async () => {
   const scene = new Scene('s/a=22 x/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(403, 'Denied'));
   expect(await mirror(scene, 's x/b', { ...OVERWRITE, transfer: { ...COPY, keepsNewer: true } })).toBe(

@@ -176,7 +176,7 @@ describe('mirror --versions', () => {
     expect(await run()).toContain('requires that versioning is enabled');
   });
 
-  it('keeps a null version beside another one of the target', async () => {
+  it("adds the source's null version without replacing a different null version of the target", async () => {
     await buckets('a=1 b=1', 'a=2', false);
     for (const side of ['from', 'into']) await s3.setVersioning(bucketOf(side), 'Enabled');
     await run();
@@ -204,7 +204,7 @@ describe('mirror --versions', () => {
   it.each([
     ['HEAD', false],
     ['the listing', true],
-  ])('sends a delete marker until %s shows it', async (_, isDenied) => {
+  ])('repeats a delete marker until %s of the target shows it', async (_, isDenied) => {
     await buckets('a=1 a-');
     const [request, head] = [s3.request.bind(s3), s3.head.bind(s3)];
     let sentCount = 0;

@@ -78,7 +78,7 @@ describe('a watch of a server', () => {
     expect([await change('b/c', '1'), await after(700), await change('b/d', '1')]).toEqual(['', '*+y/b/c', '+y/b/d']);
   });
 
-  it('counts removals until the next complete comparison', async () => {
+  it('counts removals against --max-delete until the next complete comparison', async () => {
     const scene = new Scene('x/b/a x/b/c x/b/z');
     const { change, after } = await watch(scene, 'x/b y/b', { ...REMOVE, deleteMax: 1 });
     expect([await change('b/a'), await change('b/c')]).toEqual(['-y/b/a', expect.stringContaining('nothing more')]);
@@ -224,7 +224,7 @@ describe('a watch of a directory', () => {
     return { first: await after(0), after, change, report, totals };
   }
 
-  it('overwrites its own copies and the beginnings of files, and nothing else', async () => {
+  it('without --overwrite, replaces only its own earlier copies and truncated copies of a file', async () => {
     const scene = new Scene('s/old s/log=12 x/b/log');
     const { first, change } = await watch(scene);
     expect([first, await change('new', '1'), await change('new', '2'), await change('old', '2')]).toEqual([
@@ -294,7 +294,7 @@ describe('a watch of a directory', () => {
     [true, '+x/b/silent'],
     [false, ''],
   ])(
-    'polls only if it follows links (%s), and reports and counts a skipped entry once',
+    'polls only if it follows symbolic links (%s), and reports and counts a skipped entry once',
     async (followsLinks, expected) => {
       const scene = new Scene('s/broken>none');
       const { first, after, totals } = await watch(scene, { followsLinks });

@@ -39,7 +39,7 @@ function below(keys: readonly string[], path: string): Tally {
   return { bytes: own.join('').length, objects: own.length, accuracy: 'exact' };
 }
 
-it('calls only correct sizes exact on generated trees, under errors, limits and cancellation', async () => {
+it('marks a folder size as exact only if it is correct, on generated trees with errors, limits and cancellation', async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const next = generator(seed);
     const random = (count: number): number => Math.floor(next() * count);

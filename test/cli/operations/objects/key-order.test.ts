@@ -55,11 +55,11 @@ it('passes on a sorted listing as it arrives, and looks at the siblings of a dir
   expect([await keysOf(entries), list.mock.calls.length]).toEqual([keys.slice(1), 8]);
 });
 
-it('refuses a key that precedes those it has passed on', async () => {
+it('refuses a key that sorts before keys that were already returned', async () => {
   await expect(keysOf(objectsInOrder(serverOf([...numbered('b', 1000), 'a']).listing))).rejects.toThrow('in key order');
 });
 
-it('passes on a listing whose siblings a policy hides', async () => {
+it('returns a listing unchanged if a policy denies listing the siblings of its prefix', async () => {
   const keys = numbered('site/', 1500);
   const { listing, list } = serverOf(keys);
   const allowed = list.getMockImplementation()!;

@@ -85,7 +85,7 @@ describe('the snapshot of a file', () => {
     ['grows', (path) => appendFileSync(path, 'd'), true, 'ok'],
     ['grows with another end', (path) => writeFileSync(path, 'abxd'), true, 'SourceChanged'],
     ['shrinks', (path) => truncateSync(path, 2), false, 'SourceChanged'],
-  ])('that %s is checked before the commit (%#)', async (_, change, mayGrow, expected) => {
+  ])('that %s is checked for changes before the copy is committed (case %#)', async (_, change, mayGrow, expected) => {
     const { path, source } = await opened('abc', mayGrow);
     change(path);
     expect(await outcomeOf(source.confirm([{ first: 0, last: 1, name: 'md5', hex: hash('md5', 'ab') }]))).toBe(
@@ -93,7 +93,7 @@ describe('the snapshot of a file', () => {
     );
   });
 
-  it('is not read short, after it is closed, or to the end of a long file that has grown', async () => {
+  it('fails on a short read and after it is closed, and stops early in a long file that has grown', async () => {
     const [short, closed, long] = [await opened('abc'), await opened('abc'), await opened('a'.repeat(MIB))];
     truncateSync(short.path, 2);
     appendFileSync(long.path, 'a');
@@ -194,22 +194,25 @@ describe('temporary files', () => {
     ['unknown', '', 600, 'mirror own'],
     ['running', '', 600, ''],
     ['running', '', 2 * 3600, 'mirror other own'],
-  ])('of an owner that is %s%s, idle for %i s, are removed by: %s', async (owner, mark, idleSeconds, expected) => {
-    const scene = new Scene('mirror/ other/ own/ new/');
-    const paths = ['mirror', 'other', 'own', 'new'].map((directory) => {
-      const path = temporaryPath(scene.path(`${directory}/f`)).replace(
-        /[^.]+\.part\.mts$/,
-        `${TAGS[owner]}${mark}.part.mts`,
-      );
-      writeFileSync(path, '');
-      utimesSync(path, 0, Date.now() / 1000 - idleSeconds);
-      return [directory, path] as const;
-    });
-    await removeTemporaries([paths[0]![1], scene.path('none')]);
-    for (const target of ['other/g', 'own/f', 'new/f'])
-      await removeLeftovers(scene.path(target), target === 'new/f', 0);
-    expect(paths.flatMap(([directory, path]) => (existsSync(path) ? [] : directory)).join(' ')).toBe(expected);
-  });
+  ])(
+    'whose process is %s%s and that were idle for %i s are removed by these kinds of run: %s',
+    async (owner, mark, idleSeconds, expected) => {
+      const scene = new Scene('mirror/ other/ own/ new/');
+      const paths = ['mirror', 'other', 'own', 'new'].map((directory) => {
+        const path = temporaryPath(scene.path(`${directory}/f`)).replace(
+          /[^.]+\.part\.mts$/,
+          `${TAGS[owner]}${mark}.part.mts`,
+        );
+        writeFileSync(path, '');
+        utimesSync(path, 0, Date.now() / 1000 - idleSeconds);
+        return [directory, path] as const;
+      });
+      await removeTemporaries([paths[0]![1], scene.path('none')]);
+      for (const target of ['other/g', 'own/f', 'new/f'])
+        await removeLeftovers(scene.path(target), target === 'new/f', 0);
+      expect(paths.flatMap(([directory, path]) => (existsSync(path) ? [] : directory)).join(' ')).toBe(expected);
+    },
+  );
 
   it('reject a second spelling of a name, also after the first is renamed', () => {
     const scene = new Scene('one ONE two TWO');
@@ -219,7 +222,7 @@ describe('temporary files', () => {
   });
 });
 
-it('resumes one session of a target with the same stamp, with its valid parts, and none without a stamp', () => {
+it('resumes the saved session of a target, with its valid parts, only if the source is identified as unchanged', () => {
   const { config } = new Scene();
   const store = new SessionStore(config);
   store.takeOver('first use', '');
@@ -232,7 +235,7 @@ it('resumes one session of a target with the same stamp, with its valid parts, a
   expect(store.takeOver('other', '')).toMatchObject({ resumable: undefined, obsolete: [{ handle: 'd' }] });
 });
 
-it('finds what a target is', async () => {
+it('classifies a download target as a file or a standard stream, and refuses a directory or a link loop', async () => {
   const scene = new Scene('f link>f loop>loop d/');
   expect(await openTarget(scene.path('link'), true)).toMatchObject({
     kind: 'file',
@@ -310,7 +313,7 @@ it('cuts an empty stream into one part, and reuses the memory of a part of the s
   ]);
 });
 
-it('plans ahead up to its limit, says when that is reached, and stops with its reader', async () => {
+it('plans items ahead up to a limit, reports reaching the limit, and stops when its reader stops', async () => {
   const [seen, onEnd] = [[] as string[], vi.fn()];
   const items = readAhead(
     Readable.from([1, 2, 3, 4, 5, 6]),
@@ -339,7 +342,7 @@ describe('a reader of a range', () => {
   };
   const twoChunks = (): Readable => Readable.from([Buffer.from('ab'), Buffer.from('cd')]);
 
-  it('takes back the bytes of an abandoned read, and has digests only after a complete one', async () => {
+  it('subtracts the bytes of an abandoned read from the progress, and has digests only after a complete read', async () => {
     const { reader, onBytes } = readerOf(twoChunks);
     const abandoned = reader.chunks();
     await abandoned.next();
@@ -393,7 +396,7 @@ describe('a stored digest', () => {
     [{ 'x-amz-checksum-crc32': 'AAAAAA==', 'x-amz-checksum-type': 'FULL_OBJECT' }, 'crc32 undefined, md5 2'],
     [{ 'x-amz-checksum-crc64nvme': 'AAAAAAAAAAA=' }, 'crc64nvme undefined, md5 2'],
     [{ 'x-amz-checksum-sha1': 'AAAA', 'x-amz-server-side-encryption': 'aws:kms' }, ''],
-  ])('of a multipart object with %j covers %s', (headers, expected) => {
+  ])('of a multipart object with the headers %j has these algorithms and part counts: %s', (headers, expected) => {
     expect(
       storedDigests(`${MD5}-2`, headers)
         .map(({ name, partCount }) => `${name} ${partCount}`)
@@ -421,26 +424,29 @@ describe('a stored digest', () => {
     [{ name: 'md5', hex: '00' }, 'abcd', 'ok'],
     [{ name: 'md5', hex: '00' }, 'abxd', 'Mismatch'],
     [{ name: 'crc32', hex: '00', partCount: 2 }, 'abcd', 'ok'],
-  ])('%j, with the second read %s, is %s', async (digest, second, expected) => {
-    const halves = [0, 2].map((first, index) => ({
-      number: index + 1,
-      first,
-      last: first + 1,
-      name: 'crc32' as const,
-      hex: crc32('abcd'.slice(first, first + 2)).toString(16),
-    }));
-    const open = ({ first, last }: (typeof halves)[0]): Readable =>
-      Readable.from([Buffer.from(second.slice(first, last + 1))]);
-    const source = { digests: [digest], sizeBytes: 4, hasRanges: true, confirm: () => {}, open } as unknown as Source;
-    expect(
-      await outcomeOf(
-        new Verification(source, halves, false).verify(halves, () => Readable.from([Buffer.from('abcd')])),
-      ),
-    ).toBe(expected);
-  });
+  ])(
+    '%j is verified against a download whose second read returns %s, with the result %s',
+    async (digest, second, expected) => {
+      const halves = [0, 2].map((first, index) => ({
+        number: index + 1,
+        first,
+        last: first + 1,
+        name: 'crc32' as const,
+        hex: crc32('abcd'.slice(first, first + 2)).toString(16),
+      }));
+      const open = ({ first, last }: (typeof halves)[0]): Readable =>
+        Readable.from([Buffer.from(second.slice(first, last + 1))]);
+      const source = { digests: [digest], sizeBytes: 4, hasRanges: true, confirm: () => {}, open } as unknown as Source;
+      expect(
+        await outcomeOf(
+          new Verification(source, halves, false).verify(halves, () => Readable.from([Buffer.from('abcd')])),
+        ),
+      ).toBe(expected);
+    },
+  );
 });
 
-describe('a sink', () => {
+describe('the target of a transfer (sink)', () => {
   const partsOf = (...sizes: number[]) => sizes.map((size) => ({ number: 1, first: 0, last: size * MIB - 1 }));
 
   it("keeps a source's parts only if their sizes suit it", () => {
@@ -467,14 +473,17 @@ describe('a sink', () => {
     [undefined, true, 'is unknown'],
     [5 * 2 ** 30, true, undefined],
     [5 * 2 ** 40, false, undefined],
-  ])('for %s bytes (in one request: %s) refuses: %s', async (sizeBytes, isMultipartDisabled, reason) => {
-    const scene = new Scene();
-    const sink = new ObjectSink(scene.x.at('b/k'), { headers: {} }, scene.context({ isMultipartDisabled }));
-    const failure = await sink
-      .begin({ name: 's', state: '', sizeBytes } as Source, partsOf(1))
-      .then(() => undefined, String);
-    expect(failure).toEqual(reason && expect.stringContaining(reason));
-  });
+  ])(
+    'accepts or refuses a source of %s bytes (multipart disabled: %s, reason: %s)',
+    async (sizeBytes, isMultipartDisabled, reason) => {
+      const scene = new Scene();
+      const sink = new ObjectSink(scene.x.at('b/k'), { headers: {} }, scene.context({ isMultipartDisabled }));
+      const failure = await sink
+        .begin({ name: 's', state: '', sizeBytes } as Source, partsOf(1))
+        .then(() => undefined, String);
+      expect(failure).toEqual(reason && expect.stringContaining(reason));
+    },
+  );
 
   it('takes a stream of unknown size', async () => {
     const scene = new Scene();
@@ -557,7 +566,7 @@ it('reuses the memory of a block that was dropped, and of a file that was read',
   expect(memory.size).toBe(1);
 });
 
-it('confirms both sources of a comparison, with the digests of what was equal', async () => {
+it('a comparison checks that neither source has changed, using the digests of the equal ranges', async () => {
   const sourceOf = () => ({ open: () => Readable.from([Buffer.from('a')]), confirm: vi.fn() });
   const [a, b] = [sourceOf(), sourceOf()];
   const segments = await commonSegments(a as unknown as Source, b as unknown as Source, [{ first: 0, last: 0 }]);

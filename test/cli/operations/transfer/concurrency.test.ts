@@ -19,7 +19,7 @@ function limitsWith({ roundTripMs, rate, inFlightMax = Infinity }: Server, count
   });
 }
 
-it('fills the round trip to a distant server within a few rounds, up to the maximum', () => {
+it('raises the number of concurrent requests for a distant server within a few rounds, up to the maximum', () => {
   const limits = limitsWith({ roundTripMs: 50, rate: 10 });
   expect([limits[120], Math.max(...limits)]).toEqual([128, 128]);
 });

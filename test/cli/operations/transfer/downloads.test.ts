@@ -88,7 +88,7 @@ describe('a download', () => {
   it.each([
     [s3Error(404, 'NoSuchVersion'), 'g=new'],
     [s3Error(503, 'Busy'), ''],
-  ])('whose replaced version then fails with %s leaves "%s"', async (error, expected) => {
+  ])('of a replaced object, whose old version then fails with %s, leaves the files "%s"', async (error, expected) => {
     const scene = new Scene();
     scene.x.isVersioned = true;
     scene.x.set('b/k', LARGE);
@@ -130,19 +130,22 @@ describe('a download', () => {
     [RESET, false, [2 * PART]],
     [RESET, true, [0, PART, 2 * PART]],
     [s3Error(403, 'Denied'), false, [0, PART, 2 * PART]],
-  ])('after %s (object replaced: %s) requests the ranges at %j', async (error, isReplaced, offsets) => {
-    const scene = new Scene(`x/b/k=${LARGE}`);
-    const choices = { planned: await currentState(scene.x.at('b/k'), scene.context().signal) };
-    const failing = alterGets(scene.x, ({ firstByte }) => firstByte === 2 * PART && bodyOf(error));
-    expect(await run(scene, 'x/b/k', 'g', choices, RANGES)).toContain(error.message);
-    failing.mockRestore();
-    if (isReplaced) choices.planned = { ...choices.planned, etag: scene.x.set('b/k', LARGE, { etag: 'other' }).etag };
-    const get = vi.spyOn(scene.x, 'get');
-    let bytes = 0;
-    await run(scene, 'x/b/k', 'g', { ...choices, onBytes: (count) => (bytes += count) }, RANGES);
-    expect([get.mock.calls.map(([, , options]) => options?.range?.first), bytes]).toEqual([offsets, LARGE.length]);
-    expect([stateOf(scene), sessionsOf(scene)]).toEqual(['g=LARGE x/b/k=LARGE', []]);
-  });
+  ])(
+    'that is repeated after the error %s (object replaced: %s) requests the ranges at the offsets %j',
+    async (error, isReplaced, offsets) => {
+      const scene = new Scene(`x/b/k=${LARGE}`);
+      const choices = { planned: await currentState(scene.x.at('b/k'), scene.context().signal) };
+      const failing = alterGets(scene.x, ({ firstByte }) => firstByte === 2 * PART && bodyOf(error));
+      expect(await run(scene, 'x/b/k', 'g', choices, RANGES)).toContain(error.message);
+      failing.mockRestore();
+      if (isReplaced) choices.planned = { ...choices.planned, etag: scene.x.set('b/k', LARGE, { etag: 'other' }).etag };
+      const get = vi.spyOn(scene.x, 'get');
+      let bytes = 0;
+      await run(scene, 'x/b/k', 'g', { ...choices, onBytes: (count) => (bytes += count) }, RANGES);
+      expect([get.mock.calls.map(([, , options]) => options?.range?.first), bytes]).toEqual([offsets, LARGE.length]);
+      expect([stateOf(scene), sessionsOf(scene)]).toEqual(['g=LARGE x/b/k=LARGE', []]);
+    },
+  );
 
   it('keeps its temporary file after a failure only if that has a complete range, also of an earlier run', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
@@ -170,7 +173,7 @@ describe('a download', () => {
   });
 
   it.each([{ sizeBytes: 1 }, { etag: hash('md5', '1') }])(
-    'reads the current state if the plan has only %j',
+    "uses the object's current state if the listing gave only %j",
     async (planned) => {
       const scene = new Scene('x/b/k=22');
       const get = vi.spyOn(scene.x, 'get');
@@ -221,7 +224,7 @@ describe('a download', () => {
   it.each([
     [10_999, 'copied'],
     [11_000, 'skipped'],
-  ])('of an object that was selected by age and now has the time %i is %s', async (nowMs, expected) => {
+  ])('of an object that was selected by age, and whose time is now %i ms, is %s', async (nowMs, expected) => {
     const scene = new Scene();
     scene.x.set('b/k', '1', { modifiedAt: new Date(nowMs) });
     expect(await run(scene, 'x/b/k', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(

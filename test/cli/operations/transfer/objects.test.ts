@@ -16,7 +16,7 @@ import { alterGets, bodyOf, LARGE, PART, RANGES, run, sessionsOf, stateOf } from
 
 const MOVE = { isMove: true };
 
-describe.each(['12', 'LARGE'])('the content %s', (name) => {
+describe.each(['12', 'LARGE'])('a file or object with the content %s', (name) => {
   const content = name === 'LARGE' ? LARGE : name;
   const routes = ['f g', 'f x/b/k', 'x/b/k g', 'x/b/k x/b/l', 'x/b/k y/b/k'].map(
     (route) => route.split(' ') as [string, string],
@@ -45,7 +45,7 @@ describe.each(['12', 'LARGE'])('the content %s', (name) => {
 });
 
 describe('a move', () => {
-  it('takes an equal target for its own copy, whose response was lost', async () => {
+  it('accepts an equal target as its own earlier copy, whose response was lost', async () => {
     const scene = new Scene('f=12 g=13 x/b/k=12');
     const move = (from: string): Promise<string> => run(scene, from, 'x/b/k', { ...MOVE, keepsExisting: true });
     expect([await move('g'), await move('f'), scene.state]).toEqual(['skipped', 'copied', 'g=13 x/b/k=12']);
@@ -65,7 +65,7 @@ describe('a move', () => {
       true,
     ],
     ['may not be deleted', (x) => vi.spyOn(x, 'delete').mockRejectedValueOnce(s3Error(403, 'Denied')), 'Denied', true],
-  ])('of an object that %s after the copy: %s', async (_, change, expected, isKept) => {
+  ])('of an object that %s after the copy ends with %s', async (_, change, expected, isKept) => {
     const scene = new Scene('x/b/k');
     expect(await run(scene, 'x/b/k', 'g', { ...MOVE, onBytes: () => change(scene.x) })).toMatch(matching(expected));
     expect(scene.x.contents).toHaveLength(Number(isKept));
@@ -131,7 +131,7 @@ describe('a move', () => {
     ['https', true, 1],
     ['http', false, 1],
     ['http', true, 2],
-  ])('over %s (move: %s) reads an object without a digest %i times', async (scheme, isMove, count) => {
+  ])('a copy over %s (move: %s) reads an object that has no checksum %i times', async (scheme, isMove, count) => {
     const scene = new Scene();
     Object.assign(scene.x.alias, { url: `${scheme}://x.invalid` });
     scene.x.set('b/k', '1', { etag: 'opaque' });
@@ -193,7 +193,7 @@ describe('a copy on the server', () => {
     [1, 'copied', 2],
     [2, 'copied', 3],
   ])(
-    'that is refused its condition copies one state of a source that changes at request %s',
+    'whose precondition the server wrongly refuses still copies one consistent state if the source changes at request %s',
     async (changeAt, expected, count) => {
       const scene = new Scene('x/b/k');
       const { copy: real } = scene.x;
@@ -240,7 +240,7 @@ it.each<[object, object | Error, number]>([
   [{ etag: '' }, { sizeBytes: 7, key: 'kk' }, 1],
   [{ etag: '' }, { sizeBytes: 7, etag: '' }, 1],
   [{ etag: '' }, s3Error(403, 'Denied'), 1],
-])('completes the headers %j with the listing %j', async (head, listed, sizeBytes) => {
+])('fills gaps in the HEAD response %j from the listing entry %j', async (head, listed, sizeBytes) => {
   const scene = new Scene('x/b/k');
   const [own, { entries }] = [await scene.x.head('b', 'k'), await scene.x.listObjects('b')];
   vi.spyOn(scene.x, 'head').mockResolvedValue({ ...own, ...head });
@@ -265,11 +265,14 @@ it.each<[number, (number | undefined)[], string | undefined, number]>([
   [9, [2, 2, 2], undefined, 3],
   [0, [0], undefined, 0],
   [9, [], undefined, 0],
-])('finds in %i bytes the parts %j as ending at %s, with %i requests', async (size, sizes, ends, count) => {
-  const sizeOf = vi.fn((number: number) => Promise.resolve(sizes[number - 1]));
-  const parts = await findParts(size, sizes.length, sizeOf);
-  expect([parts?.map(({ last }) => last).join(' '), sizeOf.mock.calls.length]).toEqual([ends, count]);
-});
+])(
+  'in an object of %i bytes with the part sizes %j, finds the part ends %s with %i requests',
+  async (size, sizes, ends, count) => {
+    const sizeOf = vi.fn((number: number) => Promise.resolve(sizes[number - 1]));
+    const parts = await findParts(size, sizes.length, sizeOf);
+    expect([parts?.map(({ last }) => last).join(' '), sizeOf.mock.calls.length]).toEqual([ends, count]);
+  },
+);
 
 it.each<[string, ReadChoice, string | RegExp]>([
   ...['f', 'x/b/k'].flatMap((name): [string, ReadChoice, string | RegExp][] => [
@@ -288,7 +291,7 @@ it.each<[string, ReadChoice, string | RegExp]>([
   ['null', { offset: 0 }, ''],
   ['null', { offset: 1 }, /--offset requires the size/],
   ['null', { tail: 1 }, /--tail requires the size/],
-])('streams %s with %j', async (name, choice, expected) => {
+])('writes the chosen range of %s to a stream, or refuses it: %j', async (name, choice, expected) => {
   const scene = new Scene('f=12345 d/ null>/dev/null');
   scene.x.set('b/k', '12345', { parts: [2, 3] });
   let text = '';
@@ -338,7 +341,7 @@ it.each([
   ['f', 'x/b/k', 'uploadLimit'],
   ['x/b/k', 'g', 'downloadLimit'],
   ['f', 'g', 'downloadLimit'],
-])('takes each byte from %s to %s from the %s once', async (from, to, name) => {
+])('a copy from %s to %s counts each byte once against the %s', async (from, to, name) => {
   const scene = new Scene(`${from}=${LARGE.slice(0, 70_000)}`);
   const limit = parseRateLimit('1GiB/s', '')!;
   const take = vi.spyOn(limit, 'take');
@@ -406,7 +409,7 @@ it('asks a server that rejects requests for checksums only once', async () => {
   ]);
 });
 
-it('does not take another failure for a refused request for checksums', async () => {
+it("does not mistake another failure for a server's refusal to return checksums", async () => {
   const scene = new Scene('x/b/k');
   vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(403, 'Denied'));
   expect(await run(scene, 'x/b/k', 'g')).toBe('Denied');
@@ -425,7 +428,7 @@ it.each([
   ['f g', RANGES, 1, 'crc32'],
   ['x/b/parts g', {}, 2, 'md5'],
   ['x/b/parts g', { partSizeBytes: 2 ** 20 }, 2, 'md5'],
-])('copies %s with %j in %i segments of %s', async (route, context, count, name) => {
+])('a copy "%s" with the options %j is verified in %i segments with %s', async (route, context, count, name) => {
   const scene = new Scene(`f=${LARGE}`);
   const parts = [Buffer.alloc(2 ** 20 + 1), Buffer.alloc(1)];
   const etag = compositeEtag(parts.map((part) => hash('md5', part)));

@@ -41,7 +41,7 @@ it.each([
   }
 });
 
-it('moves calls to the thread pool for a second after four slow ones, and every 500th in any case', async () => {
+it('runs file calls in the thread pool for a second after four slow synchronous calls, and every 500th call in any case', async () => {
   let [nowMs, callMs] = [Math.ceil(monotonicMs()) + 2000, 0];
   const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
   onTestFinished(() => clock.mockRestore());

@@ -73,7 +73,7 @@ describe('rm', () => {
     ...[{ isIncomplete: true }, { isNonCurrent: true }, { versionId: '1' }, { rewindMs: 1 }].map(
       (flag): [string, object, RegExp] => ['f', flag, /^!.*do not apply/],
     ),
-  ])('of %s with %j removes %s, and nothing in a dry run', async (name, options, expected) => {
+  ])('of %s with the options %j removes %s, and nothing in a dry run', async (name, options, expected) => {
     const scene = new Scene(`d/a d/broken>none d/e/b f ${OBJECTS}`);
     const before = scene.state;
     expect(await remove(scene, name, { ...options, isDryRun: true })).toMatch(matching(expected));
@@ -148,18 +148,21 @@ describe('rm', () => {
     ['NotImplemented', { afterMs: 1 }, 'x/b/a'],
     ['AccessDenied', {}, 'x/b/a!AccessDenied'],
     ['PreconditionFailed', { afterMs: 1 }, /^x\/b\/a!It changed/],
-  ])('drops only a condition that the server refuses: %s with %j', async (code, options, expected) => {
-    const scene = new Scene('x/b/a');
-    const deleteMany = vi
-      .spyOn(scene.x, 'deleteMany')
-      .mockResolvedValueOnce([{ key: 'a', error: { code, message: '' } } as never]);
-    expect(await remove(scene, 'x/b/a', { ...options, isBypassing: true })).toMatch(matching(expected));
-    const [, [item], { headers } = {}] = deleteMany.mock.calls[0]!;
-    expect([item!.etag !== undefined, headers]).toEqual([
-      'afterMs' in options,
-      { 'x-amz-bypass-governance-retention': 'true' },
-    ]);
-  });
+  ])(
+    'retries without its precondition only if the server does not support preconditions: %s with %j',
+    async (code, options, expected) => {
+      const scene = new Scene('x/b/a');
+      const deleteMany = vi
+        .spyOn(scene.x, 'deleteMany')
+        .mockResolvedValueOnce([{ key: 'a', error: { code, message: '' } } as never]);
+      expect(await remove(scene, 'x/b/a', { ...options, isBypassing: true })).toMatch(matching(expected));
+      const [, [item], { headers } = {}] = deleteMany.mock.calls[0]!;
+      expect([item!.etag !== undefined, headers]).toEqual([
+        'afterMs' in options,
+        { 'x-amz-bypass-governance-retention': 'true' },
+      ]);
+    },
+  );
 
   it('lists each page once more before it removes it', async () => {
     const scene = new Scene(Array.from({ length: 2001 }, (_, index) => `x/b/${1000 + index}`).join(' '));
@@ -255,7 +258,7 @@ it.each([
   ['a//b', 1, 'empty path element'],
   ['a/./b', 1, 'element "."'],
   ['a\0', 1, 'element "a'],
-])('takes the key %j of %i bytes for a file name, unless: %s', (key, size, reason) => {
+])('decides whether the key %j of %i bytes can become a file (reason for a refusal: %s)', (key, size, reason) => {
   expect(refusalOf(key, size)?.message).toEqual(reason && expect.stringContaining(reason));
 });
 
@@ -268,11 +271,14 @@ it.each([
   ['b', 'd/', '/e', 'd//e'],
   ['b', '', '/e', '/e'],
   ['b', 'd', 'de', 'de'],
-])('matches filters for the bucket "%s" and the key "%s" against %s', (bucket, key, expected, found = 'd/e') => {
-  expect(relativeName({ bucket, key }, 'b', found)).toBe(expected);
-});
+])(
+  'with the bucket "%s" and the key "%s" as the argument, filters are matched against the name %s',
+  (bucket, key, expected, found = 'd/e') => {
+    expect(relativeName({ bucket, key }, 'b', found)).toBe(expected);
+  },
+);
 
-it('takes a failed request for an answer only if it proves one', async () => {
+it('an existence check fails on an unexpected error instead of reporting that the object is missing', async () => {
   const { x } = new Scene('x/b/a');
   const head = vi.spyOn(x, 'head').mockRejectedValue(s3Error(400, 'BadRequest'));
   expect([
@@ -295,13 +301,16 @@ it.each([
   ['to/b', false, 'obstacle to/'],
   ['to/b', true, 'file to/b'],
   ['up/f', true, 'obstacle up/'],
-])('walks to %s, following links: %s', async (name, follows, expected) => {
-  const scene = new Scene(`${FILES} to>d/e up>.`);
-  const filter = { skipsDirectory: () => false, links: follows ? await LinkTrail.open(scene.root) : undefined };
-  expect(await scene.list(walkPath(scene.root, name, signal, filter), (entry) => `${entry.kind} ${entry.name}`)).toBe(
-    expected,
-  );
-});
+])(
+  'a walk to the single path %s yields only that path, or the link in its way (following links: %s)',
+  async (name, follows, expected) => {
+    const scene = new Scene(`${FILES} to>d/e up>.`);
+    const filter = { skipsDirectory: () => false, links: follows ? await LinkTrail.open(scene.root) : undefined };
+    expect(await scene.list(walkPath(scene.root, name, signal, filter), (entry) => `${entry.kind} ${entry.name}`)).toBe(
+      expected,
+    );
+  },
+);
 
 it('lists no excluded bucket, and refuses a source that is a pipe or whose age is unknown', async () => {
   const scene = new Scene(OBJECTS);
@@ -343,7 +352,7 @@ it('skips the pages of an excluded prefix if the server supports start-after, an
   expect(await walk({ startAfter: '', marker: undefined })).toContain('in key order');
 });
 
-describe('a run', () => {
+describe('a run of cp or mv', () => {
   async function run(scene: Scene, sources: string, target: string, options: Partial<RunOptions> = {}) {
     const copies = new CopyRun(
       sources.split(' ').map((name) => scene.at(name)),
@@ -387,7 +396,7 @@ describe('a run', () => {
     ['f', ['f'], undefined],
     ['f x/b/a/', ['f', 'x/b/a/'], undefined],
     ['x/b/none', ['x/b/none'], undefined],
-  ])('of %s that fails leaves %j with the names %j', async (sources, left, names) => {
+  ])('of %s that fails suggests a retry of the sources %j with the names %j', async (sources, left, names) => {
     expect(await run(new Scene(`d/a d/e/b f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
   });
 
@@ -395,19 +404,22 @@ describe('a run', () => {
     ['f', false, false],
     ['f d/a', false, true],
     ['x/b/a', false, false],
-  ])('of %s without --recursive names no files, and is a bulk run: %s %s', async (sources, isRecursive, isBulk) => {
-    const scene = new Scene(`d/a f ${OBJECTS}`);
-    const copies = new CopyRun(
-      sources.split(' ').map((name) => scene.at(name)),
-      scene.at('y/none/'),
-      { isRecursive, signal },
-    );
-    const options = { metadata: {}, isPreserving: false, isMove: false };
-    await copies.run(options, scene.context(), { onStart: vi.fn(), onFailed: vi.fn() }, new TransferTotals());
-    expect([copies.isBulk, copies.remainingNames]).toEqual([isBulk, undefined]);
-  });
+  ])(
+    'of %s that fails lists no remaining names (recursive: %s, several items: %s)',
+    async (sources, isRecursive, isBulk) => {
+      const scene = new Scene(`d/a f ${OBJECTS}`);
+      const copies = new CopyRun(
+        sources.split(' ').map((name) => scene.at(name)),
+        scene.at('y/none/'),
+        { isRecursive, signal },
+      );
+      const options = { metadata: {}, isPreserving: false, isMove: false };
+      await copies.run(options, scene.context(), { onStart: vi.fn(), onFailed: vi.fn() }, new TransferTotals());
+      expect([copies.isBulk, copies.remainingNames]).toEqual([isBulk, undefined]);
+    },
+  );
 
-  it('names no files if one cannot be named, or if they are below several sources', async () => {
+  it('lists no remaining names if one of them cannot be expressed, or if they are below several sources', async () => {
     const scene = new Scene('x/b/a x/b/e/ g/a h/a');
     for (const sources of ['x/b/', 'g/ h/']) expect((await run(scene, sources, 'y/none')).names).toBeUndefined();
   });
@@ -464,7 +476,7 @@ describe('a run', () => {
     ['f', 'taken', /is a directory and/],
     ['f', '', /same file/],
     ['x/b/ab', 'x/b', /same object/],
-  ])('that is dry predicts the move of %s to %s: %s', async (sources, target, failure) => {
+  ])('with --dry-run predicts the move of %s to %s: %s', async (sources, target, failure) => {
     const scene = new Scene(`d/a f taken/f/ ${OBJECTS}`);
     const before = scene.state;
     const dry = await run(scene, sources, target, { isMove: true, dryRun: new DryRun(signal) });
@@ -473,7 +485,7 @@ describe('a run', () => {
     expect(dry).toMatchObject({ doneCount, movedBytes, failedCount });
   });
 
-  it('that is dry remembers its removals and buckets', async () => {
+  it('with --dry-run remembers the removals and the buckets that it has simulated', async () => {
     const [scene, dryRun] = [new Scene('d/a'), new DryRun(signal)];
     expect(() => dryRun.remove(scene.at('d/'))).toThrow('not empty');
     for (const name of ['d/a', 'd/']) dryRun.remove(scene.at(name));
@@ -524,7 +536,7 @@ it.each([
   ['d/other/', 'EACCES', 'Error'],
   ['d/other/', 'ENOENT', ''],
   ['d/other/', 'ENOTDIR', ''],
-])('takes the directory %s that fails with %s for: %s', async (name, code, expected) => {
+])('a walk reports the directory %s that fails with %s as: %s', async (name, code, expected) => {
   const scene = new Scene(name);
   const links = { enter: () => Promise.reject(Object.assign(new Error(code), { code })) } as unknown as LinkTrail;
   const entries = walkTree(scene.path('d'), signal, { skipsDirectory: () => false, links });

@@ -34,7 +34,7 @@ describe('a transfer session', () => {
     expect([takeOver('one'), takeOver('one')]).toEqual([[part], []]);
   });
 
-  it('is obsolete for another stamp, and unrelated to another target', () => {
+  it('is obsolete if the source has changed, and is not used for another target', () => {
     setOwner(ENDED_PID);
     expect([takeOver('one', 'http://h/b/other'), takeOver('two')]).toEqual([[], ['upload-1']]);
   });

@@ -85,15 +85,18 @@ it.each([
   ['EPERM', 'g', 'copied', 'f=2 g=2 old'],
   ['EPERM', 'old', 'skipped', 'f=2 old'],
   ['EEXIST', 'g', 'skipped', 'f=2 old'],
-])('keeps existing files if link fails with %s: %s is %s', async (code, target, expected, state) => {
-  const scene = new Scene('f=2 old');
-  if (code !== undefined)
-    spyOnCall('link', () => {
-      throw failure(code);
-    });
-  const evidence = await copy(scene.at('f'), scene.at(target), scene.context(), { keepsExisting: true });
-  expect([evidence ? 'copied' : 'skipped', scene.state]).toEqual([expected, state]);
-});
+])(
+  'never replaces an existing file with --no-overwrite, even if link() fails with %s: the target %s is %s',
+  async (code, target, expected, state) => {
+    const scene = new Scene('f=2 old');
+    if (code !== undefined)
+      spyOnCall('link', () => {
+        throw failure(code);
+      });
+    const evidence = await copy(scene.at('f'), scene.at(target), scene.context(), { keepsExisting: true });
+    expect([evidence ? 'copied' : 'skipped', scene.state]).toEqual([expected, state]);
+  },
+);
 
 it('restores the other attributes of a file if its owner may not be changed', async () => {
   const path = new Scene('f').path('f');
@@ -207,7 +210,7 @@ it.each([
   ['x/b/k', 't/a', true, 't'],
   ['s/a', 'x/b/l', true, 's'],
   ['s/a', 'pipe', false, ''],
-])('a dry run from %s to %s (move: %s) needs to write in "%s"', async (from, to, isMove, expected) => {
+])('a dry run from %s to %s (move: %s) checks for write permission in "%s"', async (from, to, isMove, expected) => {
   const scene = new Scene('s/a t/a x/b/k');
   scene.pipe('pipe');
   const access = onBuiltin(vi.spyOn(fs, 'accessSync'));

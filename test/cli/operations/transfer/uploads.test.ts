@@ -108,15 +108,18 @@ describe('an upload', () => {
     [false, false, 'md5'],
     [true, false, 'crc32'],
     [false, true, 'crc32'],
-  ])('with verified chunks (%s) or buffered parts (%s) computes %s', async (hasVerifiedChunks, isBuffered, name) => {
-    const scene = new Scene(`f=${LARGE}`);
-    scene.y.hasVerifiedChunks = hasVerifiedChunks;
-    scene.x.set('b/k', LARGE, { etag: '' });
-    const context = scene.context(isBuffered ? RANGES : { partSizeBytes: LARGE.length });
-    const put = vi.spyOn(scene.y, 'put');
-    const evidence = await copy(scene.at(isBuffered ? 'x/b/k' : 'f'), scene.at('y/b/k'), context);
-    expect([evidence?.segments.map((each) => each.name), put.mock.calls.length]).toEqual([[name], +!isBuffered]);
-  });
+  ])(
+    '(chunks verified by the server: %s, buffered parts: %s) computes the digest %s',
+    async (hasVerifiedChunks, isBuffered, name) => {
+      const scene = new Scene(`f=${LARGE}`);
+      scene.y.hasVerifiedChunks = hasVerifiedChunks;
+      scene.x.set('b/k', LARGE, { etag: '' });
+      const context = scene.context(isBuffered ? RANGES : { partSizeBytes: LARGE.length });
+      const put = vi.spyOn(scene.y, 'put');
+      const evidence = await copy(scene.at(isBuffered ? 'x/b/k' : 'f'), scene.at('y/b/k'), context);
+      expect([evidence?.segments.map((each) => each.name), put.mock.calls.length]).toEqual([[name], +!isBuffered]);
+    },
+  );
 
   it('checks the size of buffered parts if the ETag is of no use', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
@@ -131,15 +134,18 @@ describe('an upload', () => {
   it.each([
     ['f', 'put'],
     ['x/b/other', 'copy'],
-  ] as const)('from %s is skipped only for a condition that it has sent', async (from, call) => {
-    const scene = new Scene(`f=${LARGE} x/b/other x/b/k`);
-    expect([await run(scene, from, 'x/b/k', { keepsExisting: true }), scene.x.contents[0]]).toEqual([
-      'skipped',
-      'b/k=1',
-    ]);
-    const spy = vi.spyOn(scene.x, call).mockRejectedValue(s3Error(403, 'Denied'));
-    expect([await run(scene, from, 'x/b/l', { keepsExisting: true }), spy.mock.calls.length]).toEqual(['Denied', 1]);
-  });
+  ] as const)(
+    'from %s with --no-overwrite is skipped if the target exists, but fails on any other refusal',
+    async (from, call) => {
+      const scene = new Scene(`f=${LARGE} x/b/other x/b/k`);
+      expect([await run(scene, from, 'x/b/k', { keepsExisting: true }), scene.x.contents[0]]).toEqual([
+        'skipped',
+        'b/k=1',
+      ]);
+      const spy = vi.spyOn(scene.x, call).mockRejectedValue(s3Error(403, 'Denied'));
+      expect([await run(scene, from, 'x/b/l', { keepsExisting: true }), spy.mock.calls.length]).toEqual(['Denied', 1]);
+    },
+  );
 
   it('of a file that is rewritten meanwhile sends the new content', async () => {
     const scene = new Scene(`f=${LARGE}`);

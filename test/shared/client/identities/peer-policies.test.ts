@@ -82,7 +82,7 @@ const ARCHIVE = writeZip([{ name: 'iam-assets/users.json', bytes: Buffer.from('{
 it.each<[string, Use]>([
   ['add-user', ({ users }, wait) => users.add('app', 'app-secret', wait)],
   ['import-iam-v2', (iam, wait) => iam.import(ARCHIVE, wait)],
-])('sends %s for a user who may be disabled only if the sites agree', async (call, use) => {
+])("sends %s for a user who may be disabled only if all sites agree on that user's policies", async (call, use) => {
   expect((await outcomeOf(use, { status: DIFFERENT, 'user-info': 403 })).calls).not.toContain(call);
   expect((await outcomeOf(use, { status: sites({}), 'user-info': 403 })).calls).toContain(call);
 });

@@ -5,7 +5,7 @@ import { extractFile, listZipFiles, rangeOf, ZipError, type ReadAt } from '../..
 
 const ELSEWHERE = 0xffffffff;
 
-/** One file in an archive whose numbers all stand in further fields, as in those above 4 GiB. */
+/** An archive of one file whose sizes and offsets are in Zip64 extra fields, as in archives above 4 GiB. */
 function largeArchive(name: string, plain: Buffer): Buffer {
   const stored = deflateRawSync(plain);
   const local = Buffer.alloc(30 + name.length);

@@ -108,7 +108,7 @@ it('reports a starting node as one problem with its drives', () => {
 it.each([
   ['0.9.0', '0.10.0'],
   ['1.0.0-rc1', '1.0.0'],
-])('upgrades from %s to %s', (older, newer) => {
+])('with nodes of the versions %s and %s, advises upgrading the older node', (older, newer) => {
   const nodes = [newer, older, newer, newer].map((version) => ({ version }));
   expect(textOf(nodes)).toContain(`Upgrade ${nodeName(1)} next: install ${newer} there`);
 });

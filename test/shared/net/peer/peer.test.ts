@@ -316,12 +316,12 @@ describe('a connection', () => {
   });
 });
 
-describe('the port', () => {
+describe('the port for internode connections', () => {
   it('rejects a replayed handshake, and closes its connection', async () => {
     const there = await node();
     const noted: unknown[] = [];
     there.server.handle('note', ({ payload }) => void noted.push(payload));
-    // Somebody on the way, who keeps what the dialing side sends on each of its connections.
+    // An eavesdropper records what the dialing side sends on each of its connections.
     const recorded: Buffer[][] = [];
     const between = createServer((from) => {
       const to = connect(there.listener.port, '127.0.0.1');
@@ -404,7 +404,7 @@ describe('the port', () => {
     expect(await knock(`X-Mts-Peer: ${hello.replace('1 data', '9 data')}`, new Uint8Array(32))).toMatch(
       /^HTTP\/1.1 426/,
     );
-    // A forged proof gets a status and nothing to work on; no proof gets nothing.
+    // A forged proof gets only a status. A missing proof gets no response.
     expect(await knock(`X-Mts-Peer: ${hello}`, new Uint8Array(32))).toMatch(/\r\n\r\n\x01\0{32}$/);
     expect(await knock(`X-Mts-Peer: ${hello}`, new Uint8Array(0))).toMatch(/\r\n\r\n$/);
   });

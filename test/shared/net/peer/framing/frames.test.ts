@@ -6,7 +6,7 @@ import { Outbox } from '../../../../../src/shared/net/peer/framing/outbox.js';
 import { RecordReader, RecordWriter } from '../../../../../src/shared/net/peer/framing/records.js';
 import { scaled } from '../../../../support/soak.js';
 
-/** Chance that a seed replays (mulberry32). */
+/** A seeded random number generator (mulberry32). */
 function chance(seed: number): (below: number) => number {
   let state = seed;
   return (below) => {
