@@ -1,11 +1,12 @@
 /**
- * Admission control: a running S3 request has a slot, which is one of `requests_max` or else a charge on the memory.
- * Further requests wait in order, for a limited time. Uploads and Select queries are charged for more where they take it.
+ * Admission control: limits the running S3 requests by `requests_max` or, if that is not set, by the memory that they
+ * are estimated to use. Further requests wait in order, for a limited time. Uploads and Select queries reserve
+ * additional memory when they need it.
  */
 import { charges, onRoom } from '../../shared/base/index.js';
 import type { Resource } from './errors.js';
 
-/** The memory of a paused transfer, apart from its blocks. */
+/** The memory of a paused transfer, not counting its data blocks. */
 export const REQUEST_BYTES = 192 * 1024;
 
 export interface RequestLimits {
@@ -17,7 +18,10 @@ export interface RequestLimits {
 
 /** One request's slot, or its position in the queue. */
 export interface Ticket {
-  /** Absent if the request runs at once. Otherwise resolves when the wait ends, with a resource if the request is refused. */
+  /**
+   * Absent if the request runs at once. Otherwise it resolves when the wait ends: with undefined if the request may
+   * run, or with the exhausted resource if it is refused.
+   */
   readonly refusal?: Promise<Resource | undefined>;
   /** Releases the slot, and ends the wait. Idempotent. */
   readonly leave: () => void;

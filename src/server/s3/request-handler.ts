@@ -154,7 +154,7 @@ class S3Handler {
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
         : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
-      // A query has a queue of its own, and starts when its response is read.
+      // Release the request's slot: a Select query has its own queue, and starts only when its response is read.
       if (exchange.operation === 'SelectObjectContent') exchange.ticket?.leave();
       await this.#responder.send(exchange, answer);
     } catch (error) {
@@ -214,8 +214,9 @@ class S3Handler {
   }
 
   /**
-   * Returns a promise if the request must wait. Event listeners would keep their places forever. SFTP has its own limits,
-   * and a session with open files would wait for itself. A website request keeps one place for all of its reads.
+   * Returns a promise if the request must wait for a slot. Two kinds need none: event listeners, which would keep it
+   * forever, and SFTP, which has its own limits and could wait for its own open files. A website request uses one slot
+   * for all of its reads.
    */
   #admit(exchange: Exchange): Promise<void> | undefined {
     const { operation, message, response } = exchange;
@@ -267,7 +268,7 @@ class S3Handler {
     who: Requester | undefined,
     watch: RevocationWatch,
   ): Promise<S3Response> {
-    // These handlers decide only after they have parsed the body.
+    // These handlers authorize only after parsing the body. Refuse early if no policy could allow an anonymous request.
     if (who === undefined && actionsOf(operation).length === 0) {
       const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
       if (policy.statements.length === 0) throw accessDenied('No bucket policy allows anonymous requests.');
@@ -357,7 +358,7 @@ class S3Handler {
       exchange.requester = who;
       const permission = this.#access.of(upload.raw, 'PostObject', who);
       const watch = this.#watch(upload.raw, 'PostObject', who, upload.identity);
-      // A small file has been read since the signature was verified.
+      // Credentials may have been revoked since the signature was verified, while a small file was being buffered.
       await watch?.confirm();
       const body =
         watch === undefined ? upload.body : { ...upload.body, stream: () => watch.guard(upload.body.stream()) };

@@ -17,7 +17,8 @@ export function route(method: string, target: RequestTarget, headers: IncomingHt
   const level: Level = target.bucket === '' ? 'service' : target.key === '' ? 'bucket' : 'object';
   const candidates = byLevelAndMethod.get(`${level} ${method}`) ?? [];
   const { query } = target;
-  // GetPart has the parameters of ListParts. With a value, `part` is an application's own parameter in a link.
+  // `?part` without a value is the unsupported GetPart, which would otherwise be routed as ListParts. With a value, it
+  // is an application's own parameter in a link.
   if (level === 'object' && query.get('part') === '') throw notImplemented('part');
   for (const row of candidates) {
     if (row.header !== undefined && headers[row.header] === undefined) continue;
@@ -38,7 +39,7 @@ function refuseOtherSubresource(level: Level, target: RequestTarget): void {
   for (const [name] of target.query.pairs) if (SUBRESOURCES[level].has(name)) throw notImplemented(name);
 }
 
-/** Parameters that select what a write applies to, whatever their value. Ignoring one would change something else. */
+/** Parameters that select what a write applies to. If one were ignored, the write would change the object itself. */
 const SELECTOR = /^(?:annotationName|attributes|encryption|partNumber|uploadId|uploads|versionId)$/i;
 /** A sub-resource is a word without a value. Cache busters have a value, or are numbers or hexadecimal IDs. */
 const WORD = /^(?![\da-f-]*\d[\da-f-]*$)[a-z][\w-]{2,}$/i;

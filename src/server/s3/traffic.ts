@@ -37,7 +37,7 @@ export interface TrafficReport {
   readonly operations: Readonly<Record<string, OperationCounts>>;
   readonly buckets: Readonly<Record<string, Readonly<Record<string, OperationCounts>>>>;
   readonly rejected: Readonly<Record<Rejection, number>>;
-  /** Requests refused for lack of each resource. Nodes of 0.4 do not report them. */
+  /** Requests refused for lack of each resource. */
   readonly overloaded?: Readonly<Record<Resource, number>> | undefined;
   /** Requests that wait for admission, or while the service is frozen. */
   readonly waiting: number;
@@ -100,7 +100,10 @@ export class Traffic {
     this.#inflight.add(request);
   }
 
-  /** Call once for each `begin`. A bucket is counted from its first success, as nonexistent names are unbounded. */
+  /**
+   * Call once for each `begin`. A bucket gets counters only after a success, because clients can invent any number of
+   * names.
+   */
   end(request: BegunRequest, served: Served): void {
     const { operation, bucket } = request;
     this.#inflight.delete(request);

@@ -1,5 +1,6 @@
 /**
- * The memory of a query. Its thread asks the server before it outgrows what it is charged for.
+ * Accounts for the memory of a query. The server grants each query an amount ("charges" it), and the query's thread
+ * asks for more before it exceeds that.
  *
  * Node stops a thread that reaches its heap limit, but only if the last allocation is small: one of more than 16 MB
  * aborts the whole process. Code that may allocate that much at once checks first that there is room.
@@ -23,7 +24,9 @@ const GROWTH_FACTOR = 1.25;
 const CHARGED_BYTES_MIN = 1024 * 1024;
 /** Before an allocation of this size, a full collection costs little, and frees the previous row group. */
 const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;
-/** A query up to this part of the memory limit fits once other requests have ended, so its client may retry. */
+/**
+ * A query that needs at most this share of the memory limit will fit once other requests end, so its client may retry.
+ */
 const RETRYABLE_PART = 1 / 4;
 
 interface Account {
@@ -55,7 +58,7 @@ export function charge(bytes: number): void {
   if (bytes >= COLLECTED_BYTES_MIN) collectGarbage('full');
   const needed = usedBytes() + bytes;
   if (needed <= granted) return;
-  // Growth within the grant is not checked again, so the grant must fit too.
+  // Ask for no more than the process has left, because growth within a grant is not checked again.
   const spareBytes = spareAfter(bytes, account.residentBytesMax);
   account.ask(Math.ceil(Math.min(needed * GROWTH_FACTOR, needed + spareBytes)));
   while (Atomics.load(account.grant, 0) === granted) Atomics.wait(account.grant, 0, granted);

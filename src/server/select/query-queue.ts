@@ -1,9 +1,10 @@
 /**
- * Limits the running and the waiting queries, and charges their memory. Each running query has a thread to itself.
+ * Limits the running and the waiting queries, and accounts for their memory. Each running query has a thread to itself.
  *
- * Queries grow while they hold memory, so they could wait for each other forever. One *large* query at a time may therefore
- * exceed the part that the others share. Its charge has a ceiling, which leaves room for other requests. Beyond the
- * process's own part of the node's memory, it also waits for the node's turn.
+ * Queries ask for more memory while they hold some, so they could wait for each other forever. To prevent that, one
+ * *large* query at a time may exceed the share that all others have together. Only a capped amount is counted for it,
+ * which leaves room for other requests. If it needs more than this process's part of the node's memory, it also waits
+ * until no other process of the node runs such a query (the node's "turn").
  */
 import { charges, onRoom, startThread, StorageError, ThreadPool, type PooledThread } from '../../shared/base/index.js';
 import { SelectError } from './errors.js';
@@ -11,7 +12,10 @@ import { HEAP_MB, RUNNING_MAX, STALL_MS_MAX, THREAD_BYTES, WAITING_MAX } from '.
 import { TurnClaim, type NodeTurn } from './node-turn.js';
 
 const YOUNG_HEAP_MB = 24;
-/** The parts of the memory for buffers: for all queries, and for those that are not large. */
+/**
+ * Shares of the memory for buffers: the most that all queries together are counted for, and the share of non-large
+ * ones.
+ */
 const CHARGED_PART = 0.9;
 const SHARED_PART = 0.45;
 
@@ -84,7 +88,7 @@ export class QueryQueue {
   async leave(query: Member, thread: PooledThread | undefined, isFinished: boolean): Promise<void> {
     this.#waiting.delete(query);
     this.#growing.delete(query);
-    // An idle thread is not charged, so it must not keep the memory of a large query.
+    // Reuse the thread, unless it ran a large query: the memory of an idle thread is not accounted for.
     if (isFinished && (this.#large !== query || this.#running.get(query) === THREAD_BYTES)) {
       thread?.worker.unref();
       thread?.finishJob();
@@ -109,7 +113,7 @@ export class QueryQueue {
       return outcome;
     });
     for (const query of this.#waiting) {
-      // Growing queries come first, unless they wait for this one, which has claimed the node's turn.
+      // Running queries that need more memory go before new ones, except before the large query, for which they wait.
       if ((this.#growing.size > 0 && query !== this.#large) || this.#running.size >= this.limits.running) break;
       outcomes.push(this.#grant(query, THREAD_BYTES));
       if (outcomes.at(-1) !== 'granted') break;
@@ -123,7 +127,10 @@ export class QueryQueue {
     }
   }
 
-  /** A query waits for other queries without a limit, because they end. */
+  /**
+   * Tries to raise a query's memory. `behind-queries`: other queries hold it, and the wait is unlimited because they
+   * will end. `short`: other kinds of request hold it.
+   */
   #grant(query: Member, bytes: number): 'granted' | 'behind-queries' | 'short' {
     const { buffers } = charges;
     const totalBytes = this.#usedBytes - (this.#running.get(query) ?? 0) + bytes;

@@ -77,7 +77,7 @@ async function run({ request, size, port, grant, residentBytesMax }: Job): Promi
 
 parentPort?.on('message', (job: Job) => {
   run(job).catch((error: unknown) =>
-    // As an uncaught exception it reaches the server whatever --unhandled-rejections says.
+    // Rethrow as an uncaught exception, which reaches the server regardless of --unhandled-rejections.
     queueMicrotask(() => {
       throw error;
     }),

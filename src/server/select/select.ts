@@ -92,7 +92,7 @@ class RunningQuery implements Member {
     private readonly queue: QueryQueue,
   ) {
     queue.enter(this);
-    // A waiting query has given up the place of its request, but keeps its text.
+    // A waiting query has released its request's slot, so the memory of its SQL text is counted separately.
     charges.requests.add(2 * request.expression.length);
   }
 

@@ -65,7 +65,8 @@ export class AdminCalls {
   async edit(body: Body, expiry: boolean | undefined): Promise<object> {
     const edit = readMessage(editSchema, body);
     await this.service.senders.refuseCopy();
-    // The endpoint of a primary that has moved can only be changed without it.
+    // Only a change of `expiry` needs the primary. The endpoint of a primary that has moved must be changeable without
+    // it.
     if (expiry !== undefined) await this.service.primary.changes.reachPrimary();
     const changes = await this.service.changeMembership(async (context) =>
       editSite(context, await this.service.state(), edit, expiry),
@@ -94,8 +95,10 @@ export class AdminCalls {
   }
 
   /**
-   * The sites that stay continue by themselves only if they are equal, so they first copy a primary that is removed. That
-   * needs no response, and neither does a site that leaves, or a group that has no primary. @param names undefined for all
+   * Brings the sites up to date before a removal. If the primary is being removed, the others copy it first, because
+   * they choose a new one automatically only if they are equal. The primary must be reachable only when it and this
+   * site both stay.
+   * @param names the sites to remove; undefined for all
    */
   async #prepareRemoval(names: readonly string[] | undefined): Promise<void> {
     const { state, standing } = await this.service.context.standings.view();
@@ -105,7 +108,8 @@ export class AdminCalls {
       await Promise.all([this.service.primary.readAll(), this.service.primary.notify()]);
     else
       await this.service.primary.changes.reachPrimary().catch((error: unknown) => {
-        // If the primary and a named site have removed each other, this removal is the administrator's choice between them.
+        // Continue without the primary if it and a named site have removed each other: this removal is how the
+        // administrator decides between the two.
         const { removals } = this.service.context.clients;
         const isRemoved = (except?: Site): boolean => removals.removalOf(state, roles.primary, except) !== undefined;
         if (!isRemoved() || state.peers.filter(({ name }) => names.includes(name)).every(isRemoved)) throw error;

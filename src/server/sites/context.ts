@@ -14,11 +14,14 @@ import type { SiteRecorder } from './recorder.js';
 
 export interface SiteOptions {
   readonly deploymentId: string;
-  /** Until February 2024, MinIO signed session tokens with it instead of the sites' shared key. */
+  /**
+   * The root user's secret key. Until February 2024, MinIO signed session tokens with it instead of the sites' shared
+   * key.
+   */
   readonly rootSecret: string;
   readonly region: () => string;
   readonly recorder: SiteRecorder;
-  /** Without keys, because MinIO reads `state.json` as it is. */
+  /** Stores documents unencrypted, because MinIO reads `state.json` without decrypting it. */
   readonly documents: Documents;
   /** Changes through `store`, `changes` and `identityDocuments` apply only to this site. */
   readonly store: Omit<Store, keyof GuardedChanges>;

@@ -1,6 +1,7 @@
 /**
- * The versions that clients have permanently deleted, for a site that is restored from a backup. A version is deleted
- * there only with this evidence, never because this site lacks it. A crash loses the entries of the last second.
+ * A log of the versions that clients have permanently deleted, kept for a peer site that is restored from a backup. A
+ * version is deleted on that site only if it is in this log, never just because this site lacks it. A crash loses the
+ * entries of the last second.
  */
 import { randomUUID } from 'node:crypto';
 import { errorMessage, pause, type Clock, type Log } from '../../shared/base/index.js';
@@ -13,7 +14,7 @@ const PREFIX = `${OWN_PREFIX}deleted/`;
 const SEGMENT_ENTRIES_MAX = 500;
 const SEGMENT_MS = 3_600_000;
 const WRITE_GAP_MS = 1000;
-/** While the drives refuse writes. */
+/** The most entries that are held in memory while the drives refuse writes. */
 const UNSAVED_MAX = 100_000;
 
 const OWN_SEGMENT = unshared('only one process appends to a segment, and other nodes only remove it');

@@ -1,4 +1,4 @@
-/** Delivers the outbox. For each peer and category, one node of the deployment sends at a time. */
+/** Sends the queued changes (the outbox) to the peer sites. For each peer and category, one node sends at a time. */
 import { backoffMs, errorMessage, getOrInsert, isStorageError } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { parseDocument, pathOf } from '../iam/index.js';
@@ -90,7 +90,7 @@ export class Delivery {
     let site: Site | undefined;
     try {
       await outbox.exclusively(`delivery/${id}/${category}`, async () => {
-        // An entry can be replaced while it is sent.
+        // Repeat until nothing was sent, because an entry can be replaced while it is being sent.
         for (let hasSent = true; hasSent;) {
           signal.throwIfAborted();
           const state = await recorder.state();
@@ -127,7 +127,7 @@ export class Delivery {
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
       await clients.removals.requireMembers(state, site);
-      // MinIO cannot recognize the outdated changes of a restored site, nor those of a second copy.
+      // Check here for a MinIO peer, which cannot tell that this site was restored from a backup or is a second copy.
       if (!peer.isMts) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;
       try {
@@ -137,7 +137,7 @@ export class Delivery {
         channel.refusals.delete(path);
         hasSent = true;
       } catch (error) {
-        // Throws if the peer has gone offline, as opposed to refusing this entry.
+        // Tell an outage from a refusal of this one entry: `connect` throws if the peer has gone offline.
         if (!isS3Error(error)) await clients.connect(site);
         const reason = entry === undefined ? errorMessage(error) : `${describe(entry)}: ${errorMessage(error)}`;
         const attempts = (refusal?.attempts ?? 0) + 1;
@@ -155,7 +155,7 @@ export class Delivery {
     const { outbox, identityDocuments } = context;
     const { kind, name } = listed;
     const path = kind === 'temporary' || kind === 'attachedToOutsider' ? pathOf[kind](name) : undefined;
-    // An entry is written before its change; the lock is free once both are done.
+    // Read under the lock. An entry is written before the change that it announces, and the lock covers both.
     const [entry, bytes] = await outbox.locked(listed, () =>
       Promise.all([outbox.pending(peer.site, listed), path === undefined ? undefined : identityDocuments.read(path)]),
     );

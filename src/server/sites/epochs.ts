@@ -1,6 +1,7 @@
 /**
- * The epoch of this site's relation with each peer. What was delivered in an earlier epoch does not count. One begins
- * with each join, and when a peer has lost a checkpoint that it once confirmed: its drives were restored from a backup.
+ * An epoch is a period in the relation with one peer site; after a new one begins, everything is sent to the peer
+ * again. One begins with each join, and when the peer's drives turn out to be restored from a backup. To detect that,
+ * sites store numbered checkpoints for each other: a restored peer has lost a checkpoint that it once confirmed.
  */
 import { storedDocument } from '../../shared/encoding/index.js';
 import { OWN_PREFIX, siteLock, type Site } from './state.js';
@@ -21,11 +22,11 @@ export interface Epoch {
   readonly joinedMs?: number | undefined;
   /** The time of the last join in which the peer returned to this site's group. */
   readonly returnedMs?: number | undefined;
-  /** Of a former peer: whether this site stayed or left when only one of the two was removed. */
+  /** For a former peer, if only one of the two sites was removed: whether this site stayed in the group or left it. */
   readonly parting?: 'stayed' | 'left' | undefined;
 }
 
-/** Only release 0.6 has anything to send in `revocations`. */
+/** The kinds of data that are sent at the start of an epoch. Only release 0.6 sends anything for `revocations`. */
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
 export type ExchangeStep = (typeof EXCHANGE_STEPS)[number];
 

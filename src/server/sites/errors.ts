@@ -5,7 +5,7 @@ export type SiteErrorCode =
   | 'XMinioSiteReplicationConfigMissingError'
   | 'XMinioSiteReplicationIAMConfigMismatch';
 
-/** Said of a peer that no longer lists this site. */
+/** The message about a peer that no longer lists this site. */
 export const REMOVED_BY_PEER = 'It has removed this site; run "mts admin replicate remove --all --force" here';
 
 export class SiteError extends Error {
@@ -21,7 +21,7 @@ export class SiteError extends Error {
   }
 }
 
-/** The drives of a site hold what its last join has discarded. */
+/** A site's drives hold data that its last join had discarded, for example because they were restored from a backup. */
 export class OutdatedSite extends SiteError {
   constructor(site: string) {
     super(

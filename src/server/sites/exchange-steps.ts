@@ -1,4 +1,7 @@
-/** What a peer gets at the start of an epoch. Each step yields the cursors at which it can continue. */
+/**
+ * The data that is sent to a peer site after a join or its restore from a backup. Each step yields the cursors at which
+ * it can continue.
+ */
 import { errorMessage, forEachParallel, isRejectionStatus, orUndefined, pause } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { isHidden, msToNs, NULL_VERSION_ID } from '../../shared/format/index.js';
@@ -21,7 +24,7 @@ export const STEPS: Readonly<Partial<Record<ExchangeStep, Step>>> = {
   versions: sendVersions,
 };
 
-/** One refused item blocks no other. */
+/** Logs and skips an item that the peer refuses, so that it blocks no other. */
 const skipRefused =
   ({ log }: SiteContext, { site }: Peer, name: string) =>
   (error: unknown): void => {
@@ -48,7 +51,7 @@ async function repeatDeletion({ store, signal }: SiteContext, peer: Peer, versio
   const { bucket, key, versionId, modifiedMs } = version;
   const own =
     (await findBucket(store, bucket)) && (await orUndefined(store.records.ofKey(bucket, key), 'bucket-not-found'));
-  // It was written again, or restored from a backup.
+  // The version exists here again (rewritten, or restored from a backup), so its deletion must not be sent.
   if (own?.some((entry) => entry.header.versionId === versionId && !isHidden(entry)) === true) return;
   const { deleteNullVersion, deleteVersion, inspectVersion } = await loadTransfer();
   const destination = { s3: peer.client.s3, bucket, protocol: 'replica', signal } as const;
@@ -75,7 +78,10 @@ async function* sendVersions(context: SiteContext, peer: Peer, cursor: string): 
   }
 }
 
-/** A version that fails stays in the backlog. The first failures of an outage come before it is known as one. */
+/**
+ * Sends one key; a version that fails stays in the backlog. It retries, because the first failures of an outage come
+ * before the peer is known to be offline.
+ */
 async function sendKey(
   { replication, signal }: SiteContext,
   target: { bucket: string; arn: string },

@@ -1,4 +1,7 @@
-/** Detects restored sites, and runs the exchange of state with which each epoch begins. */
+/**
+ * Detects peer sites that were restored from a backup, and sends them (and new peers) what they lack. Sites store
+ * numbered checkpoints for each other; a site that has lost a checkpoint that it once confirmed was restored.
+ */
 import { errorMessage, getOrInsert, orUndefined } from '../../shared/base/index.js';
 import { changeSiteState, eachBucket } from './buckets/identity.js';
 import type { SiteContext } from './context.js';
@@ -16,7 +19,7 @@ const CURSOR_GAP_MS = 2000;
 const ROUND_MS = 30_000;
 
 export class Exchange {
-  /** All three by deployment ID. */
+  /** This and the next two collections are keyed by deployment ID. */
   readonly #running = new Map<string, Promise<void>>();
   readonly #current = new Map<string, Promise<void>>();
   readonly #upToDate = new Set<string>();
@@ -35,7 +38,7 @@ export class Exchange {
     this.#upToDate.clear();
   }
 
-  /** The same after a change of the membership. */
+  /** Like `touch`, after a change of the membership. */
   reset(): void {
     this.touch();
     this.#current.clear();
@@ -70,7 +73,10 @@ export class Exchange {
     );
   }
 
-  /** Stores a new checkpoint for a peer, unless this site has lost the previous one. Gives the one that it holds. */
+  /**
+   * Stores a new checkpoint for a peer, unless this site has lost the previous one. Returns the checkpoint that it
+   * holds.
+   */
   async receive(site: Site, { confirmed, isFirst }: Checkpoint): Promise<number> {
     const { epochs, clock } = this.context;
     const { held } = await epochs.of(site);
@@ -81,7 +87,10 @@ export class Exchange {
     return held;
   }
 
-  /** A peer's first deletions can arrive before its checkpoint, and must go to the quarantine too. */
+  /**
+   * Checks now whether this site was restored. A peer's first deletions can arrive before its checkpoint, and after a
+   * restore the versions that they delete must be quarantined.
+   */
   async noticeRestore(site: Site): Promise<void> {
     const confirmed = (await this.context.clients.connect(site)).epoch?.confirmed ?? 0;
     if ((await this.context.epochs.of(site)).held < confirmed) await this.#noteRestore(site);
@@ -102,8 +111,9 @@ export class Exchange {
   }
 
   /**
-   * MinIO cannot detect a restore, but a site that it lists can, if that one has joined since the backup. All of them must
-   * respond, because one may have been removed without knowing it. The latest list of sites decides.
+   * Detects a restore of this site with the help of sites that a MinIO peer lists and that joined after the backup;
+   * MinIO itself cannot detect one. All of them must respond, because one may have been removed without knowing it. The
+   * one with the latest list of sites decides.
    */
   async #askLaterSites(peer: Peer): Promise<void> {
     const { clients, epochs, recorder } = this.context;
@@ -123,7 +133,7 @@ export class Exchange {
     const peer = await clients.connect(site);
     await this.#askLaterSites(peer);
     const { peers = [] } = (await recorder.state()) ?? {};
-    // MinIO keeps no checkpoints, and a site that joined late lacks the earlier deletions.
+    // Ask the other peers too: MinIO keeps no checkpoints, and a peer that joined late lacks the earlier deletions.
     const witnesses = [peer, ...(await clients.others(peers, site))];
     const ahead = witnesses.find(({ isAhead }) => isAhead);
     if (ahead !== undefined) throw new Error(`waiting for the deletions of site ${ahead.site.name}`);
@@ -134,7 +144,7 @@ export class Exchange {
     const id = site.deploymentID;
     this.#upToDate.add(id);
     try {
-      // A timeout means that another node runs it.
+      // A timeout of the lock means that another node is running the exchange.
       const round = outbox.exclusively(`exchange/${id}`, () => this.#exchange(site), LOCK_WAIT_MS);
       if ((await orUndefined(round, 'timed-out')) !== true) this.#upToDate.delete(id);
       problems.exchanges.delete(id);
@@ -172,7 +182,7 @@ export class Exchange {
       return void (await epochs.update(site, (now) => (now.number === number ? { confirmed: held } : {})));
     log.warn(`site ${site.name} was restored from a backup; sending what has changed since`);
     await epochs.begin(site, ['deletions', 'versions'], { confirmed: held });
-    // The same backup can be restored again.
+    // Set a new checkpoint, so that a second restore of the same backup is detected too.
     await this.#checkpoint(peer);
   }
 
@@ -189,7 +199,7 @@ export class Exchange {
       savedMs = clock.monotonicMs();
       if (!(await save({ cursor: next })) || savedMs - startedMs > ROUND_MS) return false;
     }
-    // A backup from the middle of this step must not pass for one with its result.
+    // Set a checkpoint, so that restoring a backup from the middle of this step is detected.
     await this.#checkpoint(peer);
     return save({ steps: rest, cursor: '' });
   }

@@ -1,4 +1,4 @@
-/** The parts with which the module `join` changes a site before it has peers. */
+/** The functions that the module `join` uses to prepare a site before it has peers. */
 export { withExpiry, withoutGrants } from './buckets/documents.js';
 export { changeSiteState } from './buckets/identity.js';
 export { canonicalSetting, SETTINGS } from './buckets/settings.js';

@@ -19,7 +19,10 @@ export function linkBuckets(context: SiteContext, { peers }: SiteState, checksAl
   });
 }
 
-/** Waits until all mts sites have copied the primary, and then links their buckets. Gives what is unfinished after the limit. */
+/**
+ * Waits until all mts sites have copied the primary, and then gives their buckets replication rules. Returns what is
+ * still unfinished after `limitMs`.
+ */
 export async function completeJoin(context: SiteContext, primary: PrimarySite, limitMs: number): Promise<string[]> {
   const { clients, standings, problems, clock, signal } = context;
   for (const deadlineMs = clock.monotonicMs() + limitMs; ; await pause(POLL_MS, signal)) {

@@ -35,7 +35,7 @@ const hasId =
   ({ deploymentID }: Pick<Site, 'deploymentID'>): boolean =>
     deploymentID === id;
 
-/** Undoes the join if a site refuses. Gives the new peers. */
+/** Returns the new peers. Undoes the join if a site refuses. */
 export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
   const { recorder, clients, deploymentId, clock } = context;
   const { candidates } = prepared;
@@ -69,7 +69,7 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
   try {
     for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
       await clients.using(site, async (client) => {
-        // MinIO would keep the secret key of an earlier membership.
+        // Delete the service account of an earlier membership first, because MinIO would keep its old secret key.
         if (added.includes(site))
           await client
             .call('DELETE', 'delete-service-account', { query: { accessKey: SITE_ACCESS_KEY } })
@@ -107,7 +107,10 @@ async function createSiteKey({ changes }: SiteContext, who: Requester, secretKey
   return secretKey;
 }
 
-/** It is kept, because temporary credentials that it signed stay valid until they expire. */
+/**
+ * The shared account is disabled, not deleted, so that temporary credentials that it signed stay valid until they
+ * expire.
+ */
 async function disableSiteKey({ changes }: SiteContext): Promise<void> {
   await changes.make((draft) => updateAccessKey(draft, SITE_ACCESS_KEY, { isEnabled: false }));
 }
@@ -139,7 +142,10 @@ export async function joinSites(
   await saveSites(context, before, withOwnSettings(join.peers, before), timeMs(join.updatedAt), { wasMember });
 }
 
-/** The first site of a new group begins its first term. Any other brings what its alignment has left it, or all that it has. */
+/**
+ * Resets this site's state for a new group. Unless it is the group's first site, it is marked as joining, with the
+ * identities and buckets that it must add to the primary.
+ */
 async function enterGroup(context: SiteContext, first: string): Promise<void> {
   const { standings, deploymentId } = context;
   const { brings = await ownSubjects(context) } = await standings.read();
@@ -178,7 +184,7 @@ export async function saveSites(
   const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
     some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
   const [added, removed] = [lacking(after, before), lacking(before, after)];
-  // For a site that joined under MinIO or an earlier release, the time of the membership stands for that of the join.
+  // If MinIO or an earlier release recorded no time for a peer's join, use the time of the last membership change.
   for (const site of after?.peers ?? [])
     if (before !== undefined && !added.includes(site) && (await epochs.of(site)).joinedMs === undefined)
       await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
@@ -196,7 +202,7 @@ export async function saveSites(
         now.term.source !== '' || now.isJoining || isAdopted ? now.newcomers : now.newcomers.concat(addedIds ?? []),
       peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => changedIds?.includes(id) !== true)),
     }));
-  // A removed site may have sent a version to only some of the others.
+  // Compare all versions with the remaining peers: a removed site may have sent a version to only some of them.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
   if (added.length > 0 && !isAdopted) context.clients.removals.forget();
   if (after === undefined) {
@@ -217,7 +223,10 @@ export async function saveSites(
   }
 }
 
-/** A join replays no deletion of data. A site that has had peers compares all versions, whatever their status says. */
+/**
+ * Starts over with a peer that has joined. Earlier deletions of data are not replayed. If this site has had peers
+ * before, all its versions are compared with the peer's, whatever their replication status says.
+ */
 async function beginEpoch(
   { epochs }: SiteContext,
   site: Site,
@@ -316,7 +325,10 @@ export function notifiedRemovals(
   return removed;
 }
 
-/** Without the peer that shows a missed removal, the removed site would exchange changes with the others again. */
+/**
+ * Refuses to remove the only peer whose list shows that another site was removed. Without that peer, the removed site
+ * would exchange changes with the others again.
+ */
 function refuseForgottenRemoval({ clients }: SiteContext, state: SiteState, removed: readonly Site[]): void {
   const kept = state.sites.filter((site) => !removed.includes(site));
   if (kept.length < 2 || !kept.includes(state.self)) return;
@@ -364,7 +376,7 @@ export async function removeSites(
     });
     return peer;
   };
-  // All checks precede the first notification, after which a site that removes itself would fail them.
+  // Check all peers before notifying any: once this site has announced its own removal, the checks would fail.
   const checks = state.peers.map((site) => ({ site, checked: check(site) }));
   await Promise.allSettled(checks.map(({ checked }) => checked));
   const failures = await Promise.all(
@@ -372,7 +384,7 @@ export async function removeSites(
       try {
         const { client, isMts, state: listed } = await checked;
         const sites = removal.sites.filter((name) => listed.peers.some((one) => one.name === name));
-        // MinIO would remain a group of one site.
+        // If only one site is left, tell MinIO to remove all, or it would remain a group of one.
         const all = removal.all || (kept.length < 2 && !isMts);
         if (all || sites.length > 0) await client.put('peer/remove', { sites, all, requestingDepID: deploymentId });
         return [];

@@ -35,7 +35,7 @@ const identityFields = (v: SchemaBuilders) => ({
   originMs: milliseconds(v),
   replacedMs: milliseconds(v),
 });
-/** Undefined where the message leaves it as it is. */
+/** A switch in a message; undefined if the message leaves it unchanged. */
 const isEnabled = (v: SchemaBuilders) =>
   v.pipe(
     v.nullish(v.oneOf(['', 'on', 'off', 'enabled', 'disabled']), ''),
@@ -130,7 +130,7 @@ const IDENTITY_TYPES = [
   'ldap-user',
 ] as const;
 
-/** Only temporary credentials are applied. Any other item is a hint to read the primary, so its content is not read. */
+/** Only temporary credentials are applied. Any other item just signals that the primary should be read. */
 export const identityItemSchema = defineSchema((v) => {
   const key = v.nullish(wireObject(v, { accessKey: required(v) }));
   return wireObject(v, {
@@ -204,7 +204,7 @@ export const snapshotSchema = defineSchema((v) =>
 /** A client's change on a follower. Bucket settings are in the form of `encodeSettings`. */
 export const changeRequestSchema = defineSchema((v) => {
   const [path, bucket, settings] = [required(v), required(v), v.recordOf(v.string())];
-  /** Of a bucket that exists on the follower. */
+  /** Set if the bucket already exists on the sending site: the times that identify it there. */
   const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: milliseconds(v) }));
   return wireObject(v, {
     term: v.string(),
@@ -282,7 +282,7 @@ export const siteInfoSchema = defineSchema((v) => {
         error: v.optional(v.string()),
       }),
     ),
-    /** Of the one bucket that was asked for. */
+    /** The recorded deletions of the one bucket that was asked for. */
     mtsRemovals: v.nullish(v.array(removalField(v)), []),
     mtsSaved: v.nullish(v.array(wireObject(v, { item: v.string(), states: v.recordOf(v.string()) })), []),
     mtsHasSender: v.optional(v.boolean()),

@@ -98,8 +98,8 @@ async function accountInfo({ changes, recorder }: SiteContext): Promise<object> 
 async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
   const { store } = context;
   const isForMinio = query['minio-view'] === 'true';
-  // MinIO's healing takes over the settings of the site that lists the latest time, and keeps no time for removed tags or
-  // a removed encryption. It would restore those from a follower that has yet to copy the removal.
+  // MinIO's healing copies the settings of the site that lists the latest time, and keeps no time for removed tags or
+  // encryption. It would therefore restore them from a site that has yet to copy the removal from the primary.
   const isForHealing = isForMinio && query['showDeleted'] === 'true';
   const isOne = query['entity'] === 'bucket';
   const wantsBucket = selection(query, 'buckets', 'bucket');
@@ -162,7 +162,7 @@ async function identityInfo(context: SiteContext, query: InfoQuery): Promise<obj
   ];
   if (!policies && !users && !groups) return {};
   const directory = await changes.directory();
-  // MinIO sends an identity only from the site that lists the latest time, which must never be a follower.
+  // List no times for MinIO. It spreads the identity of the site with the latest time, which must be the primary.
   const timeOf: ListedTime = (own) => (query['minio-view'] === 'true' ? undefined : own) ?? wireTime(0);
   const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
     Object.fromEntries(all.filter(([name]) => wants(name)));

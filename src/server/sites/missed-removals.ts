@@ -1,6 +1,7 @@
 /**
- * MinIO does not repeat the removal of a site to the peers that were offline. If the removed site and a remaining one have
- * both missed it, only the list of a third site shows that they must no longer exchange changes.
+ * Detects removals of sites that this site has missed. MinIO does not repeat a removal for peers that were offline. If
+ * the removed site and a remaining one have both missed it, only a third site's list of members shows that they must
+ * stop exchanging changes.
  */
 import { withLimit, type Clock } from '../../shared/base/index.js';
 import { RemovedSite } from './errors.js';
@@ -9,7 +10,10 @@ import { timeMs, type Site, type SiteState } from './state.js';
 
 /** MinIO's list is requested again after this time. An mts site repeats a removal, so its list needs no polling. */
 const FRESH_MS = 2000;
-/** The usual limit for a list. After a start, an outage of the other party or a failure, MinIO's may take until it times out. */
+/**
+ * The usual wait for a peer's list. After a start, an outage or a failed request, the wait for MinIO's list can last
+ * until the request times out.
+ */
 const WAIT_MS = 1000;
 /** A site that has stopped responding delays only the first change after a pause of this length. */
 const PAUSE_MS = 4000;
@@ -18,7 +22,7 @@ type SiteList = SiteInfo['State'];
 
 interface Probe {
   readonly askedMs: number;
-  /** A request counts as silent if it has failed only after `WAIT_MS`. */
+  /** `silent`: the request failed only after `WAIT_MS`, as when the peer does not respond at all. */
   readonly outcome: 'responded' | 'failed' | 'silent';
   /** The deployment IDs of the members that the peer has removed. */
   readonly removed: readonly string[];
@@ -33,7 +37,7 @@ interface Peers {
 }
 
 export class MissedRemovals {
-  /** All three by deployment ID. */
+  /** This and the next two maps are keyed by deployment ID. */
   readonly #last = new Map<string, Probe>();
   readonly #running = new Map<string, { readonly askedMs: number; readonly done: Promise<unknown> }>();
   /** When the last outage of a peer has ended; Infinity while it lasts. */
@@ -65,7 +69,10 @@ export class MissedRemovals {
     }
   }
 
-  /** A list from before a site has joined is that of a restored peer, or of one that is about to add the site. */
+  /**
+   * The members that are missing from a peer's list. A site that joined after the list's time does not count: that peer
+   * was restored from a backup, or is about to add the site.
+   */
   async #removedIn({ peers, updatedAt }: SiteList, peer: Site, own: SiteState): Promise<string[]> {
     // MinIO's list has no time after a removal.
     const listMs = timeMs(updatedAt) || Infinity;
@@ -92,14 +99,14 @@ export class MissedRemovals {
     this.#last.clear();
   }
 
-  /** Whether a site other than these two may have made a removal that it does not repeat. */
+  /** True if a peer besides `other` runs MinIO, and so may have made a removal that it does not repeat. */
   async hasThirdMinio(state: SiteState, other: Site): Promise<boolean> {
     return (await this.#minios(state.peers)).some(({ deploymentID }) => deploymentID !== other.deploymentID);
   }
 
   /**
-   * Goes by the last responses, without a request. The list of a removed site counts only against the site that has
-   * removed it, because only an administrator knows which of those two is right.
+   * The removal of `member`, according to the peers' last responses; sends no request. A peer that was itself removed
+   * is believed only if `member` removed it, because only an administrator knows which of those two is right.
    * @param except a peer whose list is ignored
    */
   removalOf(state: SiteState, member: Site, except?: Site): RemovedSite | undefined {
@@ -131,7 +138,10 @@ export class MissedRemovals {
     if (removal !== undefined) throw removal;
   }
 
-  /** Such a list is requested for each check, because during a join it lacks the new site only for a moment. */
+  /**
+   * True if the site's last list lacked a member. That list is requested again for each check, because during a join it
+   * lacks the new site only for a moment.
+   */
   #showsRemoval({ deploymentID }: Site): boolean {
     return (this.#last.get(deploymentID)?.removed.length ?? 0) > 0;
   }

@@ -24,16 +24,16 @@ export interface Subject {
 export interface Change extends Subject {
   readonly atMs: number;
   /**
-   * Of temporary credentials: their user. Of a bucket: `resync` if the peer needs its versions again, and `restored` if
-   * it must also send its own.
+   * For temporary credentials: their user. For a bucket: `resync` if the peer needs its versions again, and `restored`
+   * if the peer must also send its own.
    */
   readonly detail?: string | undefined;
-  /** Of the deletion of a bucket: oldest first, because a name can be deleted several times. */
+  /** For the deletion of a bucket: each deletion, oldest first, because a name can be deleted several times. */
   readonly removals?: readonly BucketRemoval[] | undefined;
 }
 
 export interface BucketRemoval {
-  /** It applies to a bucket whose `liveMs` is not later. */
+  /** The time of the deletion. It applies only to a bucket that existed by then (`liveMs`). */
   readonly atMs: number;
   /** The client forced it. */
   readonly isForced: boolean;
@@ -57,9 +57,12 @@ export type Category = (typeof CATEGORIES)[number];
 const IDENTITY_ORDER: readonly SubjectKind[] = ['site', ...SHARED_KINDS, 'temporary'];
 const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
-/** Temporary credentials are many, and their tombstones have to outlast only what is on its way. */
+/**
+ * How long a revocation of temporary credentials is remembered. They are numerous, and the record must outlast only the
+ * messages that are still on their way.
+ */
 const TEMPORARY_TOMBSTONE_MS = 7 * 24 * 3_600_000;
-/** Of `removals`. */
+/** The most entries in `removals`. */
 const HISTORY_MAX = 16;
 const TOMBSTONES = `${OWN_PREFIX}removed/`;
 
@@ -84,7 +87,7 @@ function combined(before: Change | undefined, change: Change): Change {
   const removals = [...(before.removals ?? []), ...(change.removals ?? [])]
     .filter((one, index, all) => all.findIndex(({ atMs }) => atMs === one.atMs) === index)
     .sort((a, b) => a.atMs - b.atMs);
-  // A peer that missed them all has the first bucket.
+  // Always keep the oldest deletion: a peer that missed them all still has the first bucket of that name.
   const shortened = removals.toSpliced(1, Math.max(0, removals.length - HISTORY_MAX));
   return {
     ...change,

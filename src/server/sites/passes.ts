@@ -4,7 +4,9 @@ import { withLimit } from '../../shared/base/index.js';
 export class Passes {
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
-  /** True from a wait that ran out until its pass ends, so that a peer that stalls delays only the first requests. */
+  /**
+   * True after a wait has timed out, until that pass ends. Later requests then do not wait for a stalled peer at all.
+   */
   #isOverdue = false;
 
   /** Resolves after a pass that began after this call. @param pass must not reject */

@@ -56,7 +56,7 @@ export class PeerCalls {
         await receiveTemporary(context, item);
       });
     } catch (error) {
-      // An mts site repeats the message. MinIO would end its healing at a refusal.
+      // Only MinIO's message is skipped, because a refusal would end its whole healing run. An mts site retries.
       if (!(error instanceof SiteError) || item.mts.from !== '' || who.accessKey !== SITE_ACCESS_KEY) throw error;
       context.log.warn('temporary credentials from MinIO were skipped', { reason: error.message });
     }
@@ -70,8 +70,9 @@ export class PeerCalls {
   }
 
   /**
-   * Release 0.6 takes a response for a delivery. While the nodes of a follower are upgraded one by one, such a node must keep
-   * its change queued, so that the site stops and shows it instead of undoing it.
+   * Refuses a change from a node of release 0.6 whose site already follows a primary, as during a rolling upgrade. That
+   * node takes any success for a delivery. After a refusal it keeps the change queued, so that its site stops and
+   * reports the change instead of undoing it.
    */
   async #refuseOldNode(sender: string): Promise<void> {
     const { term, peers } = await this.service.context.standings.read();
@@ -129,7 +130,7 @@ export class PeerCalls {
       case 'make-with-versioning':
         return primary.receiveBucketHint(bucket, { isNew: true });
       case 'configure-replication': {
-        // MinIO makes this call after it has reset the bucket on all sites.
+        // MinIO makes this call after it has reset the bucket's settings on all sites, so restore them now.
         const source = mts === undefined ? sourceOf(state, await context.standings.read()) : undefined;
         const minio = source && context.clients.last(source);
         if (minio !== undefined) await restoreAfterJoin(context, minio, bucket).catch(() => undefined);
@@ -182,7 +183,10 @@ export class PeerCalls {
     });
   }
 
-  /** Peer calls create users and delete buckets, so a policy that allows them is not enough. */
+  /**
+   * Requires the sites' shared key or the root user. No policy suffices, because peer calls create users and delete
+   * buckets.
+   */
   #stateFor({ accessKey, isOwner }: Requester): Promise<SiteState> {
     if (accessKey === SITE_ACCESS_KEY || isOwner) return this.service.state();
     throw new S3Error('AccessDenied', `Only ${SITE_ACCESS_KEY} and the root user may make the calls of a peer site.`);

@@ -101,7 +101,7 @@ export class PeerClient {
     await change;
   }
 
-  /** The same for a call with a response. */
+  /** Like `put`, for a call with a response. */
   ask(path: string, message: unknown): Promise<Buffer> {
     return this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
   }
@@ -120,7 +120,10 @@ export class PeerClient {
     return this.call('GET', 'site-replication/metainfo', { query, timeoutMs: PROBE_TIMEOUT_MS });
   }
 
-  /** Throws unless the server is this site: an empty listing of a server that left must not pass for removals. */
+  /**
+   * Requests `metainfo`, and throws unless the server is still the member `site`. The empty listing of a server that
+   * has left must not be taken for deletions.
+   */
   async info(site: Site, query: Query, timeoutMs = CALL_TIMEOUT_MS): Promise<SiteInfo> {
     const read = this.#change.then(() => this.call('GET', 'site-replication/metainfo', { query, timeoutMs }));
     this.#reads.add(read);
@@ -141,11 +144,11 @@ export interface Peer {
   readonly client: PeerClient;
   readonly isMts: boolean;
   readonly product: Product;
-  /** Undefined unless it runs this release. */
+  /** What the peer reports about its primary and its progress; undefined unless it runs this release. */
   readonly published: Published | undefined;
-  /** Its view of the membership. */
+  /** The peer's list of the member sites. */
   readonly state: SiteInfo['State'];
-  /** Its epoch for this site. MinIO has none. */
+  /** The checkpoints that the peer holds for this site, which reveal a restore from a backup. MinIO has none. */
   readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
   /** It has deletions that this site lacks since a restore or a join. */
   readonly isAhead: boolean;
@@ -229,7 +232,7 @@ export class PeerClients {
       epoch.returnedMs > (own.joinedMs ?? (await this.recorder.state())?.updatedMs ?? 0)
     )
       throw new OutdatedSite(self.name);
-    // This site may not have been a member when another one returned.
+    // Learn from the peer when other sites rejoined, because this site may not have been a member at the time.
     for (const [deploymentID, { returnedMs = 0 }] of mtsEpochs)
       if (
         returnedMs > 0 &&
@@ -273,7 +276,10 @@ export class PeerClients {
     return peers.some(({ deploymentID }) => this.#connected.get(deploymentID)?.isMts === false);
   }
 
-  /** MinIO sends a change back to all its peers before it responds. This site must then not wait for its own locks. */
+  /**
+   * True during a call to MinIO, which sends a change back to all its peers before it responds. Handling that message
+   * must not wait for locks that the call holds.
+   */
   get isCallingMinio(): boolean {
     return this.#minioCalls > 0;
   }

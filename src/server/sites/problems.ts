@@ -3,7 +3,7 @@
 export interface CatchUpWait {
   readonly sinceMs: number;
   readonly reason: string;
-  /** With site names as aliases. */
+  /** The command that solves the problem, with site names in place of aliases. */
   readonly remedy: string;
 }
 

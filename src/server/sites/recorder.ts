@@ -82,7 +82,9 @@ export class SiteRecorder {
     throw new StorageError('access-key-not-found', `The service account ${SITE_ACCESS_KEY} does not exist`);
   }
 
-  /** The documents for requests of clients. Copies of the primary go to the documents themselves. */
+  /**
+   * Wraps the documents so that clients' changes are replicated. Copying from the primary uses the unwrapped documents.
+   */
   identityDocuments(documents: IamDocuments): IamDocuments {
     const { sites } = this.options;
     let hasQueued = false;
@@ -98,7 +100,7 @@ export class SiteRecorder {
         const calls = sites();
         if (calls.changeIdentities === undefined || (await this.state()) === undefined)
           return attempt(through(refuseDuringJoin));
-        // The primary counts changes one by one, and a follower may have to end the attempt at any write.
+        // Writes are serial: the primary counts changes one by one, and any write may end the attempt on another site.
         return calls.changeIdentities((write) => attempt({ ...through(write), isSerial: true }));
       },
       settled: async () => {
@@ -138,7 +140,9 @@ export class SiteRecorder {
     return true;
   }
 
-  /** With a policy or an expiration, the key would sooner or later stop revocations from arriving. */
+  /**
+   * Refuses a policy or an expiration on the sites' shared key, which would eventually stop revocations from arriving.
+   */
   async #requireUsableSiteKey(document: Document | undefined): Promise<void> {
     const account = document && accountOf(document, SITE_ACCESS_KEY);
     const isSame = account?.secretKey === (await this.secretKey()) && account.isEnabled;
@@ -149,7 +153,9 @@ export class SiteRecorder {
     );
   }
 
-  /** The store for requests of clients. Copies of the primary go to the store itself. */
+  /**
+   * Wraps the store so that clients' bucket changes are replicated. Copying from the primary uses the unwrapped store.
+   */
   store(store: Store): Store {
     const route = async (request: BucketRequest, alone: () => Promise<void>): Promise<void> =>
       (await this.state()) === undefined ? alone() : this.options.sites().changeBucket(request);

@@ -1,6 +1,7 @@
 /**
- * A removed site and a server on a copy of a site's drives both know the shared key. So each sender names its running
- * node, and the site that responds at the member's endpoint must confirm that the node is its own.
+ * Checks who sends a change. A removed site, and a server that runs on a copy of a site's drives, both know the shared
+ * key. So each sender names its running node, and the site at the member's endpoint must confirm that the node is its
+ * own.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
@@ -16,7 +17,7 @@ const VERDICT_MS = 2000;
 const CONFIRMATION_MS = 30_000;
 const SENDERS_MAX = 4096;
 
-/** It has this site's endpoint if the site has ever reached itself there, which some networks prevent. */
+/** This document holds this site's endpoint once the site has reached itself there. Some networks prevent that. */
 const REACHED_PATH = `${OWN_PREFIX}reached-endpoint`;
 
 type Recent<T> = Map<string, { readonly atMs: number; readonly value: T }>;
@@ -58,17 +59,21 @@ export class SenderChecks {
     if (refusal?.isCertain === true) throw new SiteError(refusal.reason);
   }
 
-  /** Throws if one of the two sites was removed. MinIO checks no sender, so for it, a copy or outdated drives throw too. */
+  /**
+   * Throws if this site or the peer was removed. For a MinIO peer, which checks no sender, it also throws if this
+   * server runs on a copy of the site's drives or on outdated ones.
+   */
   async requireAcceptable(deploymentId: string): Promise<void> {
     const { clients, recorder, replication, clock } = this.context;
     const check = async (): Promise<void> => {
       const state = await recorder.state();
       const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
-      // A bucket keeps its rule for a moment after the removal of a site. Elsewhere, a user has chosen that rule's ID.
+      // The ID belongs to no peer: a bucket keeps its rule for a moment after a site is removed. If this deployment
+      // never joined, the rule is a user's own, with an ID that only looks like a site's.
       if (site === undefined && recorder.hasEverJoined)
         throw new SiteError('The target is no longer a peer site; if its rule stays, run "mts replicate remove"');
       if (state === undefined || site === undefined) return;
-      // An mts receiver knows of each removal, unless MinIO has made it.
+      // An mts peer refuses a removed sender itself, unless a MinIO site made the removal and the peer missed it.
       if (clients.last(site)?.isMts === true && !(await clients.removals.hasThirdMinio(state, site))) return;
       if (!(await clients.connect(site)).isMts) {
         const refusal = await this.refusalOf(replication.sender);
@@ -86,13 +91,16 @@ export class SenderChecks {
     return recent(this.#verdicts, sender, nowMs, () => this.#decide(sender, nowMs));
   }
 
-  /** A peer's healing takes over what it lists here, so it must not do that if one of the two sites was removed. */
+  /** Throws if this site or the reading peer was removed, because the peer's healing would copy what it reads here. */
   async requireMembers(reader: string): Promise<void> {
     const state = await this.context.recorder.state();
     if (state !== undefined) await this.context.clients.removals.requireMembers(state, siteOf(state, reader));
   }
 
-  /** Throws while these drives may predate the site's last join. MinIO can only show that they have missed no join. */
+  /**
+   * Throws while these drives may be from before the site's last join. From a MinIO peer, that can only be ruled out by
+   * the time of its list of sites.
+   */
   async requireCurrentDrives(): Promise<void> {
     if (this.#isWitnessed) return;
     const { clients, epochs, recorder } = this.context;
@@ -132,7 +140,7 @@ export class SenderChecks {
       return undefined;
     } catch (error) {
       if (!(error instanceof RemovedSite)) throw error;
-      // During a join, the third site may be about to add the missing one.
+      // Do not cache this verdict: during a join, the third site may be about to add the missing one.
       this.#verdicts.delete(sender);
       return { isCertain: false, isLeaving: true, reason: error.message };
     }
@@ -181,7 +189,9 @@ export class SenderChecks {
     return undefined;
   }
 
-  /** A peer is asked before its requests are refused, because it may have gone back to MinIO. */
+  /**
+   * True if some peer does not name its sending node. Peers are asked again, because one may have gone back to MinIO.
+   */
   async #hasUnnamedPeer({ peers }: SiteState): Promise<boolean> {
     const { clients, epochs } = this.context;
     if (peers.some((site) => clients.last(site)?.isMts === false)) return true;

@@ -25,10 +25,13 @@ import { waitWarnings } from './waits.js';
 import { requireCurrentTags } from './witnesses.js';
 
 const HEAL_MS = 30_000;
-/** Between two checks of the buckets that are catching up. */
+/** The interval between checks of the buckets that still await a peer's existing versions. */
 const CATCH_UP_MS = 3000;
 const PRUNE_MS = 3_600_000;
-/** MinIO ends its first synchronization if this site asks for a rule while it sets one itself. */
+/**
+ * How long after a join this site leaves the replication rules to MinIO, which ends its first synchronization if this
+ * site asks for a rule while it sets one itself.
+ */
 const MINIO_JOIN_MS = 5 * 60_000;
 
 export class SiteService {
@@ -164,7 +167,8 @@ export class SiteService {
     this.exchange.run(state);
     if (state === undefined) return this.delivery.reset();
     this.primary.tick();
-    // This records that the site reaches its endpoint, before its drives can be copied.
+    // This also records that the site can reach its own endpoint, which must be known before its drives are ever
+    // copied.
     this.senders.refuseCopy().catch(() => undefined);
     if (this.delivery.hasFailures) await this.delivery.run(state);
   }
@@ -177,18 +181,18 @@ export class SiteService {
     }
     const state = await recorder.state();
     if (state === undefined) return;
-    // Entries that another node left behind, or this one before a restart.
+    // Send the entries that another node left behind, or this node before a restart.
     await this.deliver();
     // A site that is joining may lack the buckets, and would refuse their objects.
     if (state.peers.some((site) => clients.last(site)?.published?.isJoining === true)) return;
     await linkBuckets(this.context, state, !this.#hasLinked);
     this.#hasLinked = true;
     this.wakeCatchUp();
-    // The time in the list of sites is that of MinIO's clock, so the time at which this site has stored the list counts.
+    // Use the time at which this site stored the list of sites. The time inside the list comes from MinIO's clock.
     const storedNs = (await documents.find(SITE_REPLICATION_PATH))?.modTimeNs ?? 0n;
     if (Math.abs(clock.now() - nsToMs(storedNs)) < MINIO_JOIN_MS) return;
     for (const site of state.peers.filter((one) => clients.last(one)?.product !== 'mts'))
-      // The status reports a site that is offline, and a bucket that lacks a rule.
+      // Failures are ignored here, because the status reports an offline site and a bucket that lacks a rule.
       await this.#linkOn(state, site).catch(() => undefined);
   }
 

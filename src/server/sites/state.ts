@@ -55,7 +55,7 @@ export function siteFields(v: SchemaBuilders) {
   return {
     endpoint: v.pipe(v.string(), v.check(isEndpoint, ENDPOINT_FORMAT)),
     name: v.pipe(v.string(), v.regex(/^\P{Cc}{1,255}$/u, 'expected 1 to 255 characters without control characters')),
-    // It becomes part of paths and ARNs.
+    // The ID is restricted because it becomes part of paths and ARNs.
     deploymentID: v.pipe(v.string(), v.regex(/^[\w-]{1,64}$/, 'expected a deployment ID')),
     sync: v.nullish(v.oneOf(['', 'enable', 'disable']), ''),
     defaultbandwidth: v.nullish(

@@ -5,13 +5,13 @@ import type { SiteContext } from './context.js';
 import type { Site, SiteState } from './state.js';
 import { laterSites } from './witnesses.js';
 
-/** A catch-up that has waited this long for the same thing is a warning. */
+/** A bucket that has waited this long for the same version of a peer causes a warning. */
 const STALLED_MS = 10_000;
 
 export const removalCommand = ({ self }: SiteState, site: Site): string =>
   `mts admin replicate remove ${self.name} ${site.name} --force`;
 
-/** Undefined if the peer has all of this epoch's exchange. */
+/** The wait for a peer to receive what it lacks after a join or a restore; undefined if it has everything. */
 export async function exchangeWait(
   { epochs, problems }: SiteContext,
   state: SiteState,

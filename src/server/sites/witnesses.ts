@@ -1,6 +1,7 @@
 /**
- * Only an mts peer can show this site that its drives come from a backup, and MinIO would apply the outdated tags in that
- * backup. So changes of tags from before this process started wait until each of those peers has responded.
+ * Holds back old changes of tags until it is known that this site's drives are not from a backup. MinIO would apply the
+ * outdated tags of a backup, and only an mts peer can detect a restore. So changes of tags from before this process
+ * started wait until every mts peer has responded.
  */
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
@@ -29,7 +30,9 @@ export async function laterSites({ recorder, epochs }: SiteContext, { isMts, sta
   return later;
 }
 
-/** Throws while a change of tags from before the start must not go to this peer. MinIO cannot order it. */
+/**
+ * Throws while a change of tags from before the start must not go to this peer. MinIO cannot tell that it is outdated.
+ */
 export async function requireCurrentTags(context: SiteContext, deploymentId: string): Promise<void> {
   const state = await context.recorder.state();
   const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);

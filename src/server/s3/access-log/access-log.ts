@@ -40,7 +40,7 @@ export class AccessLog {
 
   /** Records a completed request in the background, if one of its buckets has logging enabled. Never throws. */
   note(exchange: Exchange, target: RequestTarget): void {
-    // The number of nonexistent bucket names is unbounded.
+    // Skip buckets that do not exist: clients could otherwise cause a lookup for any number of invented names.
     if (target.bucket === '' || errorCodeOf(exchange.error) === 'NoSuchBucket') return;
     const endedMs = this.tools.clock.monotonicMs();
     this.#note(exchange, target, endedMs).catch((cause: unknown) => {
@@ -107,7 +107,7 @@ export class AccessLog {
   }
 }
 
-/** Also works for a request that was rejected before routing. */
+/** The operation's name for the log, also for a request that was rejected before routing. */
 function operationOf({ operation, message }: Exchange, target: RequestTarget): string {
   try {
     return loggedName(operation ?? route(message.method ?? '', target, message.headers));

@@ -69,7 +69,7 @@ export function accessLine(
     ...signatureFields(exchange, target, socket),
     bare(headers.host),
     bare(socket.getProtocol?.() ?? undefined),
-    // Access points and ACLs, which are not supported.
+    // The fields for access points and ACLs, which are not supported.
     '-',
     '-',
   ].join(' ');
@@ -108,7 +108,7 @@ function objectSize(
   }
 }
 
-/** `error` is what a request ended with. */
+/** The S3 error code of the error that a request ended with. */
 export function errorCodeOf(error: unknown): string | undefined {
   return error instanceof S3Error ? error.code : undefined;
 }

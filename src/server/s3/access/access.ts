@@ -24,10 +24,10 @@ import { denial, OWNER, type Permission } from './permission.js';
 import { versionOf } from './request-keys.js';
 import { creatingHeaders, type UploadDefaults } from './upload-keys.js';
 
-/** After this much policy evaluation, a request lets others run. */
+/** After this many steps of policy evaluation, a request yields to the event loop. */
 const STEPS_PER_TURN = 500_000;
 
-/** What an action stands for in an operation, if AWS has a more specific one. */
+/** The more specific action that AWS requires for this operation, if mts authorizes it as the general `action`. */
 function meaningOf(
   action: string,
   bucket: string,
@@ -111,7 +111,7 @@ export class Access {
     };
   }
 
-  /** A part is allowed if the creation of its upload is. Throws upload-not-found. */
+  /** Decides a request for a part as if it were the request that created the upload. Throws upload-not-found. */
   async #evaluatePart(
     request: RawRequest,
     withoutUpload: AccessResult,
@@ -122,12 +122,13 @@ export class Access {
     const name = [bucket, trimKey(key), query.get('uploadId') ?? ''] as const;
     let upload;
     try {
-      // A client repeats CompleteMultipartUpload if the response was lost.
+      // The upload may be complete already: a client repeats CompleteMultipartUpload if the response was lost.
       upload =
         (await orUndefined(this.store.uploadInfo(...name), 'upload-not-found')) ??
         (await this.store.completedUpload(...name));
     } catch (error) {
-      // Every policy with a Deny asks whether an upload has tags.
+      // Every policy with a Deny looks up the upload's tag keys, even without a condition on them. If nothing else was
+      // needed, a missing upload is not an error of authorization.
       const isRoutine = needed.size === 1 && needed.has('RequestObjectTagKeys');
       if (isRoutine && isStorageError(error, 'upload-not-found', 'bucket-not-found')) return withoutUpload;
       throw error;

@@ -1,7 +1,7 @@
 /**
- * The authorization context: the values of condition keys for one request. S3, admin, metrics and console calls all get it
- * from here. Each origin has its own readers, and those for the connection, the identity and the stored object never see
- * the request.
+ * The authorization context: the values of condition keys for one request. S3, admin, metrics and console calls all get
+ * it from here. The readers of keys about the connection, the identity and the stored object are not given the request,
+ * so that no header or parameter can influence them.
  */
 import type { Clock } from '../../../shared/base/index.js';
 import {
@@ -32,7 +32,7 @@ export interface StoredValues {
   readonly needed: Set<string>;
 }
 
-/** MinIO counts a removed retention as this many days. A limit in either direction thus applies to a removal. */
+/** The value of `s3:object-lock-remaining-retention-days` that MinIO uses for a request that removes a retention. */
 const DAYS_OF_NO_RETENTION = '106752';
 
 interface Connection {
@@ -66,7 +66,7 @@ const IDENTITY_KEYS: Readonly<Partial<Record<KeyName<'identity'>, (principal: Pr
   authType: ({ signature }) => [signature?.authType ?? ''],
   signatureAge: ({ signature, nowMs }) =>
     signature?.presignedMs === undefined ? undefined : [String(nowMs - signature.presignedMs)],
-  // Only the server's own log delivery has these.
+  // These keys have values only when the server itself delivers access logs.
   SourceArn: () => undefined,
   SourceAccount: () => undefined,
 };
@@ -167,7 +167,7 @@ function claimOf(who: Requester | undefined, name: string): Values {
   return texts.length === 0 ? undefined : texts;
 }
 
-/** As in MinIO, an identity provider can replace the name that the server generated for a user. */
+/** The user name from an identity provider's claim. As in MinIO, it replaces the name that the server generated. */
 function nameClaim(who: Requester | undefined, name: string): string | undefined {
   const [, value] = Object.entries(who?.claims ?? {}).find(([claim]) => claim.toLowerCase() === name) ?? [];
   return typeof value === 'string' && value !== '' ? value : undefined;

@@ -17,7 +17,7 @@ export interface Delegation {
   readonly user: string;
   /** Keeps a later user with the same name from inheriting the work. Earlier releases did not store it. */
   readonly userCreatedAt?: string | undefined;
-  /** A node of release 0.6 cannot read a job whose client has no `reportedAddress`. */
+  /** `reportedAddress` is still written because a node of release 0.6 cannot read a job without it. */
   readonly client: Omit<ClientInfo, 'isLocal'> & { readonly reportedAddress?: string };
   readonly headers: { readonly 'user-agent': string; readonly referer: string };
 }
@@ -95,7 +95,7 @@ export async function currentDelegate(
   };
 }
 
-/** A request without parameters that a client has signed, for decisions that no S3 request asks for. */
+/** Builds a request without parameters from a client, so that a decision can be made when there is no S3 request. */
 export function requestOfClient(client: ClientInfo, headers: MessageHead['headers'] = {}): RawRequest {
   const socket = {} as MessageHead['socket'];
   actForClient(socket, client);

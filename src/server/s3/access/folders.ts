@@ -1,13 +1,13 @@
 /**
- * The folders of SFTP and the console. A folder is a marker (an object whose key ends in a slash), a common prefix, or a
- * path that the user's policies name. A name grants nothing: the usual decisions say what the user can do there.
+ * The folders of SFTP and the console. A folder is a marker (an object whose key ends in a slash), a common prefix, or
+ * a path that the user's policies name. Showing such a path grants no access: every request in it is still authorized.
  */
 import { matchesWildcard, orUndefined } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 import { listingOf, type Permission } from './permission.js';
 
-/** Each costs a decision. */
+/** The most folders that are considered, because each costs a policy decision. */
 const CANDIDATES_MAX = 1000;
 const NEW_NAME = 'new-name';
 
@@ -51,8 +51,8 @@ export function namedFolders(paths: readonly string[], parent: string): readonly
 }
 
 /**
- * How a folder is stored, for a user who may upload to it or to its name. They need no permission to list it, because
- * otherwise they would take a drop folder for a new file's name. Undefined for any other user.
+ * How a folder is stored; undefined unless the user may upload into it or to its name. The permission to list is not
+ * required: an SFTP client of an upload-only user would otherwise take the folder for the name of a new file.
  */
 export async function storedFolder(
   store: Pick<ObjectStore, 'list'>,

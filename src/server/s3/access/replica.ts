@@ -1,6 +1,6 @@
 /**
- * A replica can do what otherwise takes a deletion or a tagging request. Replication users need no permission for those,
- * but an explicit Deny applies to them as to any other request.
+ * Authorizes replicas. A replica can replace a version or its tags, which otherwise takes a deletion or a tagging
+ * request. Replication users need no Allow for those actions, but an explicit Deny applies to them too.
  */
 import { isStorageError } from '../../../shared/base/index.js';
 import { keyVersioning, lockOf, type ReplicaUpdate } from '../../../shared/bucket/index.js';
@@ -41,7 +41,9 @@ const refusal = ({ action, result }: Denied, { bucket, key }: Subject, effect: s
     reason: explain(result, action, `${bucket}/${key}`),
   });
 
-/** Authorizes a write with an origin, which replaces any version with its ID. @throws S3Error AccessDenied */
+/**
+ * Authorizes a write that supplies a version ID, and so replaces any version with that ID. @throws S3Error AccessDenied
+ */
 export async function authorizeOrigin(
   { store }: S3Context,
   request: Subject,

@@ -23,11 +23,11 @@ export interface RequestDetails {
   readonly locationConstraint?: string;
   /** Lifetime of the access key that an admin call creates or changes. */
   readonly durationSeconds?: number | undefined;
-  /** The action that AWS requires, if another one stands in for it. */
+  /** The action that AWS would require, if mts authorizes the request under a more general action. */
   readonly awsAction?: string | undefined;
   /** The object whose ACL the action reads or writes. */
   readonly aclKey?: string | undefined;
-  /** Values that replace those of the request, by key without its namespace, for a request that is only considered. */
+  /** For a simulated request: values that replace those of the request, by condition key without its namespace. */
   readonly given?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
@@ -47,7 +47,9 @@ type Operations = ReadonlySet<OperationName | undefined>;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 const COPIES: Operations = new Set(['CopyObject', 'UploadPartCopy']);
-/** Parts are not among them: they have the values of the request that created their upload. */
+/**
+ * The operations that create an object. Parts are left out: they use the values of the request that created the upload.
+ */
 const UPLOADS: Operations = new Set(['CopyObject', 'PutObject', 'PostObject', 'CreateMultipartUpload'] as const);
 /** Operations on an object that ignore a `versionId` parameter. */
 const WITHOUT_VERSION: Operations = new Set([
@@ -102,7 +104,7 @@ function requestTags({ request, operation, details }: Input): readonly Tag[] {
 }
 
 function retainUntil({ request, operation, details }: Input): string | undefined {
-  // The date that MinIO has for a retention that is removed.
+  // MinIO uses this date for a retention that is being removed.
   if (details.retention === 'none') return '0001-01-01T00:00:00Z';
   if (details.retention !== undefined) return new Date(details.retention.untilMs).toISOString();
   return UPLOADS.has(operation) ? header(request, 'x-amz-object-lock-retain-until-date') : undefined;

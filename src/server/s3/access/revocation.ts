@@ -26,8 +26,8 @@ interface WatchTools {
 }
 
 /**
- * As in S3, the passing of time ends no transfer: neither the expiry of its credentials nor a date condition does. It does
- * end a subscription to events, which would never end otherwise.
+ * Watches one request. As in S3, a running transfer is not ended by the expiry of its credentials or by a date
+ * condition. A subscription to events is, because it would otherwise never end.
  */
 export class RevocationWatch {
   readonly #startedMs: number;
@@ -74,7 +74,8 @@ export class RevocationWatch {
     let who = signer?.who;
     if (signer !== undefined && (this.#isEndless || (signer.who.expiresMs ?? Infinity) > this.#checkedMs))
       who = authority.confirm(signer.who, signer.secretKey, sessionToken(raw));
-    // A handler that decides by itself does so with the session policy that the request began with.
+    // A handler that does its own authorization still uses the session policy from the start of the request, so any
+    // change of that policy must end the request.
     if (actionsOf(operation).length === 0 && who?.claims['sessionPolicy'] !== signer?.who.claims['sessionPolicy'])
       throw new S3Error('AccessDenied', 'The policy of the access key changed during the request.');
     const permission = permissionAt(this.request, who, this.#isEndless ? this.#checkedMs : this.#startedMs);

@@ -1,4 +1,4 @@
-/** Decides a request that is only described, by the same steps as one that is sent. */
+/** Decides a hypothetical request for the policy simulator, by the same steps as a real one. */
 import { AWS_ACTION_OF_OPERATION, OF_VERSIONS, type AccessResult } from '../../../shared/policy/index.js';
 import { attributeActions } from './needed-actions.js';
 import { evaluateVisibility, type Permission } from './permission.js';
@@ -19,7 +19,7 @@ const OF_VERSION = new Map(
 );
 const STAND_INS = new Map([...AWS_ACTION_OF_OPERATION.values()].map(([standIn, name]) => [name, standIn]));
 
-/** The action that the server authorizes for the operation that AWS names by this one. */
+/** Maps an action of AWS to the action under which this server authorizes the same operation. */
 export const authorizedAs = (action: string): string => OF_VERSION.get(action) ?? STAND_INS.get(action) ?? action;
 
 /** @param buckets the names of all buckets, which ListBuckets depends on */

@@ -1,4 +1,4 @@
-/** The check of who sends a change with the service account of site replication. */
+/** Checks that a change signed with the service account of site replication comes from a current member site. */
 import type { IncomingMessage } from 'node:http';
 import { SENDER_HEADER, type ReplicationRule } from '../../../shared/bucket/index.js';
 import { S3Error } from '../errors.js';
@@ -16,11 +16,17 @@ export interface SiteChecks {
   refusalOf(sender: string): Promise<SenderRefusal | undefined>;
   /** Throws policy-invalid if a peer site cannot store the policy of this bucket. */
   checkPolicy(document: unknown, bucket: string): Promise<void>;
-  /** A request worker passes these requests to its node. */
+  /**
+   * Whether new replication rules leave those of site replication unchanged. Absent in a request worker, which passes
+   * such requests to its node.
+   */
   keepsSiteRules?(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean>;
 }
 
-/** Reads are not checked, because the check itself is one. @throws S3Error AccessDenied, ServiceUnavailable */
+/**
+ * Reads are not checked, because the check itself sends a read to the other site.
+ * @throws S3Error AccessDenied, ServiceUnavailable
+ */
 export async function requireMemberSite(
   sites: SiteChecks | undefined,
   { method, headers }: Pick<IncomingMessage, 'method' | 'headers'>,

@@ -18,8 +18,8 @@ type Upload = Pick<ObjectInfo, 'metaUser' | 'metaSys'>;
 export type UploadDefaults = Pick<S3Context, 'kms' | 'encryptsAll'>;
 
 /**
- * The headers of each request that creates such an upload. There are several, because an upload does not record whether a
- * setting came from a header or from a default.
+ * The possible headers of the request that created an upload. There can be several sets, because an upload does not
+ * record whether a setting came from a header or from a default.
  */
 export function creatingHeaders(
   upload: Upload,
@@ -49,7 +49,7 @@ const KEY_ARN = /^(?:arn:aws:kms:)?/;
 function encryptionChoices(upload: Upload, settings: BucketSettings, defaults: UploadDefaults): readonly Headers[] {
   const kind = encryptionKind(upload.metaSys);
   if (kind === undefined) return [{}];
-  // A replica arrives as ciphertext, without the customer's key.
+  // An SSE-C replica arrives as ciphertext, so its upload may have been created without any encryption header.
   if (kind === 'SSE-C') return [{ [`${SSE}-customer-algorithm`]: 'AES256' }, ...(isReplica(upload) ? [{}] : [])];
   const implied = effectiveEncryption(defaults, settings, undefined);
   if (kind === 'SSE-S3') return [{ [SSE]: 'AES256' }, ...(implied?.kind === kind ? [{}] : [])];

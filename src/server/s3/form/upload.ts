@@ -39,7 +39,7 @@ export function isForm(request: RawRequest): boolean {
 /** @throws S3Error for an invalid signature, a policy violation or missing fields */
 export async function acceptForm(raw: RawRequest, form: Form, context: AuthContext): Promise<FormUpload> {
   const { identity, policy } = authenticateForm(form.fields, context);
-  // Every field may repeat the name any number of times.
+  // Limit the file name, because fields can repeat `${filename}` many times and so multiply its length.
   if (form.fileName.length > KEY_BYTES_MAX && [...form.fields.values()].some((value) => value.includes('${filename}')))
     throw new S3Error('InvalidArgument', `The file name is longer than ${KEY_BYTES_MAX} characters.`);
   const fields = new Map(
@@ -56,7 +56,7 @@ export async function acceptForm(raw: RawRequest, form: Form, context: AuthConte
     raw: {
       method: raw.method,
       message: { headers, rawHeaders: Object.entries(headers).flat(), socket: raw.message.socket },
-      // The query is not signed.
+      // The query is dropped, because the form's signature does not cover it.
       target: { ...raw.target, key, query: Query.EMPTY },
     },
     body: await fileBody(form, range),

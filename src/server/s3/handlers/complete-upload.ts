@@ -61,7 +61,8 @@ export const completeMultipartUpload: Handler<CompleteParameters> = async (conte
     await authorizeUpload(request, upload, claim);
     completed = upload;
     checkSize('x-amz-mp-object-size', parameters.objectSize, chosen);
-    // The ciphertext of an object that was also compressed is not readable as what the source says it is.
+    // Refuse an SSE-C replica whose size differs from the one that its source states. That happens if the source also
+    // compressed the object, which could then not be read here.
     if (isReplica(upload) && encryptionKind(upload.metaSys) === 'SSE-C')
       checkSize('x-minio-replication-actual-object-size', parameters.sourceSize, chosen);
     checksum = objectChecksum(chosen, upload);

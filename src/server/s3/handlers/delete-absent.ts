@@ -1,4 +1,7 @@
-/** A deletion of what this server lacks, but a replication target may hold: it is recorded for the targets all the same. */
+/**
+ * Deletes an object that has not been replicated to this server yet. The deletion is recorded, so that it reaches the
+ * replication targets that hold the object.
+ */
 import { isCatchingUp, keptMarkerMetadata, keyVersioning } from '../../../shared/bucket/index.js';
 import { msToNs } from '../../../shared/format/index.js';
 import type { DeleteOptions, DeleteResult } from '../../../engine/store/index.js';
@@ -9,7 +12,10 @@ import { unarrivedCopies } from './unarrived.js';
 /** Lifecycle rules leave the marker this long, so that the version that it hides can arrive first. */
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000;
 
-/** As `store.delete`. @throws S3Error ServiceUnavailable where only the missing version could permit its deletion */
+/**
+ * Like `store.delete`.
+ * @throws S3Error ServiceUnavailable if the version is not here, and its lock or a condition would have to be checked
+ */
 export async function deleteEverywhere(
   context: S3Context,
   bucket: string,
@@ -34,10 +40,11 @@ export async function deleteEverywhere(
   if (versionId !== undefined || keyVersioning(settings, key) !== 'enabled')
     return store.delete(bucket, key, { ...options, replicatesIfAbsent: true });
   const nowMs = clock.now();
-  // The clock of the other site may be ahead, and its times are rounded down to seconds.
+  // Date the marker after every version that it must hide. The other site's clock may be ahead, and it reports times in
+  // whole seconds.
   const aheadMs = unarrived.map(({ modifiedMs = 0 }) => (modifiedMs > nowMs ? modifiedMs + 1000 : 0));
   const modTimeNs = aheadMs.some(Boolean) ? msToNs(Math.max(...aheadMs)) : clock.nextModTimeNs();
-  // While the bucket catches up, lifecycle rules remove nothing anyway.
+  // Protect the marker from lifecycle rules. They do not run anyway while the bucket awaits a peer's versions.
   const metaSys = isIncomplete ? new Map() : keptMarkerMetadata(msToNs(nowMs + MARKER_KEPT_MS));
   return store.delete(bucket, key, { marker: { modTimeNs, metaSys } });
 }

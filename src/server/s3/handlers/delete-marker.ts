@@ -1,4 +1,4 @@
-/** A delete marker requested by version ID exists, but cannot be read. */
+/** The error for a request that names a delete marker by its version ID: the marker exists, but cannot be read. */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';
 import { headersOf, S3Error } from '../errors.js';

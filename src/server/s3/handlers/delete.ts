@@ -41,13 +41,13 @@ import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
 /** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
-/** Valid ones have 36 characters. An invalid one is repeated in the response. */
+/** A valid version ID has 36 characters. The limit matters because an invalid one is repeated in the response. */
 const VERSION_ID_LENGTH_MAX = 256;
 /** A request starts this many keys in one turn of the event loop, and may always have as many in progress. */
 const BATCH_KEYS = 32;
 /**
- * It starts further keys while all requests of the process have fewer than this in progress. With 512, the state of a
- * deletion outlived the young generation of the heap, and garbage collection added half to the CPU time.
+ * A request starts more than BATCH_KEYS keys only while the whole process has fewer than this in progress. With 512,
+ * the state of a deletion outlived the heap's young generation, and garbage collection added half to the CPU time.
  */
 const SHARED_KEYS_MAX = 128;
 
@@ -154,17 +154,17 @@ async function resultOf(context: S3Context, request: S3Request, target: Target, 
   const { bucket, permission } = request;
   const { key, versionId } = target;
   try {
-    // Before policies are matched against it.
+    // Refuse an overlong key before policies are matched against it.
     if (key.length > KEY_BYTES_MAX) checkKey(key);
     await permission.require('DeleteObject', bucket, key, { versionId });
     if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
     const result = await deleteOne(context, request, target, bypass);
-    // Clients read DeleteMarker as meaning that one was created.
+    // Report DeleteMarker only if one was created, because that is how clients read the field.
     const markerId = result.isDeleteMarker && versionId === undefined ? result.versionId : undefined;
     return { key, versionId, status: 204, errorCode: undefined, markerId };
   } catch (error) {
     const { code, message, status, reason } = toS3Error(error);
-    // Clients find their entries by key, so only one that is far too long is not repeated in full.
+    // Clients match results to their entries by key, so the key is shortened only if it is far too long.
     return {
       key: key.length > 2 * KEY_BYTES_MAX ? shortened(key) : key,
       versionId,
@@ -237,8 +237,8 @@ const CHECKED_NAME = new RegExp(
 );
 
 /**
- * Unknown elements are ignored, as on MinIO, unless they are known ones that are misspelt or misplaced. Without its
- * VersionId or its condition, an entry would delete the current version.
+ * Drops unknown elements, which MinIO ignores too. A known element that is misspelt or misplaced is not dropped: an
+ * entry that lost its VersionId or its condition would delete the current version.
  */
 function withoutUnrelated(parent: XmlElement): XmlElement {
   const children = parent.children

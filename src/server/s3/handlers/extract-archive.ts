@@ -32,7 +32,7 @@ const HEADER_NAME = /^[\w!#$%&'*+.^`|~-]+$/;
 /** The same limit as for request headers. */
 const METADATA_BYTES_MAX = 8 * 1024;
 
-/** The client waits for the whole extraction, so files are stored concurrently. Small ones are buffered for that. */
+/** Files up to this size are buffered, so that several can be stored concurrently while the client waits. */
 const BUFFERED_BYTES_MAX = 128 * 1024;
 const CONCURRENT_FILES_MAX = 32;
 
@@ -92,7 +92,7 @@ async function putFiles(
       return write;
     };
     if ((entry.header.size ?? 0) <= BUFFERED_BYTES_MAX) return void store(Readable.from(await buffer(entry.content)));
-    // The archive moves on once a large file has been read, so its syncs and its commit delay no other file.
+    // Continue with the next entry as soon as a large file has been read, without waiting for its sync and commit.
     await new Promise<void>((moveOn) => void store(followedBy(entry.content, moveOn)).then(() => moveOn()));
   };
   try {
@@ -124,7 +124,7 @@ async function authorizeFile(
   const { bucket, permission, signal } = request;
   const size = entry.header.size ?? 0;
   checkKey(key);
-  // The tar reader replaces invalid bytes by this character, so different files would overwrite each other.
+  // The tar reader replaces invalid UTF-8 in a name with U+FFFD, so different files could overwrite each other.
   if (entry.header.name.includes('\uFFFD'))
     throw new S3Error(
       'XMinioInvalidObjectName',
@@ -184,7 +184,7 @@ async function* verified(
   onVerified(upload.verify(digest.values()));
 }
 
-/** The data of a sparse file is not its content. The reader has no name for GNU tar's type of it. */
+/** True for a sparse file, whose stored data omits its holes. The reader has no name for GNU tar's sparse type. */
 function isSparse({ header, pax }: TarEntry): boolean {
   return (header.type ?? null) === null || Object.keys(pax).some((record) => record.startsWith('GNU.sparse.'));
 }

@@ -10,7 +10,9 @@ import { S3Error } from '../errors.js';
 import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { checkKey } from '../parameters/values.js';
 
-/** Per request. All listed versions of one key are deleted concurrently, so that they share a transaction. */
+/**
+ * The keys that one request deletes at a time. All versions of a key are deleted concurrently, to share a transaction.
+ */
 const CONCURRENT_KEYS = 64;
 
 export async function forceDelete(context: S3Context, request: S3Request): Promise<S3Response> {

@@ -75,7 +75,10 @@ async function listPage(context: S3Context, request: S3Request, page: PageParame
   }
   const text = new TextBytes();
   let objectCount = 0;
-  /** Objects that need an encryption key or a permission check, and all entries after the first of them. */
+  /**
+   * The entries that must be serialized later: the first object that needs an encryption key or a permission check, and
+   * every entry after it.
+   */
   const late: (ObjectInfo | string)[] = [];
   const addEntry = (entry: string): void => {
     if (late.length > 0) late.push(entry);
@@ -117,7 +120,10 @@ async function listPage(context: S3Context, request: S3Request, page: PageParame
   return { ...listing, count: objectCount + listing.prefixes.length, contents: text.bytes };
 }
 
-/** No key begins with a slash. The prefix `/a/` lists nothing under `a/`; `/a` lists only the object `a`, as `/a`. */
+/**
+ * Lists a prefix that begins with a slash, which no key does. `/a` finds only the object `a`, and reports it as `/a`;
+ * `/a/` finds nothing below `a/`.
+ */
 async function objectsCalled(context: S3Context, bucket: string, name: string): Promise<ObjectInfo[]> {
   const key = trimKey(name);
   const { objects } = await context.store.list(bucket, { prefix: key, delimiter: '', after: '', limit: 1 });

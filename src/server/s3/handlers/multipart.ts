@@ -85,7 +85,8 @@ export const uploadPart: Handler<PartParameters> = async (
       : await uploadContent(context, bucket, begun, encryption);
   const wanted = uploadChecksum(begun);
   const upload = receiveUpload(request.body, claims);
-  // A source may have kept only the checksum of the whole object; completing the upload verifies that one.
+  // A replica's parts may come without checksums, so compute them here. Completing the upload verifies the checksum of
+  // the whole object.
   const computed = isOfReplica && upload.checksumName === undefined ? wanted?.name : undefined;
   if (wanted && (upload.checksumName ?? computed) !== wanted.name) {
     const given = upload.checksumName?.toLowerCase() ?? 'null';

@@ -43,7 +43,7 @@ function refuseUnknown(rules: readonly NotificationRule[], known: readonly strin
   );
 }
 
-/** Decided by the request line: such a request lasts as long as its client listens. */
+/** True for a request that listens for events, and so lasts as long as its client stays connected. */
 export const listensForEvents = (url: string): boolean => /[?&]events(=|&|$)/.test(url);
 
 /** Maximum events queued for a slow client. Beyond it the stream ends, so the client knows that it missed some. */

@@ -29,7 +29,8 @@ export const getObjectLockConfiguration: Handler = async (context, { bucket }) =
 
 export const applyObjectLockConfiguration: ApplyDocument = async ({ store, isImport }, bucket, read) => {
   const retention = parseObjectLock(await read());
-  // Clients send this document to clear a default retention. Sent to the wrong bucket, it would lock it permanently.
+  // Clients send a document without a retention to clear the default. Sent to a bucket without Object Lock by mistake,
+  // it would enable Object Lock there, which cannot be undone.
   if (retention === undefined && isImport !== true && !(await store.bucketSettings(bucket)).objectLockEnabled)
     throw new S3Error(
       'InvalidBucketState',

@@ -22,7 +22,7 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   const document = validatePolicy(bytes, bucket);
-  // The stored form, with its lists for single values, can be longer than what was sent.
+  // The limit applies to the shorter of two forms, because storing turns single values into lists and can lengthen it.
   if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > BUCKET_POLICY_BYTES_MAX)
     throw new S3Error(
       'PolicyTooLarge',
@@ -30,7 +30,7 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
     );
   requireVersion(document);
   const { ofUsers, ofServices } = policyParts(document);
-  // A peer site already holds the policy.
+  // An imported policy is not refused for its principals, because a peer site may already hold it.
   if (isImport !== true) checkPrincipals(parseBucketDenials(document));
   if (
     ofUsers !== undefined &&

@@ -22,7 +22,8 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
     if (proxyHeader === 'true') await refuseOtherBucket(context, request);
     try {
       const response = await local(context, request);
-      // Without the ID, a MinIO source takes this for another version, and never sends changes of its tags or lock.
+      // Name the null version's ID for a MinIO replication source. Without the header, MinIO takes the object for
+      // another version, and never sends changes of its tags or lock.
       if (proxyHeader !== 'false' || request.target.query.get('versionId') !== 'null') return response;
       return { ...response, headers: { ...response.headers, 'x-amz-version-id': 'null' } };
     } catch (error) {
@@ -34,7 +35,10 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
   };
 }
 
-/** A site that still has the previous bucket with this name would serve the object under that bucket's policy. */
+/**
+ * Refuses a proxied request from a site that has an earlier, deleted bucket of this name. That site would serve the
+ * object under the old bucket's policy.
+ */
 async function refuseOtherBucket({ store }: S3Context, request: S3Request & RawRequest): Promise<void> {
   requireSameBucket(sourceBucket(request), await store.bucketSettings(request.bucket));
 }

@@ -36,7 +36,10 @@ export function putObject(
   );
 }
 
-/** Clients of a file transfer ignore a failure at its end, so each refusal must come as soon as it is known. */
+/**
+ * Runs an upload from SFTP, and checks it as it grows. SFTP clients ignore a failure at the end of a transfer, so each
+ * refusal must come as soon as it is known.
+ */
 async function admitting(
   context: S3Context,
   { bucket, key }: S3Request<UploadBody>,
@@ -44,7 +47,7 @@ async function admitting(
   transfer: FileTransfer,
   upload: () => Promise<S3Response>,
 ): Promise<S3Response> {
-  // This tests the KMS. The object's own key is generated only when its first block has arrived.
+  // Test the KMS now, because the object's own key is generated only when its first block has arrived.
   const encryption = effectiveEncryption(context, await context.store.bucketSettings(bucket), undefined);
   await NewContent.ofObject({ encryption }, { bucket, key }, context.kms);
   const reservation = await context.store.admitPut(bucket, key);

@@ -42,7 +42,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
     if (await isSuperseded(context, bucket, origin, existing)) throw new Superseded();
     await refuseVersionDeletion(request.permission, bucket, key, versionId);
   };
-  // A null marker can be replaced while the other sites are asked for it.
+  // Protects the deletion below: a client can overwrite a null marker while the other sites are being asked about it.
   const requireMarker = (current: VersionInfo | undefined): void => {
     if (current?.kind === 'object' || (versionId === NULL_VERSION_ID && current?.modTimeNs !== modTimeNs))
       throw new Superseded();
@@ -55,7 +55,8 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
       isLocal: claim.isReplica,
       replacesExpiryMarker: claim.isFromSite,
     });
-    // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted on all sites.
+    // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted everywhere. If no
+    // other site has the marker, remove it again.
     const mayBeStale = claim.isFromSite && claim.source === undefined && !replacesObject;
     if (mayBeStale && (await context.proxy?.isOnNoSite(settings, bucket, key, versionId)) === true)
       await context.store.delete(bucket, key, { versionId, precondition: requireMarker, isLocal: true });

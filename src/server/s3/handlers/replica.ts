@@ -35,7 +35,7 @@ export function withReplicaState({ clock }: S3Context, claim: OriginClaim | unde
   return { metaUser: withReplicaStatus(metadata.metaUser), metaSys };
 }
 
-/** A quota limits clients. It does not refuse a version that a peer site holds, or that the root user copies from one. */
+/** True if the quota does not apply: to a version that a peer site holds, or that the root user copies from one. */
 export async function ignoresQuota(
   { store }: S3Context,
   { bucket, permission }: Pick<S3Request, 'bucket' | 'permission'>,
@@ -60,9 +60,9 @@ export function sealedContent(
 }
 
 /**
- * An imported version never overwrites one with its ID. A replication source, which treats PreconditionFailed as
- * success, gets that error only if the identical version exists, or a later null version that replicates back to the
- * source; anything else under the ID is replaced.
+ * Refuses a write whose version ID exists here. An import never overwrites a version. A replication source, which
+ * treats PreconditionFailed as success, is refused only if the identical version exists, or a later null version that
+ * will replicate back to it; otherwise its version replaces the one here.
  *
  * @throws S3Error PreconditionFailed
  */
@@ -73,13 +73,15 @@ export async function refuseExisting(
   origin: Origin | undefined,
 ): Promise<void> {
   if (claim === undefined || origin?.versionId === undefined) return;
-  // MinIO can send the placeholder of a null delete marker before mts has deleted it there.
+  // To delete a null delete marker on MinIO, mts first overwrites it with an empty placeholder object. MinIO can
+  // replicate that placeholder back before it is deleted, and it must not be stored.
   if (claim.isReplication && origin.versionId === 'null' && claim.modTimeNs === PLACEHOLDER_TIME_NS)
     throw versionExists();
   try {
     const existing = await context.store.stat(bucket, key, { versionId: origin.versionId });
     if (claim.isReplication && !(await isSuperseded(context, bucket, origin, existing))) {
-      // The request that begins a multipart upload has no time. Only the null version's id is ever reused.
+      // CreateMultipartUpload carries no time. An equal ID then means the same version, except for the reused ID
+      // `null`.
       const isSameTime =
         claim.modTimeNs === undefined ? origin.versionId !== 'null' : claim.modTimeNs === existing.modTimeNs;
       if (!isSameTime || claim.etag === undefined || !(await hasEtag(context, bucket, existing, claim.etag))) return;
@@ -89,7 +91,8 @@ export async function refuseExisting(
     if (!isStorageError(error, 'delete-marker')) throw error;
     // A version that was deleted here must not come back before that deletion has reached the source.
     const isPurged = error.replication?.ofDeletion !== undefined;
-    // A deletion also covers the null version of its own time, which is how a third site dates it.
+    // Add a nanosecond, so that a deletion also supersedes a null version with the same time. A third site dates a
+    // deletion with the time of the version that it deleted.
     const deletion = { modTimeNs: (error.modTimeNs ?? 0n) + (isPurged ? 1n : 0n), metaSys: new Map() };
     const isDeleted = origin.versionId === 'null' ? await isSuperseded(context, bucket, origin, deletion) : isPurged;
     if (claim.isReplication && !isDeleted) return;
@@ -106,15 +109,15 @@ export async function isSuperseded(
 ): Promise<boolean> {
   if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
   const settings = await store.bucketSettings(bucket);
-  // Among sites, a replica can be a third site's later version.
+  // A replica here can be the later version only in site replication, where it may have come from a third site.
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
 }
 
 type Precondition = (current: ObjectInfo | undefined) => void | Promise<void>;
 
 /**
- * Adds a check under the key's lock. Two sites can send one version at the same time, and the copy that commits last
- * must not replace the other, whose tags may be later.
+ * Adds `refuse` to the checks under the key's lock. Two sites can send the same version at once, and the second copy
+ * must not replace the first, whose tags may be later.
  */
 export function withRefusal(precondition: Precondition | undefined, refuse: () => Promise<void>): Precondition {
   return async (current) => {
@@ -138,7 +141,10 @@ export function versionExists(): S3Error {
   return new S3Error('PreconditionFailed', 'A version with this id already exists.');
 }
 
-/** The ETag that a new object keeps. For an empty SSE-S3 object MinIO sends the sealed one, which only it can open. */
+/**
+ * The claimed ETag that a new object keeps. For an empty SSE-S3 object MinIO sends an encrypted ETag, which only MinIO
+ * can decrypt, so that one is dropped.
+ */
 export function keptEtag(claim: OriginClaim | undefined, encryption: Encryption | undefined): string | undefined {
   const isSealed =
     encryption?.kind === 'SSE-S3' && claim?.sealed === undefined && /^[0-9a-f]{96}$/.test(claim?.etag ?? '');
@@ -161,7 +167,10 @@ export async function authorizeUpload(
   if (isReplica(upload)) await permission.require('ReplicateObject');
 }
 
-/** A source that could bypass governance already did; only an explicit Deny keeps it from doing the same here. */
+/**
+ * Whether a replicated change may bypass governance mode. The source has already authorized it, so no Allow is needed
+ * here, but an explicit Deny applies.
+ */
 export async function replicaMayBypass({ permission, bucket, key }: S3Request, claim: OriginClaim): Promise<boolean> {
   return claim.isReplica && (await permission.evaluate('BypassGovernanceRetention', bucket, key)).decision !== 'denied';
 }

@@ -67,7 +67,8 @@ async function setTags(
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
-      // Equal tags are not replicated, so a new time would make this site alone reject a concurrent change.
+      // Unchanged tags keep their time. They are not replicated, so with a new time only this site would reject a
+      // concurrent change from another site.
       if (text === tagsOf(current)) return { metaUser, metaSys: current.metaSys };
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now()), text) };
     })

@@ -41,7 +41,10 @@ export async function awaitConditionSubject(
   await awaitArrival(context, { bucket, key }, copies, signal);
 }
 
-/** While a bucket catches up: the missing copies that would be the subject if they were here. */
+/**
+ * While a bucket awaits a peer's existing versions: the copies on other sites that the request would act on if they had
+ * arrived, such as a newer current version.
+ */
 async function decidingCopies(context: S3Context, subject: Subject): Promise<TargetCopy[]> {
   if (!isCatchingUp(await context.store.bucketSettings(subject.bucket))) return [];
   const ownMs = await localTimeMs(context, subject);
@@ -50,7 +53,7 @@ async function decidingCopies(context: S3Context, subject: Subject): Promise<Tar
   return copies.filter(({ modifiedMs = 0 }) => ownMs === undefined || modifiedMs > ownMs);
 }
 
-/** The request that found a version on MinIO has also made MinIO send it. */
+/** Waits for the copies to arrive. The request that found a version on MinIO has also made MinIO send it. */
 async function awaitArrival(
   context: S3Context,
   subject: Subject,
@@ -83,7 +86,7 @@ async function stillMissing(
   return missing;
 }
 
-/** Of a version, a delete marker or a recorded deletion; undefined if there is none. */
+/** The time of the local version, delete marker or recorded deletion; undefined if there is none. */
 async function localTimeMs({ store }: S3Context, { bucket, key, versionId }: Subject): Promise<number | undefined> {
   try {
     return nsToMs((await store.stat(bucket, key, versionId === undefined ? {} : { versionId })).modTimeNs);

@@ -56,7 +56,7 @@ export function documentParameters(request: RawRequest): DocumentParameters {
 
 /** PutObjectTagging and PutObjectLegalHold. */
 export interface PutVersionDocumentParameters extends DocumentParameters {
-  /** As sent; parsed after the document. */
+  /** The version ID as sent. It is parsed after the document. */
   readonly version: string | undefined;
 }
 

@@ -35,7 +35,7 @@ export interface CustomerKey {
 export function customerKey(request: RawRequest, of: 'object' | 'source' = 'object'): CustomerKey | undefined {
   const prefix = of === 'source' ? COPY_CUSTOMER : CUSTOMER;
   if (!hasHeaders(request, prefix)) return undefined;
-  // An eavesdropper would get the key to everything that it encrypts.
+  // Without TLS, an eavesdropper would get the customer's key, and could decrypt every object that uses it.
   if (!clientOf(request.message).isSecure) {
     throw new S3Error(
       'InvalidRequest',

@@ -115,7 +115,7 @@ function requestStorageClass(request: RawRequest): string | undefined {
   return storageClass;
 }
 
-/** Names that `refuseUnsupported` looks for begin like this. */
+/** The prefixes of the headers that `refuseUnsupported` looks for. */
 const MAY_ASK_MORE = /^x-amz-(?:write-offset-|meta-snowball-)/;
 
 /** Rejects unsupported features instead of silently ignoring them. */

@@ -60,13 +60,13 @@ function requestedChecksum(request: RawRequest): UploadChecksum | undefined {
   return { name, scope: checksumScope(name, type ?? replicatedScope(request, name)) };
 }
 
-/** A replication source sends the object's checksum. Older ones do not name its algorithm separately. */
+/** The algorithm of the checksum that a replication source sends. Older sources do not name it separately. */
 function replicatedAlgorithm(request: RawRequest): ChecksumName | undefined {
   if (!isReplicationRequest(request)) return undefined;
   return CHECKSUM_NAMES.find((name) => header(request, ALGORITHMS[name].header) !== undefined);
 }
 
-/** Newer sources do not name its type: a composite checksum ends in a part count. */
+/** The type of that checksum. Newer sources do not name it, but a composite checksum ends in a part count. */
 function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope | undefined {
   const value = isReplicationRequest(request) ? header(request, ALGORITHMS[name].header) : undefined;
   return value === undefined || value.includes('-') || !name.startsWith('CRC') ? undefined : 'FULL_OBJECT';
@@ -124,7 +124,7 @@ export function completeParameters(request: RawRequest): CompleteParameters {
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),
-    // The version ID is set when the upload is created; here it claims no origin.
+    // The version ID was set when the upload was created, so only headers, and no `versionId`, claim an origin here.
     origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
     claims: bodyClaims(request),
     customer: customerKey(request),

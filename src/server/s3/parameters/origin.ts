@@ -80,7 +80,7 @@ export function isReplicationRequest(request: RawRequest): boolean {
   return header(request, REPLICATION_REQUEST) !== undefined || namesReplica(request);
 }
 
-/** False for a request from another server, which would otherwise get its own request back. */
+/** False for a request from another server. Proxying it could send it back to that server in a loop. */
 function mayBeProxied(request: RawRequest): boolean {
   return header(request, 'x-minio-source-proxy-request') === undefined && !isReplicationRequest(request);
 }
@@ -151,7 +151,10 @@ export function sourceBucket(request: RawRequest): SourceBucket | undefined {
   return { name: request.target.bucket, originMs: Number(origin), replacedMs: Number(replaced) };
 }
 
-/** A bucket that was deleted and its successor exchange no objects. @throws S3Error NoSuchBucket */
+/**
+ * Refuses a request from a site whose bucket is an earlier or later one with the same name. @throws S3Error
+ * NoSuchBucket
+ */
 export function requireSameBucket(source: SourceBucket | undefined, settings: BucketSettings): void {
   if (source === undefined) return;
   const own = bucketSiteState(source.name, settings);
@@ -171,7 +174,11 @@ function timeHeader(request: RawRequest, name: string): bigint | undefined {
   return ns;
 }
 
-/** Ends a permission check, which has passed once it gets here. @throws S3Error AccessDenied, ReplicationPermissionCheck */
+/**
+ * Requires a signature in the Authorization header. A source's permission check has passed by now, and is ended with
+ * ReplicationPermissionCheck so that nothing is written.
+ * @throws S3Error AccessDenied, ReplicationPermissionCheck
+ */
 export function requireSigned(claim: OriginClaim): void {
   if (!claim.isSigned)
     throw new S3Error(

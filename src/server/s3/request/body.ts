@@ -103,7 +103,7 @@ export class RequestBody implements UploadBody {
     return this.#parser?.trailers ?? new Map<string, string>();
   }
 
-  /** Of a body in signed chunks, once `stream` has been called. */
+  /** The chunk signatures of a body with signed chunks, once `stream` has been called. */
   get signatures(): ChunkSignatures | undefined {
     return this.#parser?.signatures;
   }

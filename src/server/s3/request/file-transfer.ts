@@ -1,7 +1,7 @@
 /**
- * Requests that the server makes for a file transfer protocol, which announces no sizes and has no parts. They differ from
- * a client's in three ways only: an upload needs no Content-Length, it is admitted piece by piece, and an upload or copy
- * may be as large as any object.
+ * Requests that the server makes for SFTP, which announces no sizes and has no parts. They differ from a client's in
+ * three ways only: an upload needs no Content-Length, its size is checked piece by piece, and an upload or copy may be
+ * as large as any object.
  */
 import type { IncomingMessage } from 'node:http';
 import { OBJECT_SIZE_MAX } from '../../../shared/base/index.js';

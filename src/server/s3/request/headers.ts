@@ -137,7 +137,7 @@ export function signedHeaderValue(request: RawRequest, name: string): string | u
   if (value !== undefined) return value;
   if (name === 'expect') return '100-continue';
   if (name === 'transfer-encoding') return 'chunked';
-  // A signed length limits the upload, so it is implied only for a request without a body.
+  // A missing Content-Length counts as 0 only without a body. A chunked body could otherwise exceed the signed length.
   if (name === 'content-length') return request.message.headers['transfer-encoding'] === undefined ? '0' : undefined;
   return name === 'host' ? undefined : queryValue(request.target, name);
 }

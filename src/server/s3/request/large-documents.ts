@@ -6,7 +6,10 @@ import { S3Error } from '../errors.js';
 /** Smaller documents cost no more than their connections do, and are never refused or delayed. */
 const SMALL_BYTES_MAX = 32 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
-/** After a turn of at least `min`, other requests get as much time, up to `max`, before the next turn. */
+/**
+ * After a document has blocked the event loop for `min` or more, other requests get as long (up to `max`) before the
+ * next.
+ */
 const REST_MS = { min: 20, max: 250 };
 
 let bufferedBytes = 0;

@@ -109,7 +109,7 @@ export async function continued<T>(opening: Promise<T>): Promise<T> {
 
 /** @throws S3Error NotImplemented for uploads created by MinIO that this server cannot continue compatibly */
 export function refuseForeignUpload(upload: UploadInfo): void {
-  // Their parts are rewritten using their MD5s, which are not those of the stored data.
+  // An old MinIO release rewrote such parts at completion by their MD5s, which are not those of the stored data.
   if (isTransformed(upload) && upload.isOld === true)
     throw new S3Error(
       'NotImplemented',

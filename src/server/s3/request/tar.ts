@@ -19,7 +19,7 @@ export interface TarEntry {
 const BLOCK_BYTES = 512;
 /** What may come between the contents of two files, including what the reader has buffered. */
 const HEADERS_BYTES_MAX = 512 * 1024;
-/** Global records are copied for every file. */
+/** Limits PAX records, because global ones are copied for every file. */
 const PAX_RECORDS_MAX = 1000;
 const SLICE_BYTES = 64 * 1024;
 const ZEROS = Buffer.alloc(SLICE_BYTES);
@@ -63,7 +63,7 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
       const content = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
       yield { header, pax, content };
       while ((await chunks.next()).done !== true);
-      // Entries that are skipped need no I/O.
+      // Yield to the event loop: skipped entries need no I/O, so a long run of them would block it.
       await setImmediate();
     }
     if (failure !== undefined) throw failure;
@@ -82,7 +82,10 @@ export async function verifyCompression(read: () => AsyncIterable<Uint8Array>): 
   while ((await entries.next()).done !== true);
 }
 
-/** Throws once more than padding follows the limit, which the reader moves with each file. */
+/**
+ * Passes the archive on, and throws at any byte other than zero padding beyond `position.limit`. The caller moves the
+ * limit with each file, which bounds the headers between two files.
+ */
 async function* limited(
   archive: AsyncIterable<Uint8Array>,
   position: { fed: number; readonly limit: number },
@@ -152,7 +155,9 @@ async function* gunzipped(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
   }
 }
 
-/** A plain archive begins with the name of its first file, which may look like the start of a compressed stream. */
+/**
+ * Detects compression. It looks for a plain tar header first, because a file name could look like a compressed stream.
+ */
 function compressionOf(start: Buffer): (typeof COMPRESSIONS)[number][0] | undefined {
   if (start.toString('latin1', 257, 262) === 'ustar') return undefined;
   const hex = start.toString('hex', 0, 4);

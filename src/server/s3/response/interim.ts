@@ -13,8 +13,8 @@ const INTERVAL_MS = 2000;
 const START = 'HTTP/1.1 100 Continue\r\nx-mts-progress: ';
 
 /**
- * RFC 9110 requires every client to skip interim responses, but undici fails at the first. So a client that names itself
- * gets one only if its HTTP library is known to skip it. Go would gain nothing, because it limits the whole wait.
+ * The user agents that get an interim response. RFC 9110 requires every client to skip one, but undici fails, so only
+ * HTTP libraries that are known to comply are listed. Go's is left out: its timeout covers the whole wait anyway.
  */
 const TOLERANT_AGENT =
   /^$|\b(?:botocore|boto3|aws-cli|minio-(?:py|java)|python-requests|python-urllib3?|curl|aws-sdk-js)\/|\bhttp[#/]Apache\b/i;

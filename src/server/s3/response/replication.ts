@@ -18,7 +18,9 @@ export async function tagsHeader({ permission }: S3Request, info: ObjectInfo): P
   return {};
 }
 
-/** Rethrows the error of a HEAD, telling the source that a delete marker may follow if the key has any version. */
+/**
+ * Rethrows the error of a HEAD. If the key has any version, a header tells the source that it may send a delete marker.
+ */
 export async function withReadiness({ store }: S3Context, { bucket, key }: S3Request, error: unknown): Promise<never> {
   const isKnown = await store.stat(bucket, key, {}).then(
     () => true,

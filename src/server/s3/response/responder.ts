@@ -56,8 +56,8 @@ export class Responder {
     if (this.#options.region !== '' && !exchange.isWebsite) headers['x-amz-bucket-region'] = this.#options.region;
     if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
     else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
-    // Browsers never navigate with an Authorization header. PDF files have no origin, and their viewer fails in a
-    // sandbox.
+    // The sandbox is needed only for pages that a browser navigates to, which never have an Authorization header. PDF
+    // files are exempt: they have no origin, and their viewer fails in a sandbox.
     if (
       this.#options.isBesideConsole === true &&
       !exchange.isWebsite &&

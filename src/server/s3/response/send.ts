@@ -81,7 +81,9 @@ async function sendStream(
   }
 }
 
-/** Node.js uses chunked transfer encoding, whose last chunk marks the body as complete. */
+/**
+ * Sends a body of unknown length. Node.js uses chunked transfer encoding, whose last chunk marks the body as complete.
+ */
 async function sendOpenEnd(
   response: ServerResponse,
   status: number,

@@ -30,7 +30,8 @@ export function authenticate(request: RawRequest, context: AuthContext): Verifie
   if (!hasQuerySignature(request)) return verifyAuthorization(request, authorization ?? '', context);
   if (authorization?.startsWith('AWS') === true)
     throw new S3Error('InvalidArgument', 'Only one authentication mechanism is allowed per request.');
-  // The header of an application that redirected here. Later checks must not take it for a verified signature.
+  // A presigned URL can arrive with the Authorization header of an application that redirected here. Remove it, so that
+  // later checks do not take it for a verified signature.
   if (authorization !== undefined) removeHeader(request, 'authorization');
   return request.target.query.has(V4_KEY) ? verifyPresigned(request, context) : verifyPresignedV2(request, context);
 }

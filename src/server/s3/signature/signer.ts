@@ -22,7 +22,10 @@ export async function lookForSigner(refusal: unknown, authority: Authority): Pro
   if (typeof accessKey !== 'string' || !(await authority.look(accessKey))) throw refusal;
 }
 
-/** Runs a signature check, and repeats it if `lookForSigner` allows. A starting server must first wait, and then look. */
+/**
+ * Runs a signature check, and repeats it if `lookForSigner` allows. A starting server may need two repetitions: one
+ * after waiting for its identities, and one after looking up the access key on the drives.
+ */
 export async function withSignerLookup<T>(
   authority: Authority,
   check: () => T | Promise<T>,

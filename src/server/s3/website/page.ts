@@ -1,7 +1,10 @@
 /** Turns the S3 response for an object into that of a web server: its headers, and the charset of text. */
 import type { S3Response } from '../handler.js';
 
-/** Other headers describe the object's storage. The attributes that `--preserve` stores name local users. */
+/**
+ * The headers that a website sends. The others are internal: metadata from `--preserve`, for example, names local
+ * users.
+ */
 const PAGE_HEADERS =
   /^(?:content-.+|cache-control|expires|etag|last-modified|accept-ranges|x-amz-version-id|x-amz-meta-(?!(?:mc|s3cmd)-attrs$).+)$/i;
 const TEXT = /^(?:text\/|application\/(?:x-)?javascript\b)/i;
@@ -15,13 +18,13 @@ const DECLARATIONS: readonly (readonly [type: RegExp, declaration: RegExp])[] = 
   [/^text\/x[ms]l/i, /^<\?xml\s[^<>]*?encoding\s*=[\s"']*([\w-]+)/],
 ];
 
-/** @param readRange reads the same object, for a response that does not have its start */
+/** @param readRange reads the start of the same object, if the response is a range that lacks it */
 export async function asPage(
   object: S3Response,
   readRange: (range: string) => Promise<S3Response>,
 ): Promise<S3Response> {
   const headers = Object.fromEntries(Object.entries(object.headers ?? {}).filter(([name]) => PAGE_HEADERS.test(name)));
-  // A cache would replace the type that it has stored, and lose the charset.
+  // A 304 must not carry the type: a cache would replace the one that it has stored, and lose the charset.
   if (object.status === 304) delete headers['Content-Type'];
   const page = { ...object, headers };
   const { 'Content-Type': type = '', 'Content-Encoding': encoding, 'Content-Length': length } = headers;

@@ -104,7 +104,7 @@ class PageRequest {
     const object = await this.#readIfPublic(key, this.request.method);
     if (object === undefined) return undefined;
     const page = await this.#asPage(key, object);
-    // Its validators and lifetime would apply to the missing page.
+    // Drop the error document's ETag and cache headers, which a browser would apply to the missing page.
     const headers = Object.entries(page.headers ?? {}).filter(([name]) => name.startsWith('Content-'));
     return { ...page, status, headers: { ...Object.fromEntries(headers), 'x-amz-error-code': code } };
   }

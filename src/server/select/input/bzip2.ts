@@ -5,7 +5,10 @@
 import { invalidData } from '../errors.js';
 
 const BLOCK_SIZE_MAX = 900_000;
-/** Symbols of at most 20 bits each, and the tables. A block is decoded only when it is certain to be buffered. */
+/**
+ * The largest compressed block: symbols of up to 20 bits, plus the tables. This much is buffered before a block is
+ * decoded.
+ */
 const BLOCK_INPUT_MAX = (BLOCK_SIZE_MAX * 20) / 8 + 64 * 1024;
 const CODE_LENGTH_MAX = 20;
 const SYMBOLS_PER_SELECTOR = 50;

@@ -85,7 +85,7 @@ export function unknownColumn(
   const later = rest.find(({ fields }) => fields.some((field) => field.trim().toLowerCase() === lowerName));
   const lowerNames = names.slice(0, 1000).map((each) => shortened(each).toLowerCase());
   const similar = names[lowerNames.indexOf(closest(shortened(lowerName), lowerNames) ?? '\0')];
-  // A header has no numbers.
+  // A line that contains numbers is data, not a misplaced header.
   const laterHint = later?.fields.some(isNumber)
     ? `It is a value on line ${later.line}; write text in single quotes.`
     : first && later && titleMessage(first, later);

@@ -299,7 +299,7 @@ function strayQuote(): never {
   );
 }
 
-/** The query for the following range would take the rest of the field for a record. */
+/** Throws, because the query for the next ScanRange would take the rest of this quoted field for a record. */
 function splitByRange(): never {
   throw new SelectError(
     'UnsupportedScanRangeInput',

@@ -181,7 +181,10 @@ function checkSize(bytes: number): void {
     );
 }
 
-/** A stream cannot look ahead for an exact match, so the first match counts and a better one after it is an error. */
+/**
+ * Matches a member name while streaming, which cannot look ahead for an exact match. The first match in any letter case
+ * is used, and a better match after it is an error.
+ */
 function nameMatcher({ name, isQuoted }: NameStep): (key: string | number) => boolean {
   let match: string | undefined;
   return (key) => {

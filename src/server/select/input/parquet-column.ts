@@ -40,7 +40,7 @@ export class LeafColumn {
   #dictionary: DecodedArray | undefined;
   #page: Page = { skipped: 0 };
   #pageBytes = 0;
-  /** In the pages that have not been read. */
+  /** The number of entries in the pages that have not been read. */
   #entriesLeft: number;
   /** In the page: the number of entries, the next entry, and the next non-null value of a nested column. */
   #length = 0;

@@ -32,10 +32,10 @@ const THRIFT = {
 const THRIFT_DEPTH_MAX = 32;
 /** Heap for each decoded Thrift value. */
 const THRIFT_VALUE_BYTES = 100;
-/** Writers pad the last run of a page. */
+/** How many values a page may hold beyond its declared count, because writers pad its last run. */
 const RUN_PADDING_MAX = 65_536;
 
-/** None of these writes more than the size that the page header declares. */
+/** Decompressors that never write more than the size that the page header declares. */
 const BOUNDED: Compressors = {
   ...compressors,
   GZIP: (input, length) => gunzipSync(input, { maxOutputLength: length }),

@@ -32,7 +32,7 @@ export function checkVariantMetadata(bytes: Buffer): void {
   reserve(count * VALUE_BYTES + 2 * textBytes);
 }
 
-/** Offsets may overlap, so the size of the result does not follow from the length of the value. */
+/** Checks the decoded size of a value. Offsets may overlap, so a short value can decode to a very large one. */
 export function checkVariantValue(bytes: Buffer): void {
   let [valueCount, textBytes] = [0, 0];
   const visit = (at: number, depth: number): void => {

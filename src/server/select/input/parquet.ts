@@ -23,7 +23,9 @@ const BATCH_ROWS = 8192;
 /** Heap for each character of the GeoParquet metadata, which hyparquet reads with JSON.parse. */
 const GEO_METADATA_BYTES = 64;
 const REASON_LENGTH_MAX = 500;
-/** Chunks that were copied are not charged, so they must not pile up beside a large row group. */
+/**
+ * Chunks that were already copied wait for garbage collection and do not count as the query's memory. This limits them.
+ */
 const UNCOLLECTED_BYTES_MAX = 8 * 1024 * 1024;
 
 export class ParquetReader extends ValueRecords implements RecordReader {

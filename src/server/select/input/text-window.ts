@@ -32,7 +32,7 @@ export class TextWindow {
   isAscii = true;
   /** The window reaches the end of the object. */
   isLast = false;
-  /** Of `bytes[0]` in the object. */
+  /** The offset of `bytes[0]` in the object. */
   offset = 0;
   /** Bytes read so far, after decompression. */
   processedBytes = 0;

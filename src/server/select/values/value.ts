@@ -30,7 +30,7 @@ export const isStruct = (value: Value): value is Struct => value instanceof Map;
 /** NULL and MISSING are the empty string; lists and structs are JSON. */
 export function toText(value: Value): string {
   if (typeof value === 'string') {
-    // Callers go on to convert the text.
+    // Reserve memory for the copies that callers make when they convert the text.
     reserveText(value.length);
     return value;
   }

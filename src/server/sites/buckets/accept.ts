@@ -1,4 +1,7 @@
-/** The leader's part in a change of a bucket, whether a client has made it there or on a follower. */
+/**
+ * Applies a change of a bucket on the leader, the mts site that orders all changes. A client may have sent the change
+ * to the leader itself or to another site (a follower).
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import { bucketSiteState, siteStateDocuments, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { SiteContext } from '../context.js';
@@ -37,8 +40,8 @@ export async function acceptBucket(
 }
 
 /**
- * The times in a bucket's identity only order it among the buckets that have had its name. Each follows the one before,
- * whatever the clock of this site shows.
+ * Creates a bucket. Its creation time orders it among the deleted buckets of the same name, so that time is always
+ * later than the last deletion, even if this site's clock is behind.
  */
 async function createBucket(
   context: SiteContext,
@@ -81,7 +84,7 @@ async function deleteBucket(
     if (spares && settings.objectLockEnabled)
       throw new StorageError('bucket-locked', `The bucket ${name} has object lock`, { bucket: name });
     if (!isForced) await requireCaughtUp(context, state, name);
-    // This can take long, and must not delay other changes.
+    // Deleting the versions can take long, so it runs outside the lock that all other changes need.
     if (spares) await deleteReplicated(context, state, name, by, outer);
     await standings.count(bucketSubject(name), async (inner) => {
       const lock = inner.under(outer);
@@ -93,7 +96,8 @@ async function deleteBucket(
         );
         await changeSiteState(context, name, () => ({ liveMs: atMs + 1 }));
       }
-      // Recorded afterwards: after a crash in between, the followers restore the bucket, which loses nothing.
+      // The deletion is recorded last. After a crash before this line, the followers restore the bucket, which loses
+      // nothing.
       await outbox.noteTombstone({ kind: 'bucket-removal', name, atMs, removals: [{ atMs, isForced, by }] }, lock);
     });
   });

@@ -1,6 +1,7 @@
 /**
- * Finds out when a bucket has received the versions that a peer held when the two were linked. It lists the peer's
- * bucket, and continues at the first key that was missing. It waits only for versions that the peer will send.
+ * Finds out when a bucket has received all versions that a peer site held when replication between the two began. It
+ * lists the peer's bucket, and each round continues at the first key that was missing. It waits only for versions that
+ * the peer will send.
  */
 import { errorMessage, isStorageError, mapInOrder, withLimit } from '../../../shared/base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../../shared/bucket/index.js';
@@ -13,22 +14,25 @@ import { removalCommand } from '../waits.js';
 import { bucketOn, changeSiteState, findBucket, isLive, remoteIdentity } from './identity.js';
 import { firstPending } from './pending-versions.js';
 
-/** So that a large bucket does not delay the others. */
+/** Limits one round, so that a large bucket does not delay the others. */
 const PAGES_PER_ROUND = 20;
 /** The first page is short, because it usually begins with the version that is still missing. */
 const FIRST_PAGE_KEYS = 50;
 const CONCURRENT_READS = 16;
-/** A listing makes MinIO send the listed versions. It first gets this long to send the bucket's settings and its users. */
+/**
+ * How long after a join the first listing waits. A listing makes MinIO send the listed versions, and it should send the
+ * bucket's settings and its users first.
+ */
 const JOIN_MS = 15_000;
 const FIRST_CHECK_WAIT_MS = 1000;
 
-/** MinIO's resync skips a null version of which the target has an earlier write. */
+/** Ends the reason for a wait that a resync cannot end: MinIO skips a null version if the target has an earlier one. */
 const REWRITTEN = ', which was written again';
 
 interface Progress {
   /** All versions up to this key have arrived. */
   afterKey: string;
-  /** Later versions are ordinary replication lag. */
+  /** Versions written after this time are not awaited: they are ordinary replication lag. */
   readonly untilMs: number;
 }
 
@@ -154,7 +158,7 @@ export class CatchUp {
     progress: Progress,
   ): Promise<string | undefined> {
     const { signal } = this.context;
-    // A delete marker that is missing hides nothing that a deletion here could miss.
+    // Delete markers are not awaited. The wait protects deletions on this site from missing an object version.
     const isAwaited = ({ key, isDeleteMarker, modifiedAt }: VersionEntry): boolean =>
       !isDeleteMarker && modifiedAt.getTime() <= progress.untilMs && !hasExcludedPrefix(settings, key);
     const startAfter = progress.afterKey;

@@ -1,4 +1,4 @@
-/** Makes a bucket and its settings equal to those on the site that owns them. */
+/** Makes a bucket and its settings equal to those on the primary site. */
 import { isDeepStrictEqual } from 'node:util';
 import { orUndefined } from '../../../shared/base/index.js';
 import { bucketSiteState, replaces, siteStateDocuments, type BucketSettings } from '../../../shared/bucket/index.js';
@@ -27,7 +27,7 @@ export interface BucketSource {
   readonly requireCurrent: () => Promise<void>;
   /** Runs after the bucket was created here. */
   readonly created: (bucket: string) => Promise<void>;
-  /** Starts the delivery of the outbox, and the catch-up of a new bucket. */
+  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
   readonly deliver: () => void;
 }
 
@@ -51,11 +51,16 @@ function hasIdentity(name: string, settings: BucketSettings, remote: BucketInfo)
   return isDeepStrictEqual({ originMs, replacedMs, liveMs }, remoteIdentity(remote));
 }
 
-/** Only a new bucket can lack the object lock that its name has had. */
+/**
+ * True if the peer's bucket lacks Object Lock and this site's has it. That cannot be disabled, so the peer's bucket
+ * must have been deleted and created again.
+ */
 const lostItsLock = (settings: BucketSettings, remote: BucketInfo): boolean =>
   settings.objectLockEnabled && !remote.members['objectLockConfig'];
 
-/** @param announced the deletion that an old release of mts has sent, because it lists none */
+/**
+ * @param announced a deletion that an old release of mts has sent in a message, because its listing shows no deletions
+ */
 export function copyBucket(
   context: SiteContext,
   source: BucketSource,
@@ -90,13 +95,15 @@ export async function copyLockedBucket(
     const isKept = await applyDeletion(context, source, { name, remote, removals }, lock);
     if (isKept && !isLive(remote)) remote = await restore(context, source, name);
     const isNew = isLive(remote) && (await findBucket(store, name)) === undefined;
-    // Each site may have deleted versions of this bucket that another one still has.
+    // The bucket was deleted and then restored. Each site may have deleted versions that another one still has, so
+    // queue an exchange of all versions.
     if (isLive(remote) && (isKept || (isNew && remoteIdentity(remote).originMs <= deletedMs))) {
       const detail = peer.product === 'mts' ? RESTORED : 'resync';
       await outbox.queue(view.state.peers, { kind: 'bucket', name, atMs: deletedMs, detail });
     }
     if (isLive(remote) && isNew) await create(context, source, name, remote, lock);
-    // After a promotion, this site's own record of a deletion would apply to a bucket that the new primary has kept.
+    // Adopt the primary's record of deletions. After a change of primary, this site's own record could delete a bucket
+    // that the new primary has kept.
     await outbox.replaceTombstone(subject, removals, lock);
     if (isNew) return source.created(name).then(source.deliver);
     if (isKept) source.deliver();
@@ -113,7 +120,10 @@ interface Listed {
   readonly removals: readonly BucketRemoval[];
 }
 
-/** True if the peer has deleted this site's bucket, and it stays for the versions that the deleting site never had. */
+/**
+ * Applies the peer's deletion of this bucket. Returns true if the bucket stays, because it holds versions that the
+ * deleting site never had.
+ */
 async function applyDeletion(
   context: SiteContext,
   source: BucketSource,
@@ -125,7 +135,7 @@ async function applyDeletion(
   const settings = await findBucket(store, name);
   if (settings === undefined) return false;
   const own = bucketSiteState(name, settings);
-  // A joining site's bucket is not one that the members have deleted.
+  // The members' deletions concern their own earlier buckets, not the bucket that a joining site brings.
   const removal = view.standing.isJoining ? undefined : removals.find(({ atMs }) => own.liveMs <= atMs);
   const isGone = !isLive(remote) || replaces(remoteIdentity(remote), own);
   if (!isGone && removal === undefined && (peer.isMts || !lostItsLock(settings, remote))) return false;
@@ -140,7 +150,9 @@ async function applyDeletion(
   return true;
 }
 
-/** MinIO leaves a bucket out of `metainfo` if it cannot read its settings. */
+/**
+ * Confirms that the peer lacks the bucket. MinIO also leaves a bucket out of `metainfo` if it cannot read its settings.
+ */
 async function requireMissing({ client, site }: Peer, name: string): Promise<void> {
   try {
     await client.s3.headBucket(name, client.signal);
@@ -212,7 +224,7 @@ async function create(
   await context.store
     .under(lock)
     .makeBucket(name, { versioning: 'enabled', objectLock, createdMs: identity.originMs, documents });
-  // At once, so that objects that clients write here from now on are replicated.
+  // Add the replication rules at once, so that objects that clients write here from now on are replicated.
   await linkBucket(
     context,
     name,
@@ -244,7 +256,7 @@ async function copySettings(
       bytes = withoutGrants(bytes);
     }
     if (!mustStore(setting, settings, bytes)) continue;
-    // An old release of mts would take over a setting with a later time than its own.
+    // Keep the peer's time. With a later one, an old release of mts would copy the setting back from this site.
     const updatedMs = Math.max(timeMs(String(remote.members[setting.time])), 1);
     await store
       .under(lock)

@@ -18,7 +18,7 @@ type Document = Uint8Array | undefined;
 export const remoteDocument = ({ listed }: Setting, { members }: BucketInfo): Document =>
   decodeMember(listed, members[listed]);
 
-/** Among sites, neither versioning nor object lock can be turned off. */
+/** False for a value that would turn off versioning or Object Lock, which site replication does not allow. */
 const isPossible = (setting: Setting, bytes: Document): boolean =>
   setting.type === 'version-config'
     ? canonicalSetting(setting, bytes).includes('Enabled')
@@ -34,7 +34,10 @@ export function mustStore(setting: Setting, settings: BucketSettings, theirs: Do
   return isCompared && own !== undefined && theirs !== undefined && !Buffer.from(own).equals(theirs);
 }
 
-/** The value is in effect on the other site, so it is stored like one that was found on the drives. Empty removes it. */
+/**
+ * The document to store for another site's value; an empty one removes the setting. The value is not validated, because
+ * it is already in effect on that site.
+ */
 export function documentFor(setting: Setting, settings: BucketSettings, theirs: Document): Uint8Array {
   const isLifecycle = setting.type === 'lc-config';
   const bytes = isLifecycle
@@ -45,7 +48,9 @@ export function documentFor(setting: Setting, settings: BucketSettings, theirs: 
     : bytes;
 }
 
-/** MinIO knows no public access block, so it can have a policy that this site's block rules out. */
+/**
+ * True if this site's public access block forbids the policy. MinIO has no such block, so it can send such a policy.
+ */
 export function isBlocked(bucket: string, settings: BucketSettings, policy: Document): boolean {
   if (policy === undefined || !publicAccessBlock(settings).has('BlockPublicPolicy')) return false;
   return isPublic(parseBucketPolicy(heldPolicy(JSON.parse(Buffer.from(policy).toString()), bucket), bucket));
@@ -59,7 +64,7 @@ export function withExpiry(ownRules: readonly LifecycleRule[], bytes: Document, 
     const { transitions, noncurrentTransitions, deleteMarkerDays, abortUploadDays } = own;
     const shared = rules.get(own.id);
     if (shared !== undefined) {
-      // A deletion must not spread to the objects of another filter.
+      // Keep this site's own actions only if the rule's filter is unchanged, or they would delete other objects.
       const keepsActions = isMinioView && isDeepStrictEqual(own.filter, shared.filter);
       rules.set(own.id, {
         ...shared,
@@ -87,7 +92,10 @@ const NOT_INHERITED = SETTINGS.filter(({ type }) =>
   ['lc-config', 'cors-config', 'tags', 'quota-config'].includes(type),
 );
 
-/** Removes what grants access, deletes objects or describes a bucket. The versions that a deletion spares keep the rest. */
+/**
+ * The settings to overwrite in a deleted bucket that stays because some versions were spared. Those that grant access,
+ * delete objects or describe the bucket are cleared; the others stay.
+ */
 export const afterDeletion = ({ documents }: BucketSettings): Map<BucketDocumentName, Uint8Array> =>
   new Map([
     ...NOT_INHERITED.map(({ document }) => [document, new Uint8Array()] as const),

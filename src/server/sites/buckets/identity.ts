@@ -1,4 +1,6 @@
-/** Which of the buckets that have had a name a site holds, and whether its copy is complete. */
+/**
+ * Tells a bucket from earlier, deleted buckets with the same name, and records whether this site's copy is complete.
+ */
 import { orUndefined } from '../../../shared/base/index.js';
 import { bucketSiteState, siteStateDocuments } from '../../../shared/bucket/index.js';
 import type { BucketIdentity, BucketSettings, BucketSiteState } from '../../../shared/bucket/index.js';
@@ -23,7 +25,7 @@ export async function bucketOn({ client, site }: Peer, name: string): Promise<Bu
 export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
   info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
 
-/** MinIO shows only a creation time. */
+/** The times that identify a peer's bucket. MinIO reports only a creation time, so the others get defaults. */
 export function remoteIdentity({ mts, bucketTimestamp }: BucketInfo): BucketIdentity & { readonly liveMs: number } {
   const liveMs = timeMs(bucketTimestamp);
   return { originMs: mts?.originMs ?? liveMs, replacedMs: mts?.replacedMs ?? 0, liveMs };

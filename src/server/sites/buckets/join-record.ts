@@ -20,7 +20,7 @@ import { unshared, type Held } from '../../../engine/cluster/index.js';
 
 const PREFIX = `${OWN_PREFIX}before-join/`;
 const CONCURRENT_READS = 16;
-/** MinIO has reset every bucket by then, or never will. */
+/** How long the recorded settings are kept. By then MinIO has reset every bucket, or never will. */
 const RECORD_MS = 24 * 3_600_000;
 
 const RESET_DOCUMENTS: Readonly<Partial<Record<Setting['type'], string>>> = {
@@ -62,7 +62,10 @@ export async function recordBeforeJoin(
     });
 }
 
-/** Before a site starts to replicate expiration rules. */
+/**
+ * Splits a MinIO site's DelMarkerExpiration actions into rules of their own, before it starts to replicate expiration
+ * rules. It would drop those actions otherwise.
+ */
 export async function protectMarkerRules({ log }: SiteContext, client: PeerClient): Promise<void> {
   if (!(await isMinio(client))) return;
   await forEachParallel(await client.s3.listBuckets(client.signal), CONCURRENT_READS, async ({ name: bucket }) => {
@@ -75,7 +78,7 @@ async function isMinio(client: PeerClient): Promise<boolean> {
   try {
     return !readMessage(siteInfoSchema, await client.probe({ 'peer-state': 'true' })).mts;
   } catch (error) {
-    // 403: it is joining too, and has neither the shared key nor buckets.
+    // 403: that site is joining too, and has neither the shared key nor buckets.
     if (isS3Error(error) && error.status === 403) return false;
     throw error;
   }

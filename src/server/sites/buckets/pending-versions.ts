@@ -22,7 +22,7 @@ export async function firstPending(
     return missing[readMessage(missingReplySchema, reply).firstPending];
   }
   if (peers.length === 1) return missing[0];
-  // A replica is not passed on: it is awaited from the site that wrote it.
+  // Skip the peer's replicas: it does not pass them on, so they are awaited from the site that wrote them.
   const { inspectVersion } = await loadTransfer();
   const destination = { s3: client.s3, bucket, protocol: 'replica', signal: client.signal } as const;
   for (const one of missing) {

@@ -1,4 +1,6 @@
-/** The deletion of a bucket on one site. Versions that the deleting site never had are kept, and keep the bucket. */
+/**
+ * Deletes a bucket on one site. If it holds versions that the deleting site never had, those and the bucket are kept.
+ */
 import { forEachParallel, orUndefined, pause, StorageError } from '../../../shared/base/index.js';
 import {
   awaitsDeletion,
@@ -19,10 +21,10 @@ import type { SiteState } from '../state.js';
 import { defaultArn, siteArn, withoutReplication } from './rules.js';
 
 const CONCURRENT_KEYS = 32;
-/** Concurrent deletions of one key's versions share a transaction. */
+/** The versions of one key that are deleted at a time. Concurrent deletions share a transaction. */
 const CONCURRENT_VERSIONS = 1000;
 const DRAIN_POLL_MS = 200;
-/** Deletions that have not advanced for this many polls wait for a site that is offline. */
+/** If the unsent deletions do not advance for this many polls, a site is taken to be offline and the wait ends. */
 const DRAIN_POLLS = 50;
 
 const notEmpty = (bucket: string, reason: string): StorageError =>
@@ -32,7 +34,10 @@ async function hasVersions({ store }: SiteContext, bucket: string): Promise<bool
   return (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions.length > 0;
 }
 
-/** The first key with a deletion that a site has yet to get. Without the bucket here, that site would keep the version. */
+/**
+ * The first key with a deletion that has not been sent to some site. If the bucket were deleted here now, that site
+ * would keep the version.
+ */
 async function firstUnsentDeletion({ store, signal }: SiteContext, bucket: string): Promise<string | undefined> {
   const settings = await store.bucketSettings(bucket);
   for await (const page of keyPages(store, bucket, { signal }))
@@ -53,7 +58,7 @@ export async function requireEmpty(context: SiteContext, bucket: string): Promis
     throw notEmpty(bucket, 'has deletions that are not replicated yet. Retry when all sites are online');
 }
 
-/** A bucket that is catching up may only seem to be empty. */
+/** Throws while the bucket still awaits a peer's existing versions, because it may only seem to be empty. */
 export async function requireCaughtUp({ store }: SiteContext, { peers }: SiteState, bucket: string): Promise<void> {
   const { awaited } = bucketSiteState(bucket, await store.bucketSettings(bucket));
   const names = peers.flatMap(({ deploymentID, name }) => (awaited.includes(deploymentID) ? [name] : []));
@@ -85,7 +90,10 @@ export async function deleteEverywhere(context: SiteContext, bucket: string, loc
   }
 }
 
-/** False if the bucket has versions. Deletions that still wait for a site do not keep it, because it has no rules then. */
+/**
+ * Returns false if the bucket has versions. Unsent deletions do not prevent it, because the bucket's replication rules
+ * are removed first.
+ */
 export async function deleteIfEmpty(context: SiteContext, bucket: string, lock: Held): Promise<boolean> {
   if (await hasVersions(context, bucket)) return false;
   const deleting = withoutReplication(context, bucket, (rules) =>
@@ -100,8 +108,8 @@ export async function deleteIfEmpty(context: SiteContext, bucket: string, lock: 
 }
 
 /**
- * Deletes the versions that the site `by` has had. It goes version by version, so that one that is written meanwhile
- * keeps the bucket.
+ * Deletes the versions that the deleting site `by` has had. They are deleted one by one, so that a version that is
+ * written meanwhile survives, and the bucket with it.
  */
 export async function deleteReplicated(
   { store, signal }: SiteContext,
@@ -115,11 +123,11 @@ export async function deleteReplicated(
   const holders = deleter === undefined ? peers : [deleter];
   const { restoredMs = 0 } = bucketSiteState(bucket, settings);
   const quarantineReason = quarantineReasonOf(bucket, settings);
-  // The site that wrote a replica decides for it.
+  // A replica counts as sent: the site that wrote the version decides whether to keep it.
   const wasSent = (key: string, version: Version): boolean =>
     !hasExcludedPrefix(settings, key) &&
     holders.every((peer) => {
-      // The status in a backup is outdated.
+      // A version from before a restore counts as sent, because its replication status in the backup is outdated.
       if (nsToMs(sentTimeNs(version) ?? version.modTimeNs) < restoredMs) return true;
       const arn = siteArn(settings, peer);
       if (arn !== undefined) return pendingSinceMs(settings, key, version, arn) === undefined;
@@ -127,7 +135,7 @@ export async function deleteReplicated(
     });
   const guarded = store.under(lock);
   const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
-    // Markers stay with the objects that they may hide.
+    // If an object version is kept, so are the key's delete markers, or the object would become visible again.
     const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));
     await forEachParallel(versions.toReversed(), CONCURRENT_VERSIONS, async (version) => {
       if (version.kind === 'object' ? !wasSent(key, version) : keepsObjects) return;

@@ -1,4 +1,7 @@
-/** Exchanges all versions of a bucket that was deleted on some sites, and restored for the versions that another has kept. */
+/**
+ * Exchanges all versions of a restored bucket: one that some sites deleted, and created again because another site had
+ * kept versions in it.
+ */
 import { bucketSiteState } from '../../../shared/bucket/index.js';
 import { readText } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
@@ -18,7 +21,7 @@ export async function resendBucket(
   const settings = await findBucket(store, name);
   if (settings === undefined) return;
   const [remote, arn] = [await bucketOn(peer, name), siteArn(settings, peer.site)];
-  // A peer that has yet to apply the deletion would apply it to these versions too.
+  // Wait until the peer has applied the bucket's deletion, or it would delete these versions too.
   const isBehind =
     !isLive(remote) ||
     (detail === RESTORED && remoteIdentity(remote).liveMs !== bucketSiteState(name, settings).liveMs);

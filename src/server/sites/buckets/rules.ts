@@ -33,12 +33,12 @@ export const hasSiteRule = ({ replicationConfig }: BucketInfo, deploymentId: str
  */
 export async function linkBucket(context: SiteContext, bucket: string, empty: readonly Site[] = []): Promise<void> {
   const { store, recorder, replication, outbox } = context;
-  // Under this lock, a bucket that is being deleted gets no rules back, and a removed site none at all.
+  // The lock keeps rules from being added again to a bucket that is being deleted, or for a site that was removed.
   await outbox.exclusively(`rules/${bucket}`, async (lock) => {
     const peers = (await recorder.state())?.peers ?? [];
     const settings = await store.bucketSettings(bucket);
     const secretKey = peers.length === 0 ? '' : await recorder.secretKey();
-    // Dated like the bucket, so that it does not override the exceptions of a peer's bucket.
+    // The setting gets the bucket's creation time, so that it cannot override a peer's later excluded prefixes.
     if (peers.length > 0 && settings.versioning !== 'enabled')
       await store
         .under(lock)
@@ -159,7 +159,7 @@ export function withoutReplication(
     try {
       await work(lock);
     } catch (error) {
-      // Also without the lock, because a bucket that stays must keep replicating.
+      // Restore the rules even if the lock was lost, because a bucket that stays must keep replicating.
       await configuration.edit(bucket, () => ({ rules }));
       throw error;
     }

@@ -1,4 +1,7 @@
-/** The leader's part in a change of an identity that a client has made on a follower. */
+/**
+ * Applies, on the leader (the mts site that orders all changes), a change of an identity that a client sent to another
+ * site (a follower).
+ */
 import { hash } from 'node:crypto';
 import { StorageError } from '../../../shared/base/index.js';
 import {
@@ -30,7 +33,9 @@ import type { Scope, Subject } from './shared.js';
 export const digestOf = ({ kind }: Subject, document: Document | undefined, scope: Scope): string =>
   hash('sha256', contentOf(kind, document, scope), 'base64url');
 
-/** Throws precondition-failed if the follower has decided on an outdated state. It then copies this one, and decides again. */
+/**
+ * Throws precondition-failed if the follower decided on an outdated state. It then copies the leader and decides again.
+ */
 export async function acceptIdentity(context: SiteContext, change: IdentityChange, scope: Scope): Promise<void> {
   const { changes, standings } = context;
   const { path } = change;
@@ -69,7 +74,7 @@ export async function acceptIdentity(context: SiteContext, change: IdentityChang
       return draft.write(path, after);
     }
     if (own === undefined) return;
-    // These refuse or remove what has come to depend on the identity meanwhile.
+    // Use the ordinary removals, which refuse or clean up whatever has come to depend on the identity meanwhile.
     if (kind === 'user') return removeUser(draft, name);
     if (kind === 'group') return leaveGroup(draft, name, []);
     return kind === 'policy' ? removePolicy(draft, name) : draft.remove(path);

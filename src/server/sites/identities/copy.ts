@@ -1,4 +1,4 @@
-/** Makes this site's identities equal to those of the site that owns them. */
+/** Makes this site's identities equal to those of the primary site. */
 import { inSlices } from '../../../shared/base/index.js';
 import { checkName } from '../../../shared/policy/index.js';
 import { pathOf, SITE_ACCESS_KEY, type Document, type Draft } from '../../iam/index.js';
@@ -18,7 +18,7 @@ import {
 } from './shared.js';
 import type { IdentityListing, Scope, Stored, Subject } from './shared.js';
 
-/** No other change of an identity, such as disabling a user, can be made during one batch. */
+/** Batches are small because no other change of an identity, such as disabling a user, can be made during one. */
 const BATCH_SIZE = 50;
 
 export interface IdentityCopy {
@@ -26,9 +26,9 @@ export interface IdentityCopy {
   /** This site's identities from before `theirs` was read. */
   readonly own: ReadonlyMap<string, Stored>;
   readonly scope: Scope;
-  /** Both sites have each user's `createdAt` from the same primary, so another one means another user. */
+  /** True if both sites have each user's `createdAt` from the same primary, so that another time means another user. */
   readonly hasSameOrigin: boolean;
-  /** The peers to notify when this site revokes temporary credentials. MinIO keeps those of a removed user. */
+  /** The peers to notify when this site revokes temporary credentials: MinIO keeps those of a removed user. */
   readonly unaware: readonly Site[];
 }
 
@@ -51,7 +51,8 @@ async function stepsOf({ theirs, own, scope, hasSameOrigin }: IdentityCopy): Pro
   const steps: Step[] = [];
   for await (const path of inSlices(new Set(theirs.paths ?? [...own.keys(), ...theirs.documents.keys()]))) {
     const [subject, before] = [subjectAt(path), own.get(path)?.()];
-    // A login on any site writes its record, which travels with the temporary credentials.
+    // The policy record of an OpenID or certificate login is not copied: any site writes it, and sends it with the
+    // temporary credentials.
     if (subject === undefined || theirs.unknown.has(path) || (before !== undefined && isLoginRecord(path))) continue;
     const after = merged(subject, before, theirs.documents.get(path), scope);
     const [from, to] = subject.kind === 'user' ? [accountIn(before), accountIn(after)] : [];
@@ -64,11 +65,11 @@ async function stepsOf({ theirs, own, scope, hasSameOrigin }: IdentityCopy): Pro
 }
 
 /**
- * A change that this site has passed on during the read can have been undone on the primary before it was read. The
- * identity then needs no step, although it differs now. MinIO is read again anyway.
+ * True if an identity changed here while the primary was being read. The comparison is then unreliable: a change made
+ * through this site may have been undone on the primary before the read, and would go unnoticed.
  */
 async function hasChangedHere({ changes }: SiteContext, { theirs, own }: IdentityCopy): Promise<boolean> {
-  // Such a change holds the lock until it is stored here.
+  // Take the lock, which a change in progress holds until it is stored here.
   const now = await changes.make((draft) => Promise.resolve(sharedIdentities(draft.directory, draft.root)));
   for await (const path of inSlices(theirs.paths ?? new Set([...own.keys(), ...now.keys()])))
     if (JSON.stringify(now.get(path)?.()) !== JSON.stringify(own.get(path)?.())) return true;

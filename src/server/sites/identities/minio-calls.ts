@@ -32,7 +32,7 @@ export interface IdentityEdit extends Subject {
   readonly after: Document | undefined;
 }
 
-/** The secret key is random, so it needs no slow key derivation. */
+/** An admin client for the peer. The sites' shared secret key is random, so it needs no slow key derivation. */
 const adminOf = async ({ client }: Peer): Promise<Identities> =>
   new (await loadIdentities()).Identities(client.s3, 'pbkdf2-aes');
 
@@ -68,7 +68,8 @@ async function editUser({ users }: Identities, { name, before, after }: Identity
   if (to === undefined) return users.remove(name).catch(ignoreMissing);
   const status = to.isEnabled ? 'enabled' : 'disabled';
   if (from?.secretKey === to.secretKey) return users.setStatus(name, status);
-  // This call would also enable a user that was disabled there, or create a removed one again.
+  // Check the user first: setting a secret key would also enable a user that was disabled there, or recreate a removed
+  // one.
   const current = await users.info(name).catch(ignoreMissing);
   if ((current && current.status !== 'disabled') !== from?.isEnabled)
     throw new StorageError('precondition-failed', `The user ${name} has changed on the primary site`);
@@ -99,9 +100,11 @@ async function editAttachment(iam: Identities, { kind, name, before, after }: Id
     // Only the older call changes the policies of a disabled group.
     if (isS3Error(error, 'XMinioAdminGroupDisabled')) return policies.replace(to, holder);
     if (!isS3Error(error, 'XMinioAdminNoSuchUser') || directory === 'ldap') throw error;
-    // Only an import changes those of a disabled user. It would also accept a removed one, for whom this read fails.
+    // Only an import can change the policies of a disabled user. It would also accept a removed user, so read the user
+    // first, which fails in that case.
     const current = (await users.info(name)).policyName?.split(',').filter(Boolean) ?? [];
-    // MinIO deletes the record of an empty text, and the healing of another MinIO site would then restore the policies.
+    // Send `,` for no policies. MinIO deletes a record with an empty list, and another MinIO site would then restore
+    // the old policies.
     const policy = [...lacking(current, [...added, ...removed]), ...added].join() || ',';
     await iam.importEntry('user_mappings', name, { version: 1, policy });
   }
@@ -120,7 +123,8 @@ async function editKey(context: SiteContext, peer: Peer, iam: Identities, edit: 
   if (from !== undefined && from.parent !== to?.parent) await iam.accessKeys.remove(name).catch(ignoreMissing);
   if (after === undefined || to === undefined) return;
   if (before === undefined || from?.parent !== to.parent) {
-    // MinIO creates every key as enabled, so a disabled one gets its secret key only together with its status.
+    // MinIO creates every key as enabled. A disabled key therefore starts with a random secret, and gets its real one
+    // in the call that disables it.
     await createKey(context, peer, iam, {
       ...to,
       accessKey: name,
@@ -148,8 +152,8 @@ async function createKey(context: SiteContext, peer: Peer, iam: Identities, key:
     const expiration = expiresMs === undefined ? undefined : new Date(expiresMs);
     return void (await iam.accessKeys.create({ ...fields, targetUser: parent, policy: policyOf(key), expiration }));
   }
-  // Only the message of a peer carries the claims of an identity provider, or works for a disabled user. MinIO does not
-  // pass it on.
+  // Use a peer message: unlike the admin call, it carries an identity provider's claims and works for a disabled user.
+  // MinIO does not pass it on to its other peers.
   const { sessionPolicy: _, ...claims } = tokenClaims(key.sessionToken);
   const send = async (to: Peer): Promise<void> => {
     const sessionPolicy = await policyFor(to, policyOf(key));

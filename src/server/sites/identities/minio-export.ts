@@ -1,4 +1,7 @@
-/** Reads the identities of MinIO, or of an old release of mts, from its IAM export. Only that shows the secret keys. */
+/**
+ * Reads the identities of MinIO, or of an old release of mts, from its IAM export, the only call that shows secret
+ * keys.
+ */
 import { errorMessage, forEachParallel, inSlices, isRecord } from '../../../shared/base/index.js';
 import { loadIdentities, type ExportedEntry } from '../../../shared/client/index.js';
 import { BUILT_IN_DOCUMENTS, heldPolicy } from '../../../shared/policy/index.js';
@@ -21,7 +24,7 @@ import { timeMs, wireTime } from '../state.js';
 import { accountDocument, isOrphan, subjectAt, type IdentityListing } from './shared.js';
 
 const CONCURRENT_READS = 4;
-/** Each of these requests costs MinIO and this site a key derivation. */
+/** How many unchanged access keys are requested again per read. Each request costs both sides a key derivation. */
 const RECHECKED_KEYS = 10;
 
 const ATTACHMENTS = [
@@ -116,7 +119,7 @@ export class MinioExport {
           known !== undefined && known.secretKey === key.secretKey && !isDue
             ? { ...known, expiration: wireTime(known.expiresMs) }
             : await new Identities(client.s3).accessKeys.serviceAccount(accessKey);
-        // Nor did it have the claims of an OpenID user's key, so those stay as this site has them.
+        // Nor did that export have the claims of an OpenID user's key, so this site keeps the claims that it has.
         const claims =
           key.claims ?? (known !== undefined && known.parent === key.parent ? withoutPolicy(known.sessionToken) : null);
         keys.set(accessKey, {

@@ -20,7 +20,10 @@ import {
   type IdentityKind,
 } from '../../iam/index.js';
 
-/** With a MinIO primary, MinIO owns the `shared` part, and the leader the `extras`: SSH keys, CORS and public access blocks. */
+/**
+ * Which part of the data is meant. If the primary runs MinIO, it owns the `shared` part, and one mts site (the leader)
+ * owns the `extras` that MinIO cannot store: SSH keys, CORS and public access blocks.
+ */
 export type Scope = 'all' | 'shared' | 'extras';
 
 export type SharedKind = Exclude<IdentityKind, 'temporary'>;
@@ -40,7 +43,7 @@ export function subjectAt(path: string): Subject | undefined {
 
 export const isAccount = (kind: string | undefined): boolean => kind === 'user' || kind === 'accessKey';
 
-/** An OpenID or certificate login records its policies like this, on whichever site it happens. */
+/** True for the path at which an OpenID or certificate login records its policies, on whichever site it happens. */
 export function isLoginRecord(path: string): boolean {
   const subject = subjectAt(path);
   return subject?.kind === 'attachedToOutsider' && !isLdapUser(subject.name);
@@ -173,8 +176,8 @@ export function contentOf(kind: SharedKind, document: Document | undefined, scop
 }
 
 /**
- * The document that takes over the scope from another site's. MinIO does not show whether a user with another secret key
- * was removed and created again, so SSH keys apply only together with the secret key for which they were added.
+ * Combines this site's document with the `scope` part of another site's. SSH keys are kept only while the secret key is
+ * unchanged, because MinIO does not show whether a user with a new secret key was removed and created again.
  */
 export function merged(
   { kind }: Subject,
@@ -207,7 +210,10 @@ export function holderOf(
   return isOutsider ? undefined : pathOf.user(parent);
 }
 
-/** True if it would apply to the next user or group with that name. The keys of another site's root user are such. */
+/**
+ * True if the user or group that an access key or attachment belongs to is missing, so that it would apply to the next
+ * one with that name. The access keys of another site's root user are an example.
+ */
 export function isOrphan(subject: Subject, document: Document, has: (path: string) => boolean): boolean {
   const holder = holderOf(subject, document, has);
   return holder !== undefined && !has(holder);

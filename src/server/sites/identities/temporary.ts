@@ -39,7 +39,7 @@ export async function sendTemporary(
 ): Promise<void> {
   const { recorder, changes, clock, deploymentId: from } = context;
   const { name: accessKey, detail: parentUser = '' } = entry;
-  // Without a time, MinIO applies it whatever it has.
+  // The item is sent without a time, so that MinIO applies it regardless of the state that it has.
   const send = (item: object, mts: object = {}): Promise<void> =>
     peer.client.put('peer/iam-item', { ...item, updatedAt: wireTime(0), mts: { ...mts, from } });
   if (entry.kind !== 'temporary') {
@@ -60,7 +60,8 @@ export async function sendTemporary(
     return revoke(siteSecret)
       .catch(async (error: unknown) => {
         ignoreUnverified(error);
-        // Credentials that the peer lacks end the delivery here, because its root secret may be another one.
+        // Before signing with this site's root secret, check that the peer has the credentials. If not, there is
+        // nothing to revoke, and its root secret may be another one.
         await peer.client.call('GET', 'temporary-account-info', { query: { accessKey } });
         await revoke(context.rootSecret);
       })
@@ -71,7 +72,8 @@ export async function sendTemporary(
   const { secretKey, sessionToken, parent, groups, expiresMs = 0 } = account;
   // Credentials from before this site joined were signed with its root secret, which no peer can verify.
   if (expiresMs <= clock.now() || openToken(sessionToken, siteSecret) === undefined) return;
-  // These credentials would have more permissions there, and their policy is part of the signed token.
+  // Do not send credentials whose policy MinIO would read as granting more. It cannot be rewritten: it is in the signed
+  // token.
   if (!peer.isMts && isMisreadByMinio(sessionPolicyOf(sessionToken))) return;
   const stsCredential = { accessKey, secretKey, sessionToken, parentUser: parent };
   const hasOrigins = (await context.standings.read()).term.source === '';
@@ -84,7 +86,7 @@ function ignoreUnverified(error: unknown): void {
   if (!isS3Error(error) || !error.message.includes('STS credential could not be verified')) throw error;
 }
 
-/** True for an item that `receiveTemporary` applies. Any other is only a hint. */
+/** True for an item that `receiveTemporary` applies. Any other item only signals that the primary should be read. */
 export function isTemporaryItem({ type, policyMapping: mapping }: IdentityItem): boolean {
   if (type !== 'policy-mapping' || !mapping) return type === 'sts-account';
   const isOutsider = mapping.userType === EXTERNAL_USER_TYPE && !mapping.isGroup;
@@ -136,7 +138,10 @@ export async function receiveTemporary(context: SiteContext, item: IdentityItem)
   });
 }
 
-/** MinIO also sends the policies of built-in and LDAP users like this. Those come from the primary. */
+/**
+ * Stores the policies of an OpenID or certificate login. MinIO sends those of built-in and LDAP users in the same form;
+ * they are ignored here, because they are copied from the primary.
+ */
 async function recordLogin(draft: Draft, user: string, list: string): Promise<void> {
   checkName('identity', user);
   const [path, policy] = [pathOf.attachedToOutsider(user), namesIn(list).join(',')];

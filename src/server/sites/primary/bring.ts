@@ -26,7 +26,10 @@ export async function ownSubjects({ changes, store }: SiteContext): Promise<stri
   return [...sharedIdentities(await changes.directory(), changes.root).keys(), ...buckets];
 }
 
-/** Can be repeated. It stops at an item that the primary refuses, because the first copy would remove that item here. */
+/**
+ * Sends this site's own items to the primary; safe to repeat. It throws at an item that the primary refuses, because
+ * copying the primary would then remove that item here.
+ */
 export async function bring(
   context: SiteContext,
   to: Forwarder,

@@ -1,4 +1,7 @@
-/** The changes of identities and buckets that clients make on this site. A follower makes them on the primary first. */
+/**
+ * Routes the changes of identities and buckets that clients make on this site. Unless this site is the primary, it
+ * makes them on the primary first.
+ */
 import { errorMessage, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
@@ -22,9 +25,12 @@ import { contact } from './watch.js';
 
 /** A primary that has not responded by then is unavailable. */
 const CONTACT_MS = 5000;
-/** For a change that concurrent ones on other sites keep overtaking. */
+/** How often a change is tried if concurrent changes on other sites keep making its starting state outdated. */
 const ATTEMPTS = 8;
-/** A follower that is behind must not refuse with these. A client takes most of them for "already revoked". */
+/**
+ * Errors that depend on this site's state. A site that lags behind the primary must not return them, because a client
+ * takes most of them for "already revoked".
+ */
 const STATE_ERRORS = [
   'user-not-found',
   'group-not-found',
@@ -44,7 +50,10 @@ interface Tools {
   readonly notify: () => Promise<void>;
 }
 
-/** Ends an attempt that needs the primary. It is contacted without the lock of the identities, so that no disabling waits. */
+/**
+ * Ends an attempt that needs the primary. The primary is then contacted without holding the lock of the identities, so
+ * that disabling a user never waits for it.
+ */
 class NeedsPrimary extends Error {}
 
 function isDisabling({ path, before, after }: IdentityWrite): boolean {
@@ -82,7 +91,8 @@ export class ClientChanges {
     );
     const peer = result as Peer | string;
     if (typeof peer === 'string') throw noPrimary(offlineProblem(view.state, view.standing, primary, peer));
-    // MinIO can only be read as a whole, so a change waits for that only if this site may be far behind.
+    // Copy the primary first. MinIO can only be read as a whole, so for it, that is done only if this site may be far
+    // behind.
     const { followed, term, held } = view.standing;
     if (peer.product === 'mts' || followed < term.number || held.length > 0 || problems.copying.primary !== undefined)
       await tools.following.run();
@@ -177,7 +187,8 @@ export class ClientChanges {
       else if (local.size > 0) await lockingBucket(context, bucket, write);
     };
     await to.bucket(change);
-    // The copy comes last, because it corrects expiration rules that another site has changed meanwhile.
+    // Store locally before copying the primary, so that the copy corrects expiration rules that another site has
+    // changed.
     if (change.type === 'bucket-settings') await storeLocal();
     await this.#copy(to, () => copyBucket(context, this.tools.following.sourceOf(to.view, to.primary), bucket));
     if (change.type === 'create-bucket') await storeLocal();
@@ -244,7 +255,10 @@ export class ClientChanges {
     await this.#make(to, change, new Map());
   }
 
-  /** The leader's side. A refusal is part of the response, so that the follower's client gets the same error. */
+  /**
+   * Applies a change that another site has forwarded. A refusal is part of the response, so that its client gets the
+   * same error.
+   */
   async accept({ term, position, change }: ChangeRequest): Promise<object> {
     const { context, tools } = this;
     const { standings } = context;
@@ -256,7 +270,7 @@ export class ClientChanges {
       const isOwned = leader === state.self && (!isExtra || ['identity', 'bucket-settings'].includes(change.type));
       if (!isOwned || term !== standing.term.id || (position !== undefined && !contains(standing.runs, position)))
         throw noPrimary(offlineProblem(state, standing, leader, 'the sites have yet to agree on their history'));
-      // The user or bucket may have just been created on MinIO.
+      // Copy the MinIO primary first, because the user or bucket may have just been created there.
       if (isExtra) await tools.following.run({ readsAll: true });
       await ('path' in change
         ? acceptIdentity(context, change, isExtra ? 'extras' : 'all')

@@ -1,4 +1,6 @@
-/** Keeps a follower from losing a change unnoticed when it copies a primary. */
+/**
+ * Decides whether this site may copy the primary, so that a copy never silently overwrites a change that only it has.
+ */
 import type { SiteContext } from '../context.js';
 import { accountIn, type Scope } from '../identities/shared.js';
 import type { Peer } from '../peer.js';
@@ -14,8 +16,8 @@ export class CopyGate {
   constructor(private readonly context: SiteContext) {}
 
   /**
-   * If this site may have changes that the snapshot lacks, all sites stop. After a forced promotion, this site saves a list
-   * of those changes instead, and may copy.
+   * Returns false, and stops replication, if this site may have changes that the primary's snapshot lacks. After a
+   * forced promotion, it saves a list of those changes for the administrator instead, and returns true.
    */
   async mayCopy(view: View, peer: Peer, theirs: Snapshot, scope: Scope): Promise<boolean> {
     const { context } = this;
@@ -35,7 +37,7 @@ export class CopyGate {
     const isVouchedFor = isJoining || term.equal.includes(deploymentId);
     const isForced = term.forced > followed;
     const isBlank = scope === 'extras' && runs.length === 0 && term.forced === 0;
-    // MinIO's changes are not counted, so without an outbox, a site has none that it could know to be its own.
+    // A MinIO primary keeps no history to compare with. Unless this site has unsent changes, none is known to be lost.
     const losesNothing =
       !isFirst || isVouchedFor || (!hasUnsent && (isKnown || (peer.product === 'minio' && !isForced) || isBlank));
     if (!losesNothing && !isForced && scope !== 'extras') return stop('differs');

@@ -21,7 +21,7 @@ async function describe(
 ): Promise<Map<string, string>> {
   const { documents, unknown } = identities;
   const texts = new Map<string, string>();
-  // Keyed, because the permission to compare sites must not allow guessing secret keys.
+  // The digest is keyed, so that a user who may compare sites cannot use it to guess secret keys.
   const digest = (secret: string): string =>
     `#${createHmac('sha256', siteSecret).update(secret).digest('hex').slice(0, 12)}`;
   for await (const [path, document] of inSlices(documents)) {

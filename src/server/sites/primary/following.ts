@@ -19,9 +19,9 @@ import { rolesOf } from './standing.js';
 import type { View } from './standings.js';
 import { observe } from './watch.js';
 
-/** MinIO has no counter, so it is read completely this often, in case a message was lost. */
+/** MinIO has no change counter, so it is read completely this often, in case one of its messages was lost. */
 const MINIO_READ_MS = 30_000;
-/** After an item has failed, the timer leaves the next attempt until then. */
+/** After an item has failed, the timer waits this long before the next attempt. */
 const FAILURE_PAUSE_MS = 10_000;
 /** The deletion of a large bucket continues in the background, so that it delays no revocation. */
 const BUCKETS_WAIT_MS = 4000;
@@ -32,11 +32,11 @@ export interface FollowingTools {
   readonly requireAcceptable: (deploymentId: string) => Promise<void>;
   readonly requireCurrent: (deploymentId: string) => Promise<void>;
   readonly catchUp: CatchUp;
-  /** Starts what a copy has left to do: the delivery of the outbox, and the catch-up of a new bucket. */
+  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
   readonly deliver: () => void;
 }
 
-/** The copying from one site. */
+/** The state of copying from one site. */
 class Lane {
   readonly passes = new Passes();
   /** The first copy of a process reads everything, in case the drives were changed by another program. */
@@ -47,7 +47,10 @@ class Lane {
 }
 
 export class Following {
-  /** The leader has a lane of its own beside a MinIO primary, so that its outage delays nothing else. */
+  /**
+   * If the primary runs MinIO, one mts site (the leader) owns what MinIO cannot store, such as SSH keys. It is copied
+   * separately, so that its outage delays nothing else.
+   */
   readonly #lanes = { primary: new Lane(), leader: new Lane() };
   readonly #gate: CopyGate;
 
@@ -64,7 +67,7 @@ export class Following {
     return this.#run('primary');
   }
 
-  /** The same for what the leader owns beside a MinIO primary. */
+  /** Like `run`, for the data that the leader owns because a MinIO primary cannot store it. */
   runExtras(): Promise<void> {
     return this.#run('leader');
   }
@@ -134,7 +137,7 @@ export class Following {
       return;
     }
     await clients.removals.requireMembers(view.state, site);
-    // A promotion takes the same lock, so no copy of the former primary follows it.
+    // A promotion takes the same lock, so the former primary is never copied after a promotion.
     await outbox.exclusively(`copy/${name}`, async () => {
       const current = await owner();
       if (current?.site.deploymentID === site.deploymentID) await this.#copy(name, lane, current, peer);
@@ -195,7 +198,7 @@ export class Following {
         );
         [lane.readAllMs, lane.failedMs, problems.copying[name]] = [clock.monotonicMs(), -Infinity, undefined];
         if (name === 'primary') problems.copiedMs = clock.monotonicMs();
-        // The users and buckets to which the leader's part belongs may only just have arrived.
+        // Read the leader again: the users and buckets that its data belongs to may only just have arrived.
         if (scope === 'shared') this.#lanes.leader.readsAll = true;
       };
       lane.buckets ??= finish()
@@ -223,14 +226,15 @@ export class Following {
       await standings.update((now) => ({ ...now, brings: undefined }));
     }
     for (const path of held)
-      // Under the lock of the identities, so that it cannot overtake a client that enables the account again.
+      // Under the lock of the identities, so that the disabling is not sent after a client has enabled the account
+      // again.
       await changes
         .make(async () => {
           if ((await standings.read()).held.includes(path)) await to.disable(path);
           await standings.hold(path, false);
           problems.skipped.delete(`held/${path}`);
         })
-        // The account stays disabled here, and must not keep other revocations from arriving.
+        // On failure the account stays disabled here. Continue, so that other revocations still arrive.
         .catch((error: unknown) =>
           problems.skipped.set(`held/${path}`, `the disabling in ${path} (${errorMessage(error)})`),
         );

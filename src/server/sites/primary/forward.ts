@@ -31,10 +31,10 @@ const S3_CODES: Readonly<Record<string, StorageErrorCode>> = {
   NoSuchBucket: 'bucket-not-found',
   InvalidBucketName: 'bucket-name-invalid',
 };
-/** The primary does not accept this site, whatever the change. */
+/** Errors which mean that the primary accepts no request from this site, whatever the change. */
 const OUTAGE_CODES = ['RequestTimeTooSkewed', 'InvalidAccessKeyId', 'SignatureDoesNotMatch'];
 
-/** What the primary owns, which is all unless it runs MinIO. */
+/** The data that the primary owns: all of it, unless it runs MinIO, which cannot store SSH keys, for example. */
 export const scopeOf = ({ product }: Peer): Scope => (product === 'minio' ? 'shared' : 'all');
 
 /** The connection of a follower to its primary, for one or more changes. */
@@ -48,7 +48,10 @@ export class Forwarder {
     readonly primary: Peer,
   ) {}
 
-  /** True if this site owns what the primary cannot store. The caller then counts that part of a change here. */
+  /**
+   * True if this site owns the data that a MinIO primary cannot store. The caller then records that part of a change
+   * here.
+   */
   get ownsExtras(): boolean {
     return this.view.standing.term.leader === this.context.deploymentId || this.view.standing.term.number === 0;
   }
@@ -112,7 +115,8 @@ export class Forwarder {
     );
     if (refusal !== undefined)
       throw new StorageError(refusal.code, refusal.message, { bucket: 'bucket' in change ? change.bucket : undefined });
-    // If the leader is lost now, this shows that the site has a change that the other followers may lack.
+    // Record the primary's new position. If the primary is lost now, that shows that this site has a change that the
+    // other sites may lack.
     await standings.updateInTerm(this.view.standing, (now) => reaching(now, runs));
   }
 

@@ -1,4 +1,7 @@
-/** Site replication's single writer in a node's main process: its timer, the hints of other sites, and its reports. */
+/**
+ * Coordinates the primary, the one site that changes identities and buckets, in a node's main process: the polling
+ * timer, the hints by which other sites announce a change, and the status reports.
+ */
 import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
 import type { PrimaryStatus } from '../../../shared/client/index.js';
 import { copyBucket } from '../buckets/copy.js';
@@ -23,7 +26,10 @@ const SETTLE_WAIT_MS = 5000;
 /** MinIO's client waits for the response to a hint. A longer read continues in the background. */
 const MINIO_HINT_WAIT_MS = 1000;
 const BUCKET_HINT_WAIT_MS = 10_000;
-/** A second MinIO site announces a new bucket here while it creates it on the primary. */
+/**
+ * How often to look for a new bucket on the primary. A second MinIO site announces it here while still creating it
+ * there.
+ */
 const CREATION_POLLS = 10;
 const CREATION_POLL_MS = 200;
 
@@ -111,7 +117,7 @@ export class PrimarySite {
     );
   }
 
-  /** Another site may have to begin the term, so that one gets a hint. */
+  /** Tries briefly to establish a primary. If that is another site's task, the peers get a hint. */
   async settle(): Promise<void> {
     const settling = async (): Promise<void> => {
       await this.#beginTerm();
@@ -197,7 +203,10 @@ export class PrimarySite {
     await withLimit(this.#following.run({ readsAll: !isCounted }), SETTLE_WAIT_MS);
   }
 
-  /** The same for a bucket. Never rejects: a refusal would end MinIO's first synchronization, and the timer repeats the copy. */
+  /**
+   * Handles a hint about a bucket. Never rejects: a refusal would end MinIO's first synchronization, and the timer
+   * repeats the copy anyway.
+   */
   async receiveBucketHint(
     name: string,
     { isNew = false, removal }: { isNew?: boolean; removal?: BucketRemoval | undefined } = {},

@@ -1,4 +1,7 @@
-/** Begins a term: by `promote`, or by itself when the sites have no primary and are equal. */
+/**
+ * Makes a site the primary, which begins a new term: by `promote`, or automatically if the sites have no primary and
+ * hold the same identities and buckets.
+ */
 import { randomUUID } from 'node:crypto';
 import { plural, shell } from '../../../shared/base/index.js';
 import type { PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
@@ -23,7 +26,7 @@ const COMPARE_MS = 10_000;
 const HANDOVER_ATTEMPTS = 5;
 
 interface Situation extends View, Survey {
-  /** The member that has to be the primary. */
+  /** The member that has to be the primary, because it runs MinIO or an old release and cannot copy another site. */
   readonly source: Site | undefined;
 }
 
@@ -46,7 +49,10 @@ export class Promotion {
     private readonly tools: Tools,
   ) {}
 
-  /** Of the sites that respond. A joining site is left out, because it takes over the others' state anyway. */
+  /**
+   * The differences between the sites that respond. A joining site is left out, because it adopts the others' state
+   * anyway.
+   */
   async differences({ state, standing }: View, online: readonly Peer[]): Promise<ItemDifference[]> {
     const { context } = this;
     const source = online.find(isSite(sourceOf(state, standing)));
@@ -90,7 +96,7 @@ export class Promotion {
         await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
         return this.#begin(situation, { equal: state.sites.map(({ deploymentID }) => deploymentID) });
       }
-      // These sites have only copied MinIO, or were MinIO. What they may lack or have missed is not theirs to keep.
+      // A site that has only ever copied MinIO, or ran MinIO itself, has no changes of its own that could be lost.
       const hasFollowed = standing.term.number === 0 || standing.term.source !== '';
       if (
         primary?.product === 'minio' &&
@@ -161,11 +167,15 @@ export class Promotion {
     return { ...plan, needsForce, offline, differences };
   }
 
-  /** The primary stops under its own lock, and only if this site has its last change. So no acknowledged change is lost. */
+  /**
+   * Takes over from a primary that is online. It hands over under its own lock, and only if this site has its last
+   * change, so no acknowledged change is lost.
+   */
   async #takeOver({ standing }: Situation, { client }: Peer): Promise<boolean> {
     const { standings } = this.context;
     const term = this.#nextTerm(standing, undefined, { equal: [] });
-    // Under the lock, because this site would take the new term of the former primary for a sign of its own restore.
+    // Hold the lock during the call. Otherwise this site could see the new term on the former primary before storing
+    // it, and conclude that it was restored from a backup.
     const after = await standings.updateInTerm(standing, async (now) => {
       const position = now.runs.at(-1);
       if (position === undefined || position.last !== now.copied || now.held.length > 0 || now.isJoining) return now;
@@ -242,19 +252,19 @@ const comparedSites = ({ state, online }: Situation): string[] =>
     ({ deploymentID }) => deploymentID,
   );
 
-/** The leader stays. Without one, it is the turn of the first mts site by name that is not just joining. */
+/** The mts site that should begin the next term: the current leader, or else the first by name that is not joining. */
 function candidateOf({ state, standing, online }: Situation): string | undefined {
   const isJoining = (site: Site): boolean =>
     (site === state.self ? standing : online.find(isSite(site))?.published)?.isJoining === true;
   const able = state.sites.filter(
     (site) => site === state.self || standing.peers[site.deploymentID]?.product === 'mts',
   );
-  // Only MinIO can be the primary of sites that are all joining.
+  // If all mts sites are joining, one of them may lead only if MinIO is the primary.
   const fallback = sourceOf(state, standing) && able[0];
   return (leaderOf(state, standing) ?? able.find((site) => !isJoining(site)) ?? fallback)?.deploymentID;
 }
 
-/** Beside MinIO, a promotion only ends a stop or replaces a lost leader. */
+/** If MinIO is the primary, a promotion is allowed only to restart stopped replication or to replace a lost leader. */
 function refuseBesideSource({ state, standing, online }: Situation, source: Site, isWorking: boolean): void {
   const removal = shell`mts admin replicate remove ${state.self.name} ${source.name} --force`;
   if (standing.peers[source.deploymentID]?.product === 'old')

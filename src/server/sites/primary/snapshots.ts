@@ -15,7 +15,9 @@ export interface Snapshot {
   readonly identities: IdentityListing;
   /** In a snapshot of changes, the buckets that have changed, without their content. */
   readonly buckets: ReadonlyMap<string, BucketInfo | undefined>;
-  /** Of an mts site: the ID of its term, and a history that the snapshot covers completely. */
+  /**
+   * For an mts site: the ID of its term (the period of one primary), and the changes that the snapshot fully includes.
+   */
   readonly term?: string;
   readonly runs?: readonly Run[];
 }
@@ -26,7 +28,7 @@ const liveBuckets = ({ Buckets }: SiteInfo): Map<string, BucketInfo> =>
 /** The response to `peer/snapshot`. @param since the counter up to which the reader has all changes; -1 for none */
 export async function wireSnapshot(context: SiteContext, since: number): Promise<object> {
   const { standings, deploymentId } = context;
-  // A change is counted before it is stored. The lock is free once both are done.
+  // Take the lock to wait for a change in progress, which is counted before it is stored.
   const { term, runs, copied, recent } = await standings.update((now) => now);
   const isPartial = term.leader === deploymentId && since >= 0 && since <= copied && copied - since <= recent.length;
   const subjects = isPartial ? [...new Set(recent.slice(recent.length - (copied - since)))] : undefined;

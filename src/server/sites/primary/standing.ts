@@ -1,4 +1,7 @@
-/** Which site is the primary, and how much of its history this site has. No I/O, and no clock. */
+/**
+ * A site's standing: which site is the primary, and how much of the primary's history this site has. The leader is the
+ * mts site that numbers all changes, and followers copy it. No I/O, and no clock.
+ */
 import type { SchemaBuilders } from '../../../shared/encoding/index.js';
 import type { Site, SiteState } from '../state.js';
 
@@ -26,8 +29,9 @@ export interface Term {
 }
 
 /**
- * The changes that the leader has counted since one of its processes started. The counter alone cannot show a restore,
- * because a restored leader can count past its followers. It does so in a run that they do not know.
+ * A run: the changes that the leader has counted since one of its processes started. The counter alone cannot show that
+ * the leader was restored from a backup, because it can count past its followers again. But it does so in a new run,
+ * which they do not know.
  */
 export interface Run {
   readonly id: string;
@@ -46,17 +50,22 @@ export interface Standing {
   readonly recent: readonly string[];
   /** The number of the last term in which this site has begun to copy the primary. */
   readonly followed: number;
-  /** It lasts until the next term. */
+  /** Why replication has stopped. It stays stopped until the next term. */
   readonly doubt?: Doubt | undefined;
-  /** The paths of the accounts that were disabled here, until the primary has that. */
+  /** The paths of the accounts that were disabled here, and that the primary has not disabled yet. */
   readonly held: readonly string[];
-  /** How many changes it has saved that no administrator has cleared. */
+  /**
+   * How many of this site's changes were saved when a new primary overwrote them, and not yet cleared by an
+   * administrator.
+   */
   readonly savedChanges: number;
   /** True from a join until the first complete copy. */
   readonly isJoining: boolean;
   /** What a joining site has yet to add to the primary, named as in `recent`. */
   readonly brings?: readonly string[] | undefined;
-  /** The sites that have joined in this term. MinIO among them gets everything before it is followed. */
+  /**
+   * The sites that have joined in this term. A MinIO site among them receives everything before it becomes the primary.
+   */
   readonly newcomers: readonly string[];
   /** By deployment ID: what each peer ran and had copied when it last responded. */
   readonly peers: Readonly<Record<string, { readonly product: Product; readonly copied: number }>>;
@@ -87,9 +96,9 @@ export const NO_STANDING: Standing = {
   peers: {},
 };
 
-/** A follower that has missed more starts of the leader counts as diverged. */
+/** How many runs are kept. A follower that has missed more starts of the leader counts as diverged. */
 const RUNS_MAX = 256;
-/** A follower that has missed more changes reads everything. */
+/** How many entries `recent` keeps. A follower that has missed more changes reads everything. */
 const RECENT_MAX = 100;
 
 const counterField = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(-1));
@@ -149,7 +158,7 @@ export type Stop = Doubt | 'unsettled';
 export interface Roles {
   readonly stop?: undefined;
   readonly primary: Site;
-  /** The same site, unless MinIO or an old release is the primary. */
+  /** The same site as `primary`, unless MinIO or an old release is the primary. */
   readonly leader: Site;
 }
 
@@ -162,7 +171,8 @@ export function rolesOf(state: SiteState, standing: Standing): Roles | { readonl
 
 /** Adopts a later term. The site keeps its position until it copies the new leader. */
 export function inTerm(standing: Standing, term: Term, doubt?: Doubt): Standing {
-  // A peer may have been upgraded since this site last reached it.
+  // Forget what a peer runs if that contradicts the new term: it may have been upgraded since this site last reached
+  // it.
   const peers = Object.entries(standing.peers).filter(([id, { product }]) =>
     id === term.source ? product !== 'mts' : product === 'mts',
   );
@@ -179,7 +189,8 @@ export interface Observation {
 export function observed(standing: Standing, self: string, { id, product, published }: Observation): Standing {
   let next = standing;
   if (published !== undefined && published.term.number > standing.term.number)
-    // A site that does not know of its own promotion runs on a backup.
+    // If a peer names this site as the leader of a term that this site does not know, this site was restored from a
+    // backup.
     next = inTerm(standing, published.term, published.term.leader === self ? 'restored' : published.doubt);
   else if (published !== undefined && standing.doubt === undefined) {
     const doubt = doubtFrom(standing, self, published);
@@ -233,7 +244,7 @@ export function unsharedSubjects({ runs, copied, recent }: Standing, theirs: rea
 /** The standing of a site that begins a term. */
 export function leading(standing: Standing, term: Term): Standing {
   const { copied } = standing;
-  // MinIO's changes are not counted, so no position shows whether a follower has some that this site lacks.
+  // A MinIO primary's changes are not counted, so no position shows whether a follower has some that this site lacks.
   const hasHistory = copied >= 0 && (standing.term.source === '' || term.forced < term.number);
   const runs = hasHistory ? standing.runs.map((run) => ({ ...run, last: Math.min(run.last, copied) })) : [];
   const last = Math.max(copied, 0);

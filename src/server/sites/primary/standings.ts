@@ -1,4 +1,7 @@
-/** The stored standing of this site, and the changes that it has saved before it copied a new primary. */
+/**
+ * Stores this site's standing (which site is the primary, and how much of it this site has copied), and the list of its
+ * own changes that it saved before a new primary overwrote them.
+ */
 import { randomUUID } from 'node:crypto';
 import type { Held } from '../../../engine/cluster/index.js';
 import type { Documents } from '../../../engine/store/index.js';
@@ -48,7 +51,7 @@ export function requireRoles({ state, standing }: View): Roles {
 }
 
 export class Standings {
-  /** This process has begun a run. */
+  /** True once this process has counted a change. */
   #hasCounted = false;
 
   constructor(
@@ -71,7 +74,7 @@ export class Standings {
     return this.documents.update(PATH, stored, (before, lock) => edit(before ?? NO_STANDING, lock), LOCK);
   }
 
-  /** The same, unless another term has begun since `seen` was read. */
+  /** Like `update`, but does nothing if another term has begun since `seen` was read. */
   updateInTerm(seen: Standing, edit: (standing: Standing) => Standing | Promise<Standing>): Promise<Standing> {
     return this.update((now) => (now.term.id === seen.term.id ? edit(now) : now));
   }
@@ -94,7 +97,7 @@ export class Standings {
     return this.documents.locked(LOCK.lockName, work, LOCK.timeoutMs);
   }
 
-  /** Keeps an account disabled here until the primary has that, or ends this. */
+  /** With `isHeld`, keeps an account disabled here until the primary has disabled it too. Without, ends that. */
   async hold(path: string, isHeld: boolean): Promise<void> {
     if ((await this.read()).held.includes(path) === isHeld) return;
     await this.update((now) => ({ ...now, held: now.held.filter((one) => one !== path).concat(isHeld ? path : []) }));
@@ -112,7 +115,7 @@ export class Standings {
     });
   }
 
-  /** Gives their number. */
+  /** Deletes the saved changes and returns their number. */
   async clearSaved(): Promise<number> {
     const { savedChanges } = await this.read();
     await this.update(async (now, lock) => {

@@ -1,4 +1,7 @@
-/** Until release 0.6, a site queued its changes of identities and buckets for each peer. Such an entry may be a revocation. */
+/**
+ * Handles the changes of identities and buckets that release 0.6 queued for each peer. They cannot just be dropped
+ * after an upgrade, because one may be a revocation.
+ */
 import { pathOf } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { isLoginRecord } from '../identities/shared.js';
@@ -29,7 +32,9 @@ export async function hasUnsentChanges(context: SiteContext, state: SiteState): 
   return (await changes.next().finally(() => changes.return())).done !== true;
 }
 
-/** Once the sites have been compared, the entries have no further use. Nor do the lists of what each peer has had. */
+/**
+ * Deletes the queued entries, and the lists of what each peer has received. Call it once the sites have been compared.
+ */
 export async function forgetUnsentChanges(context: SiteContext, state: SiteState): Promise<void> {
   const { outbox, documents } = context;
   for await (const [site, entry] of unsentChanges(context, state)) await outbox.settle(site, entry);

@@ -1,4 +1,4 @@
-/** Learns from the other sites what they run, and which term they are in. */
+/** Learns from the other sites which software they run, and which site they take for the primary (their term). */
 import { errorMessage } from '../../../shared/base/index.js';
 import type { SiteContext } from '../context.js';
 import type { Peer } from '../peer.js';
@@ -22,7 +22,7 @@ export async function observe(
 
 export interface Survey {
   readonly online: readonly Peer[];
-  /** With the reasons. */
+  /** The sites that did not respond, each with the reason. */
   readonly offline: ReadonlyMap<Site, string>;
 }
 

@@ -60,7 +60,10 @@ function canonicalHeaders(request: RawRequest, parts: SignedParts, canonicalValu
   return `${headers}\n${parts.signedHeaders.join(';')}\n${parts.payloadHash}`;
 }
 
-/** The parser has already trimmed both ends; `trim` would also remove the last byte of "à", a space in latin1. */
+/**
+ * Collapses runs of spaces. It does not `trim`: Node.js has done so, and `trim` would also remove the last byte of a
+ * UTF-8 "à", which is a no-break space in latin1.
+ */
 function joinSpaces(value: string): string {
   return value.includes('  ') ? value.replace(/ +/g, ' ') : value;
 }

@@ -23,10 +23,10 @@ export class ChunkSignatures implements RangeOwner {
   #isDelegating = false;
   /** True if the current chunk is hashed by a digest thread. */
   #isDelegated = false;
-  /** Only for a chunk that arrives in several pieces, because creating one is slow. */
+  /** Used only for a chunk that arrives in several pieces, because creating a Hash is slow. */
   #hash: Hash | undefined;
   readonly #newRanges: HashedRange[] = [];
-  /** Of the delegated chunks whose hashes have not come back, oldest first. */
+  /** The signatures of the chunks that a digest thread is still hashing, oldest first. */
   readonly #waiting: Link[] = [];
   #hasMismatch = false;
   #hasEnded = false;

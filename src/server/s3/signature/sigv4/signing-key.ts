@@ -4,7 +4,10 @@ import { LRUCache } from 'lru-cache';
 import { deriveSigningKey } from '../../../../shared/base/index.js';
 import type { CredentialScope } from './scope.js';
 
-/** About 2,000 ordinary entries; a miss costs 8 microseconds. The client chooses the region, which is part of the name. */
+/**
+ * Limits the cache by bytes, because the client chooses the region, which is part of each entry's name. This holds
+ * about 2,000 ordinary entries; a miss costs 8 microseconds.
+ */
 const CACHED_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES = 400;
 
