@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** How long a test waits for an event. It only ends a test that has failed, so it allows for a very busy machine. */
-export const WAIT_MS = 150_000;
+export const WAIT_MS = 60_000;
 
 const FIRST_INTERVAL_MS = 10;
 const INTERVAL_MS_MAX = 50;

@@ -35,7 +35,7 @@ const findings = async ({ address }: Site): Promise<string[]> =>
 it.each([
   ['another key of the same name', kmsKey('key', 2)],
   ['no key', ''],
-])('reports users, settings and objects with %s', async (_, key) => {
+])('reports users, settings and objects with %s, until a start with the right key', async (_, key) => {
   using folder = temporaryFolder('decryption');
   await serve(String(folder), kmsKey('key', 1), async (site) => {
     await site.s3.createBucket('docs');
@@ -57,5 +57,9 @@ it.each([
     await run(site, 'admin user remove srv anna');
     expect(await findings(site)).toHaveLength(2);
     await site.admin('GET', 'export-iam', {});
+  });
+  await serve(String(folder), kmsKey('key', 1), async (site) => {
+    expect(await findings(site)).toEqual([]);
+    await run(site, 'cat srv/docs/sealed');
   });
 });

@@ -4,15 +4,18 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { S3 } from '../../../src/shared/client/index.js';
 import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
-import { KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
+import { findingsOf, KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
 import { clientOf } from '../../support/clients/tiers.js';
+import { LoopDrive } from '../../support/drives/loop-drive.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { ServerProcess } from '../../support/servers/server-process.js';
+import { until } from '../../support/wait.js';
 
 /** An unmounted drive is recognized by its path on the root file system. */
 const folder = temporaryFolder('remedies');
@@ -115,4 +118,37 @@ it('parity: versions have less parity than the setting', async () => {
   await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:2');
   await runFix(server, await expectProblem(server, 'warning parity', /^0 WARNING .* EC:1.* --upgrade-parity srv`/));
   await expectHealthy(server);
+});
+
+it('file-system and drives: a drive on mergerfs is replaced by an ext4 disk, which then becomes slow', async () => {
+  const findingWith = async (problem: string) => (await findingsOf(server)).find((one) => one.problem.includes(problem));
+  const expectRebuilt = async (): Promise<void> => {
+    await expect.poll(() => existsSync(join(drive(4), 'files/kept/xl.meta')), WAIT).toBe(true);
+    await expectHealthy(server);
+    await expect.poll(() => findingsOf(server), WAIT).toEqual([]);
+  };
+  await s3.put('files', 'kept', DATA);
+  await server.end();
+  sh(`mount --mkdir --move drive4 branch && mergerfs -o minfreespace=1M ${root}/branch drive4`);
+  await server.start();
+  const unsupported = await until(() => findingWith('fuse.mergerfs'));
+  expect(unsupported).toMatchObject({ check: 'file-system', subject: drive(4) });
+  await runFix(server, unsupported);
+  const disk = new LoopDrive(root);
+  onTestFinished(() => disk[Symbol.dispose]());
+  sh(`umount -l drive4 && mount --bind ${disk.path} drive4`);
+  await expectRebuilt();
+
+  const slow = await until(async () => {
+    disk.freeze();
+    const writes = Array.from({ length: 40 }, (_, index) => s3.put('files', `slow${index}`, Buffer.from('text')));
+    await Promise.all([...writes, sleep(1500)]).finally(() => disk.thaw());
+    return findingWith('the drive is slow');
+  });
+  expect(slow).toMatchObject({ check: 'drives', subject: drive(4), advice: expect.stringContaining('replace') as unknown });
+  // A loop device has no SMART data, so the function only checks that the command names a device.
+  await runFix(server, slow, { prelude: 'smartctl() { test -b "$2"; }' });
+  sh('umount -l drive4');
+  mountEmpty(drive(4));
+  await expectRebuilt();
 });

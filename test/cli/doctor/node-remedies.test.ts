@@ -8,7 +8,7 @@ import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
-import { START_MS } from '../../support/clients/run-doctor.js';
+import { doctor, mtsOn, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { otherRelease } from '../../support/servers/other-release.js';
 
@@ -62,6 +62,16 @@ it('nodes and quorum: one node is offline, and then two', async () => {
   await second.kill();
   await expectProblem(first, 'critical quorum', /^3 CRITICAL .* 2 nodes are offline.* Start the nodes/);
   for (const node of [second, last]) node.launch();
+  await expectHealthy(first);
+});
+
+it('node-loss: the parity is lower than the number of drives in a node', async () => {
+  const findings = async () => (await doctor(first, ['--insecure'])).findings.filter(({ check }) => check === 'node-loss');
+  const lowerParity = ['admin', 'config', 'set', '--insecure', 'srv', 'storage_class', 'standard=EC:1'];
+  expect(await mtsOn(first, lowerParity)).toMatchObject({ code: 0 });
+  await expect.poll(findings, WAIT).toMatchObject([{ command: expect.stringContaining('standard=EC:2') as unknown }]);
+  await runFix(first, (await findings())[0]!, { prelude: 'export MC_INSECURE=true' });
+  await expect.poll(findings, WAIT).toEqual([]);
   await expectHealthy(first);
 });
 

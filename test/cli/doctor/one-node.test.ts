@@ -4,14 +4,12 @@
  */
 import { execFileSync } from 'node:child_process';
 import { randomUUID, X509Certificate } from 'node:crypto';
-import { mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { silentLog } from '../../../src/shared/base/index.js';
 import { TierCalls } from '../../../src/shared/client/tiers/index.js';
-import type { Finding } from '../../../src/cli/doctor/index.js';
 import { SITE_REPLICATION_PATH } from '../../../src/shared/format/index.js';
 import { openTarget } from '../../../src/cli/offline/convert/open-drives.js';
 import { startServer } from '../../../src/server/main/index.js';
@@ -20,10 +18,11 @@ import { LoopDrive } from '../../support/drives/loop-drive.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { ServerProcess } from '../../support/servers/server-process.js';
 import { one } from '../../support/fixtures/test-certificates.js';
-import { clientOf, hostOf } from '../../support/clients/tiers.js';
+import { clientOf, hostOf, versionsIn } from '../../support/clients/tiers.js';
 import { reservePort } from '../../support/ports.js';
+import { until } from '../../support/wait.js';
 import { doctor, findingsOf, KEYS, lineOf, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
-import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
+import { expectHealthy, expectProblem, statusOf } from '../../support/clients/health-checks.js';
 import { Documents } from '../../../src/engine/store/index.js';
 import { SETUP } from '../../support/doubles/held-lock.js';
 
@@ -125,6 +124,9 @@ describe('a server on four file systems', () => {
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
       const status = /1 drive offline.*data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
+      // Already the first status with an offline drive must name the hang, or an operator would replace a sound disk.
+      const first = await until(async () => /.*1 drive offline.*/.exec(await statusOf(server))?.[0]);
+      expect(first).toMatch(status);
       await runFix(server, await expectProblem(server, 'critical drives', status));
     } catch (error) {
       loop.thaw();
@@ -133,18 +135,6 @@ describe('a server on four file systems', () => {
     const { findings } = await doctor(server);
     expect(findings.filter(({ check }) => check === 'drive-errors')).toEqual([]);
     await expect.poll(summary, WAIT).not.toContain('critical drives');
-  });
-
-  it('reports a drive that is much slower than the others', { tags: ['soak'] }, async () => {
-    const afterSlowWrite = async (): Promise<Finding[]> => {
-      loop.freeze();
-      await server
-        .mts('cp', file, 'srv/files/slow')
-        .then(() => sleep(2000))
-        .finally(() => loop.thaw());
-      return findingsOf(server);
-    };
-    await expect.poll(afterSlowWrite, WAIT).toContainEqual(driveFinding(join(loop.path, 'data'), 'is slow'));
   });
 
   it('reports a read-only drive', async () => {
@@ -203,12 +193,32 @@ describe('a server on four file systems', () => {
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
 
-it('reports default credentials and drives that share a disk', async () => {
-  await using shared = await startServer({ drives: 2 });
+it('reports default credentials until they are rotated, and drives that share a disk until each has its own', async () => {
+  const drives = [join(root, 'shared1'), join(root, 'shared2')];
+  await using shared = await startServer({ drives });
+  for (const words of [['mb', 'srv/files'], ['cp', file, 'srv/files/kept'], ['admin', 'user', 'add', 'srv', 'anna', 'anna-secret']])
+    expect(await mtsOn(shared, words)).toMatchObject({ code: 0 });
   expect(await doctor(shared, ANY_DISK)).toMatchObject({
     code: 2,
     summary: ['critical credentials', 'warning shared-disk'],
+    findings: [{ advice: expect.stringMatching(/MINIO_ROOT_USER_OLD and MINIO_ROOT_PASSWORD_OLD/) as unknown }, {}],
   });
+
+  await shared.close();
+  await using rotated = await ServerProcess.start(drives, { MINIO_ROOT_USER_OLD: shared.accessKey, MINIO_ROOT_PASSWORD_OLD: shared.secretKey });
+  await rotated.mts('admin', 'user', 'info', 'srv', 'anna');
+  expect((await doctor(rotated, ANY_DISK)).findings).toMatchObject([
+    { check: 'shared-disk', advice: expect.stringMatching(/^Mount a separate disk at each path/) as unknown },
+  ]);
+
+  for (const path of drives) {
+    mount(path);
+    onTestFinished(() => void execFileSync('umount', ['-l', path]));
+    await expect.poll(() => existsSync(join(path, 'files/kept/xl.meta')), WAIT).toBe(true);
+    await expect.poll(() => statusOf(rotated), WAIT).not.toMatch(/DEGRADED|CRITICAL/);
+  }
+  await expect.poll(() => findingsOf(rotated), WAIT).toEqual([]);
+  await rotated.mts('verify', 'srv/files');
 });
 
 it('reports an offline target, rejected events and an offline KMS', async () => {
@@ -282,10 +292,11 @@ it('reports an offline replication target, and a resync job that fails', { tags:
   await expect.poll(findings, WAIT).toContain('warning jobs');
 });
 
-it('reports a replication target that rejects changes, and an offline tier', async () => {
+it('reports a replication target that rejects changes, and an offline tier, until the target works', async () => {
   const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
+  const ofTarget = { ...keys, drives: [join(root, 'target')], port: await reservePort() };
   await using source = await startServer(keys);
-  await using target = await startServer(keys);
+  await using target = await startServer(ofTarget);
   const [s3, remote] = [clientOf(source), clientOf(target)];
   onTestFinished(() => [s3, remote].forEach(({ transport }) => transport.close()));
   for (const client of [s3, remote]) {
@@ -304,6 +315,12 @@ it('reports a replication target that rejects changes, and an offline tier', asy
   await target.close();
   const { code, findings } = await doctor(source, ANY_DISK);
   expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);
+
+  await using restarted = await startServer(ofTarget);
+  await runFix(source, findings[0]!);
+  expect(await mtsOn(restarted, ['quota', 'clear', 'srv/files'])).toMatchObject({ code: 0 });
+  await expect.poll(async () => (await doctor(source, ANY_DISK)).findings, WAIT).toEqual([]);
+  await expect.poll(() => versionsIn(remote, 'files'), WAIT).toHaveLength(1);
 });
 
 it('reports an isolated server until a start with --end-isolation', async () => {
@@ -316,13 +333,18 @@ it('reports an isolated server until a start with --end-isolation', async () => 
   await expectHealthy(ended);
 });
 
-it('reports site replication that is configured but not running', async () => {
+it('reports site replication that is configured but not running, until the site is added again', async () => {
   const drives = [join(root, 'site')];
   const opened = await openTarget(drives, silentLog);
   await new Documents(opened.store, {}).write(SITE_REPLICATION_PATH, Buffer.from('{'), SETUP);
   await opened.close();
   await using site = await startServer({ drives, accessKey: 'operator', secretKey: 'operator-secret' });
   expect((await doctor(site, ANY_DISK)).summary).toEqual(['warning site-replication']);
+  await expectProblem(site, 'warning site-replication', /Remove this site on the others, then add it again/);
+  await using other = await startServer(KEYS);
+  const added = await mtsOn(site, ['admin', 'replicate', 'add', 'other', 'srv'], { MC_HOST_other: hostOf(other) });
+  expect(added).toMatchObject({ code: 0 });
+  await expect.poll(async () => (await doctor(site, ANY_DISK)).findings, WAIT).toEqual([]);
 });
 
 it('reports a certificate that expires soon or has expired, and a wrong local clock', { tags: ['soak'] }, async () => {

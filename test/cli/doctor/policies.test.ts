@@ -1,4 +1,7 @@
 // @module-tag long
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseEnv } from 'node:util';
 import { expect, it, vi } from 'vitest';
 
 import { Admin } from '../../../src/shared/client/admin/admin.js';
@@ -6,7 +9,8 @@ import { S3 } from '../../../src/shared/client/index.js';
 import { assess } from '../../../src/cli/doctor/migration/assess.js';
 import { serverInventory } from '../../../src/cli/doctor/migration/from-server.js';
 import { AccessServer, keysOf, policyOf, ROOT, type Keys } from '../../support/servers/access-fixture.js';
-import { findingsOf } from '../../support/clients/run-doctor.js';
+import { findingsOf, runFix } from '../../support/clients/run-doctor.js';
+import { temporaryFolder } from '../../support/folders.js';
 import { WAIT_MS } from '../../support/wait.js';
 
 const allow = (Action: string, ...names: string[]): object => ({
@@ -16,7 +20,7 @@ const allow = (Action: string, ...names: string[]): object => ({
 });
 const CORRECTED = '{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::shop/*","arn:aws:s3:::shop"]}';
 
-it('names the policies that grant less, and restores their meaning with the setting', async () => {
+it('names the policies that grant less, restores their meaning with the setting, and helps to correct them', async () => {
   const server = await AccessServer.start();
   const app = await server.addUser('app', allow('s3:*', 'shop/*'));
   await server.addUser('ordinary', allow('s3:*', 'shop', 'shop/*'), allow('s3:GetObject', 'docs/*'));
@@ -64,6 +68,26 @@ it('names the policies that grant less, and restores their meaning with the sett
     'policies',
     'policy-evaluation',
   ]);
+
+  using folder = temporaryFolder('doctor-policies');
+  const cwd = String(folder);
+  const operator = { url: server.url, ...ROOT };
+  const found = await findings();
+  for (const finding of found.slice(0, 3)) {
+    const statements = finding.advice.match(/\{"Effect".*\}/g) ?? [];
+    writeFileSync(join(cwd, 'corrected'), `{"Version":"2012-10-17","Statement":[${statements.join()}]}`);
+    // The editor must open the current policy, and not an empty file or the policy of an earlier finding.
+    const prelude = 'rm -f policy.json; vi() { grep -q shop/ "$1" && cp corrected "$1"; }';
+    await runFix(operator, finding, { prelude, cwd });
+  }
+  // The functions redirect the command from /etc/default/mts to this file, and leave the restart to the test.
+  const settings = join(cwd, 'mts');
+  writeFileSync(settings, 'MTS_POLICY_EVALUATION=minio\n');
+  const prelude = 'sed() { command sed "$1" "$2" "${3##*/}"; }; systemctl() { :; }';
+  await runFix(operator, found[3]!, { prelude, cwd });
+  await server.restart(parseEnv(readFileSync(settings, 'utf8')) as Record<string, string>);
+  expect(await findings()).toEqual([]);
+  expect((await statuses()).slice(0, 5)).toEqual([200, 200, 200, 204, 200]);
 });
 
 it('refuses an unknown kind of evaluation', async () => {

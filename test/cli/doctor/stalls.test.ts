@@ -1,7 +1,6 @@
 /**
  * The findings for things that hang. The servers and the checks run in this process, so that they share its clock.
  * @module-tag long
- * @module-tag soak
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import type { S3 } from '../../../src/shared/client/index.js';
@@ -10,8 +9,10 @@ import { TierCalls } from '../../../src/shared/client/tiers/index.js';
 import type { Check, Finding } from '../../../src/cli/doctor/index.js';
 import { startServer, type RunningServer } from '../../../src/server/main/index.js';
 import { RemoteLink } from '../../support/doubles/remote-link.js';
+import { temporaryFolder } from '../../support/folders.js';
+import { reservePort } from '../../support/ports.js';
 import { clientOf, hostOf, versionsIn } from '../../support/clients/tiers.js';
-import { findingsOf, KEYS, mtsOn, WAIT } from '../../support/clients/run-doctor.js';
+import { findingsOf, KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
 
 let server: RunningServer;
 let remote: RunningServer;
@@ -42,6 +43,17 @@ async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] =
   return found.map(({ severity, check, problem }) => `${severity} ${check}: ${problem}`);
 }
 
+/** The temporary directory may be on a disk that is nearly full. */
+const ANY_DISK: Check[] = ['space', 'inodes'];
+
+/** Runs the commands of the findings, which lead to their causes. */
+async function runCommands(on: RunningServer, prelude = ''): Promise<void> {
+  for (const finding of await findingsOf(on, { ignored: [...ANY_DISK, 'tiers'] })) await runFix(on, finding, { prelude });
+}
+
+const expectNoFinding = (on: RunningServer): Promise<void> =>
+  expect.poll(() => findingsOf(on, { ignored: ANY_DISK }), WAIT).toEqual([]);
+
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
 
 /** Until the end of the test. Timers are not affected. */
@@ -70,7 +82,7 @@ async function withTieredObject(client: S3, url: string): Promise<TierCalls> {
   return tiers;
 }
 
-it('reports a status and a check that do not arrive in time', async () => {
+it('reports a status and a check that do not arrive in time', { tags: ['soak'] }, async () => {
   await using proxy = await RemoteLink.open(server.url);
   proxy.hold(({ url = '' }) => /\/v3\/info|\?policy/.test(url));
   await expect
@@ -83,7 +95,7 @@ it('reports a status and a check that do not arrive in time', async () => {
     );
 });
 
-it('reports a tier, a job and a replication target that hang', async () => {
+it('reports a tier, a job and a replication target that hang, until the network works', async () => {
   const tiers = await withTieredObject(s3, link.url);
   const target = `${hostOf({ url: link.url, ...KEYS })}/replicated`;
   expect((await mtsOn(server, ['replicate', 'add', 'srv/replicated', '--remote-bucket', target])).code).toBe(0);
@@ -105,11 +117,16 @@ it('reports a tier, a job and a replication target that hang', async () => {
         matching(/^warning queues: the replication target is lagging/),
       ]),
     );
+  await runCommands(server, 'BUCKET=replicated');
+  hold.release();
+  await expectNoFinding(server);
 });
 
-it('reports a job that waits for an offline tier', async () => {
+it('reports a job that waits for an offline tier, until the tier is started', { tags: ['soak'] }, async () => {
+  using folder = temporaryFolder('doctor-tier');
+  const ofCold = { ...KEYS, drives: [String(folder)], port: await reservePort() };
   await using source = await startServer(KEYS);
-  await using cold = await startServer(KEYS);
+  await using cold = await startServer(ofCold);
   const [own, other] = [clientOf(source), clientOf(cold)];
   onTestFinished(() => [own, other].forEach(({ transport }) => transport.close()));
   for (const client of [own, other]) await client.createBucket('tiered');
@@ -119,11 +136,16 @@ it('reports a job that waits for an offline tier', async () => {
   await expect
     .poll(() => findings(60_000, source.url, ['tiers']), WAIT)
     .toContainEqual(matching(/^warning jobs: the tier-recall job is stalled: ./));
+  await runCommands(source);
+  await using _restarted = await startServer(ofCold);
+  await expectNoFinding(source);
 });
 
-it('reports a site that lacks changes of the primary', async () => {
+it('reports a site that lacks changes of the primary, until it is started', { tags: ['soak'] }, async () => {
+  using folder = temporaryFolder('doctor-site');
+  const ofSecond = { ...KEYS, drives: [String(folder)], port: await reservePort() };
   await using first = await startServer(KEYS);
-  await using second = await startServer(KEYS);
+  await using second = await startServer(ofSecond);
   const client = clientOf(first);
   onTestFinished(() => client.transport.close());
   const sites = Object.entries({ first, second }).map(([name, { url }]) => ({ name, endpoints: url, ...KEYS }));
@@ -135,4 +157,7 @@ it('reports a site that lacks changes of the primary', async () => {
     .toContainEqual(
       matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/),
     );
+  await using restarted = await startServer(ofSecond);
+  await expectNoFinding(first);
+  await expect.poll(() => mtsOn(restarted, ['ls', 'srv/missed']), WAIT).toMatchObject({ code: 0 });
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 import { startServer } from '../../../src/server/main/start-server.js';
 import { silentLog, type Log } from '../../../src/shared/base/index.js';
-import { findingsOf, mtsOn } from '../../support/clients/run-doctor.js';
+import { findingsOf, mtsOn, runFix } from '../../support/clients/run-doctor.js';
 import { temporaryFolder } from '../../support/folders.js';
 import { metricValues } from '../../support/servers/metric-values.js';
 import { Site } from '../../support/servers/replication-site.js';
@@ -61,5 +61,7 @@ it('a start skips a provisioned rule that needs a confirmation, applies the rest
     metric: [1],
   });
   expect(warn).toHaveBeenLastCalledWith(`user ann does not match ${apply}: ${problem}`, expect.anything());
+  await runFix(server, (await findingsOf(server)).find(({ check }) => check === 'provisioning')!);
+  expect(await reported()).toEqual({ findings: [], metric: [0] });
   site.close();
 });

@@ -6,7 +6,7 @@ import { doctor, mtsOn, WAIT } from './run-doctor.js';
 type Server = Parameters<typeof mtsOn>[0];
 
 /** The exit code and the text, on one line. */
-async function statusOf(server: Server): Promise<string> {
+export async function statusOf(server: Server): Promise<string> {
   const { code, stdout } = await mtsOn(server, ['cluster', 'status', '--insecure', 'srv']);
   return `${code} ${stdout.replace(/\s+/g, ' ')}`;
 }

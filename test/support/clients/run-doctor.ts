@@ -65,7 +65,7 @@ export const isNotSlowDrive = ({ problem }: Finding): boolean => !problem.starts
 
 /** Runs the command of a finding in a shell, after the definitions in `prelude`. Rejects if it fails. */
 export async function runFix(
-  { url }: Server,
+  { url, accessKey = ACCESS_KEY, secretKey = SECRET_KEY }: Server,
   { command }: Finding,
   { prelude = '', cwd = tmpdir() } = {},
 ): Promise<void> {
@@ -74,7 +74,7 @@ export async function runFix(
     HOME: cwd,
     NODE: process.execPath,
     MTS,
-    MC_HOST_srv: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`),
+    MC_HOST_srv: url.replace('//', `//${accessKey}:${secretKey}@`),
   };
   await promisify(execFile)('sh', ['-c', `mts() { "$NODE" "$MTS" "$@"; }\n${prelude}\n${command}`], { cwd, env });
 }
