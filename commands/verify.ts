@@ -1,5 +1,5 @@
 import { stat } from 'node:fs/promises';
-import { plural } from '../src/shared/base/index.js';
+import { plural, shell } from '../src/shared/base/index.js';
 import { loadAdmin, type HealResultItem } from '../src/shared/client/index.js';
 import { loadCluster } from '../src/cli/operations/index.js';
 import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/cli/offline/index.js';
@@ -165,9 +165,10 @@ export default class Verify extends RescueCommand<typeof Verify> {
       wrong === 0
         ? this.paint.good(`No problems found in ${plural(items, 'item')}.`)
         : this.paint.bad(`Problems found in ${wrong} of ${plural(items, 'item')}.`);
+    const remedy = shell`Nothing was changed. To repair them, run: mts admin heal -r --scan deep ${text}`;
     this.say(
       { status: wrong === 0 ? 'success' : 'error', type: 'summary', items, wrong, drives: Object.fromEntries(wrongOf) },
-      [...drives, sentence].join('\n'),
+      [...drives, sentence, ...(wrong === 0 ? [] : [remedy])].join('\n'),
     );
     if (wrong > 0) process.exitCode = EXIT.failed;
   }

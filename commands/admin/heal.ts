@@ -25,8 +25,8 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
   static override summary = 'Heal objects, or show the status of background healing.';
   static override description =
     'With only an alias, shows what is being healed, the time left, and what prevents healing. It fails if a drive is offline or ' +
-    'cannot be healed, or if a version is lost. With a bucket, a prefix or -r, ' +
-    'checks every object under that path and rebuilds missing or corrupted data. If a heal of the same path is ' +
+    'cannot be healed, or if a version is lost. With -r, checks every object under the path and rebuilds missing data; ' +
+    '--scan deep also finds corrupted data. Without -r, heals only the bucket or object that the path names. If a heal of the same path is ' +
     'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal. A heal that ends early fails.\n' +
     `${EXIT_HELP}`;
   static override args = { target: defaultAlias([], 'ALIAS[/BUCKET[/PREFIX]]') };
@@ -122,9 +122,9 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     if (view.unhealableDrives(state).length > 0 || state.unreadable !== undefined) process.exitCode = EXIT.failed;
   }
 
-  async #heal({ admin, path }: AdminTarget): Promise<void> {
+  async #heal({ admin, alias, path }: AdminTarget): Promise<void> {
     const { flags } = this;
-    const [{ runHeal }, view] = [await loadCluster(), await loadHealView()];
+    const [{ runHeal, lossesAt, readLosses }, view] = [await loadCluster(), await loadHealView()];
     const location = {
       ...(flags.pool !== undefined && { pool: flags.pool - 1 }),
       ...(flags.set !== undefined && { set: flags.set - 1 }),
@@ -160,11 +160,13 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       this.paint,
       startedMs,
     );
+    let isMts = false;
     const next = () => run.items.next().catch(failWith('Unable to follow the heal, so it may be incomplete.'));
     let step = await next();
     for (; step.done !== true; step = await next()) {
       for (const item of step.value) {
         live.tally.add(item);
+        isMts ||= item.mts !== undefined;
         if (flags.json) this.say(view.healItemObject(item), undefined);
         else if (flags.verbose || !view.wasHealthy(item)) this.#line(live, view.healItemLine(item, this.paint));
         await this.outputReady();
@@ -175,6 +177,11 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     live.clear();
     const durationMs = monotonicMs() - startedMs;
     const { detail } = step.value;
+    // A normal scan reads no object data, so it passes a version that is known to be lost through bitrot.
+    if (isMts && flags.recursive && flags.scan === 'normal' && flags.pool === undefined && detail === '') {
+      const listed = await readLosses(admin, 'lost').catch(failWith('Unable to check the list of lost versions.'));
+      live.tally.lost = Math.max(live.tally.lost, lossesAt(path, listed).length);
+    }
     this.say(
       view.healSummaryObject(live.tally, durationMs, detail, flags['dry-run']),
       view.healSummary(live.tally, {
@@ -186,6 +193,12 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
       }),
     );
     if (detail !== '' || !live.tally.isSuccess(flags['dry-run'])) process.exitCode = EXIT.failed;
+    else if (live.tally.objects === 0 && path !== '' && !flags.quiet) {
+      const message = flags.recursive
+        ? `No object was found at or below \`${alias}/${path}\`.`
+        : 'No object was checked. Add -r to heal the objects below this path.';
+      this.note({ type: 'info', message }, `mts: ${message}`);
+    }
   }
 
   #line(live: LiveHeal, line: string): void {

@@ -2,11 +2,12 @@ import { Flags } from '@oclif/core';
 import { plural, shell, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../src/shared/client/index.js';
 import type { LostVersion } from '../../src/shared/health/index.js';
+import { loadCluster } from '../../src/cli/operations/index.js';
 import { AdminCommand, defaultAlias, EXIT, Failure, failWith, needsYes } from '../../src/cli/framework/index.js';
 import { formatSize, printable } from '../../src/cli/views/index.js';
 
 const NO_LIST =
-  'MinIO, and mts before 0.5, keep no list of lost versions. MinIO also deletes their remains when it heals, so what it ' +
+  'MinIO keeps no list of lost versions. MinIO also deletes their remains when it heals, so what it ' +
   'has lost cannot be known. `mts rescue scan DRIVE...` finds what is incomplete on the drives now; compare with a ' +
   'backup for the rest.';
 
@@ -58,12 +59,15 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
     const { admin, alias, path } = await this.target(text);
     const { keys, keys0, acknowledge, json } = this.flags;
     if (json && (keys || keys0)) throw new UsageError('--keys cannot be combined with --json.');
-    const all = await readLosses(admin, 'lost');
-    const folder = path.replace(/([^/])$/, '$1/');
-    const isMeant = (version: LostVersion): boolean => nameOf(version) === path || nameOf(version).startsWith(folder);
-    const lost = all.filter(isMeant);
+    const { lossesAt, readLosses } = await loadCluster();
+    const read = (kind: 'lost' | 'deleted'): Promise<LostVersion[]> =>
+      readLosses(admin, kind).catch((error: unknown) => {
+        throw new Failure('Unable to list the lost versions.', isUnknownAdminCall(error) ? new Error(NO_LIST) : error);
+      });
+    const all = await read('lost');
+    const lost = lossesAt(path, all);
     if (keys || keys0) return this.#printKeys(lost, path === '' ? nameOf : ({ key }) => key);
-    const remains = (await readLosses(admin, 'deleted')).filter(isMeant);
+    const remains = lossesAt(path, await read('deleted'));
     await this.#printVersions(lost);
     if (lost.length === 0) {
       const elsewhere = all.length === 0 ? '' : ` in \`${text}\`; ${all.length} elsewhere`;
@@ -115,23 +119,6 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
   }
 }
 
-/** Sorted by name. */
-async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promise<LostVersion[]> {
-  const byId = new Map<string, LostVersion>();
-  try {
-    for (let page = await admin.listLosses('', kind); ; page = await admin.listLosses(page.next, kind)) {
-      for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
-      if (page.next === undefined) break;
-    }
-  } catch (error) {
-    throw new Failure('Unable to list the lost versions.', isUnknownAdminCall(error) ? new Error(NO_LIST) : error);
-  }
-  // A server of release 0.5 ignores the kind.
-  return [...byId.values()]
-    .filter(({ isProbablyDeleted = false }) => isProbablyDeleted === (kind === 'deleted'))
-    .sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
-}
-
 function lineOf(version: LostVersion): string {
   const { versionId, isDeleteMarker, isCurrent, size, reason } = version;
   const details = [
@@ -152,6 +139,8 @@ function adviceOn(lost: readonly LostVersion[], alias: string, target: string): 
   });
   return [
     `\n${plural(lost.length, 'version')} lost. Pause backups that mirror deletions, or they remove their copies too.`,
+    'If you have replaced a disk and kept the old one, mount the old one again, and heal from it:',
+    shell`  mts admin heal -r --scan deep ${target}`,
     ...(restores.length === 0 ? [] : ['Restore the current versions from a backup:', ...restores]),
     ...(lost.some(({ isDeleteMarker }) => isDeleteMarker)
       ? ['Delete the objects again whose delete markers are lost.']

@@ -131,7 +131,7 @@ async function store(minio: ServerProcess, path: string, one: Case): Promise<boo
     bucket: ['anonymous', 'set-json', path, `srv/${name}`],
     key: ['admin', 'accesskey', 'edit', 'srv', KEY.accessKey, '--policy', path],
   };
-  const { code, stderr } = await mtsOn(minio, isApplied ? ['apply', 'srv', path] : commands[holder]);
+  const { code, stderr } = await mtsOn(minio, isApplied ? ['apply', '--yes', 'srv', path] : commands[holder]);
   const title = `${stderr} for ${JSON.stringify(one)}`;
   if (one.isAccepted !== undefined) expect.soft(code === 0, title).toBe(one.isAccepted);
   if (code !== 0) {

@@ -1,5 +1,5 @@
 /** @module-tag long */
-import { existsSync, readdirSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
@@ -62,4 +62,39 @@ it('lists the versions that reads and heals find lost, restores only current one
   await mts('heal -r a/data');
   await expect.poll(async () => (await mts('cluster status a')).code).toBe(0);
   expect((await s3.listObjectsV2({ Bucket: 'data' })).KeyCount).toBe(4);
+});
+
+it('fails a normal heal of a path with known bitrot losses, and heals them from the disk that was replaced', async () => {
+  using folder = temporaryFolder('losses');
+  const root = String(folder);
+  await using server = await ServerProcess.start([join(root, 'd{1...4}')], { MINIO_CI_CD: '1' });
+  const address = { url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
+  using programs = new Programs({ a: address });
+  const s3 = sdkOf(address);
+  const mts = (line: string) => programs.run('mts', ...line.split(' '));
+  await s3.createBucket({ Bucket: 'data' });
+  for (const Key of ['rotten', 'intact']) await s3.putObject({ Bucket: 'data', Key, Body: 'x'.repeat(2_000_000) });
+  const directories = [1, 2, 3].map((number) => join(root, `d${number}/data/rotten`));
+  await expect.poll(() => directories.every((path) => existsSync(join(path, 'xl.meta')))).toBe(true);
+  const parts = directories.map((path) =>
+    join(
+      path,
+      readdirSync(path).find((name) => name !== 'xl.meta')!,
+      'part.1',
+    ),
+  );
+  const original = readFileSync(parts[0]!);
+  for (const part of parts) writeFileSync(part, readFileSync(part).fill(0, 100, 200));
+
+  expect((await mts('verify a/data')).stdout).toContain('run: mts admin heal -r --scan deep a/data');
+  expect((await mts('heal -r --scan deep a/data')).code).toBe(1);
+  expect(await mts('heal -r a/data')).toMatchObject({ code: 1, stdout: expect.stringMatching(/Lost:\t1 v/) as string });
+  expect((await mts('heal -r a/data/intact')).code).toBe(0);
+  expect((await mts('heal -r a/data/typo')).stderr).toContain('No object was found at or below `a/data/typo`');
+  expect((await mts('heal a/data')).stderr).toContain('Add -r');
+
+  expect((await mts('cluster losses a')).stdout).toMatch(/old one again.*\n  mts admin heal -r --scan deep a\n/);
+  writeFileSync(parts[0]!, original);
+  expect((await mts('heal -r --scan deep a')).code).toBe(0);
+  expect((await mts('cluster losses a')).code).toBe(0);
 });

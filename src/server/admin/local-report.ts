@@ -1,5 +1,5 @@
 /** Builds this node's report from a fresh query of its drives and its current counters. */
-import { redactedUrl, sanitize, withLimit, type Clock } from '../../shared/base/index.js';
+import { errorMessage, redactedUrl, sanitize, withLimit, type Clock } from '../../shared/base/index.js';
 import type { Kms, KmsCounts } from '../../engine/content/index.js';
 import type { DriveStatus } from '../../engine/cluster/index.js';
 import type { DriveInfo } from '../../engine/drive/index.js';
@@ -89,10 +89,12 @@ export function withTrouble(drive: DriveReport, trouble: DriveProblem | undefine
 /** One drive as this node sees it. Never rejects; waits for the drive for at most a second. */
 export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   const { drive, condition } = status;
-  return describeDrive(
-    status,
-    drive === undefined || condition === 'missing' ? undefined : await withDriveTimeout(drive.info()),
-  );
+  if (drive === undefined || condition === 'missing') return describeDrive(status);
+  let failure = '';
+  const asked = drive.info().catch((error: unknown) => void (failure = errorMessage(error)));
+  const report = describeDrive(status, await withDriveTimeout(asked));
+  // A drive that has just failed has no remark until the next check of its pool, so its error names the cause.
+  return report.state === 'faulty' && report.remark === '' ? { ...report, remark: failure } : report;
 }
 
 /** From what is already known of the drive, and its response if it was queried. */

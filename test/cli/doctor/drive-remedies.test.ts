@@ -105,7 +105,12 @@ it('drive-errors: a disk has twelve corrupt shards, which are all repaired', asy
   await expect.poll(parts, WAIT).toHaveLength(12);
   for (const part of parts()) writeFileSync(part, readFileSync(part).fill(0, 100, 200));
   await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv/files');
-  await expectProblem(server, 'warning drive-errors', /^0 WARNING .*drive2 had 12 corrupt shards\..* Replace the disk/);
+  await expectProblem(
+    server,
+    'warning drive-errors',
+    /^0 WARNING .*drive2 had 12 corrupt shards\..* --scan deep srv`\. Then replace the disk/,
+  );
+  await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
   sh(`umount -l ${drive(2)}`);
   mountEmpty(drive(2));
   await expect.poll(() => sh(`find ${drive(2)} -name part.1 -path '*/files/*' | wc -l`).trim(), WAIT).toBe('12');
@@ -121,7 +126,8 @@ it('parity: versions have less parity than the setting', async () => {
 });
 
 it('file-system and drives: a drive on mergerfs is replaced by an ext4 disk, which then becomes slow', async () => {
-  const findingWith = async (problem: string) => (await findingsOf(server)).find((one) => one.problem.includes(problem));
+  const findingWith = async (problem: string) =>
+    (await findingsOf(server)).find((one) => one.problem.includes(problem));
   const expectRebuilt = async (): Promise<void> => {
     await expect.poll(() => existsSync(join(drive(4), 'files/kept/xl.meta')), WAIT).toBe(true);
     await expectHealthy(server);
@@ -145,7 +151,11 @@ it('file-system and drives: a drive on mergerfs is replaced by an ext4 disk, whi
     await Promise.all([...writes, sleep(1500)]).finally(() => disk.thaw());
     return findingWith('the drive is slow');
   });
-  expect(slow).toMatchObject({ check: 'drives', subject: drive(4), advice: expect.stringContaining('replace') as unknown });
+  expect(slow).toMatchObject({
+    check: 'drives',
+    subject: drive(4),
+    advice: expect.stringContaining('replace') as unknown,
+  });
   // A loop device has no SMART data, so the function only checks that the command names a device.
   await runFix(server, slow, { prelude: 'smartctl() { test -b "$2"; }' });
   sh('umount -l drive4');

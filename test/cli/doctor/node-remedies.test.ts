@@ -66,7 +66,8 @@ it('nodes and quorum: one node is offline, and then two', async () => {
 });
 
 it('node-loss: the parity is lower than the number of drives in a node', async () => {
-  const findings = async () => (await doctor(first, ['--insecure'])).findings.filter(({ check }) => check === 'node-loss');
+  const findings = async () =>
+    (await doctor(first, ['--insecure'])).findings.filter(({ check }) => check === 'node-loss');
   const lowerParity = ['admin', 'config', 'set', '--insecure', 'srv', 'storage_class', 'standard=EC:1'];
   expect(await mtsOn(first, lowerParity)).toMatchObject({ code: 0 });
   await expect.poll(findings, WAIT).toMatchObject([{ command: expect.stringContaining('standard=EC:2') as unknown }]);

@@ -196,7 +196,11 @@ const ANY_DISK = ['--ignore', 'space,inodes'];
 it('reports default credentials until they are rotated, and drives that share a disk until each has its own', async () => {
   const drives = [join(root, 'shared1'), join(root, 'shared2')];
   await using shared = await startServer({ drives });
-  for (const words of [['mb', 'srv/files'], ['cp', file, 'srv/files/kept'], ['admin', 'user', 'add', 'srv', 'anna', 'anna-secret']])
+  for (const words of [
+    ['mb', 'srv/files'],
+    ['cp', file, 'srv/files/kept'],
+    ['admin', 'user', 'add', 'srv', 'anna', 'anna-secret'],
+  ])
     expect(await mtsOn(shared, words)).toMatchObject({ code: 0 });
   expect(await doctor(shared, ANY_DISK)).toMatchObject({
     code: 2,
@@ -205,7 +209,10 @@ it('reports default credentials until they are rotated, and drives that share a 
   });
 
   await shared.close();
-  await using rotated = await ServerProcess.start(drives, { MINIO_ROOT_USER_OLD: shared.accessKey, MINIO_ROOT_PASSWORD_OLD: shared.secretKey });
+  await using rotated = await ServerProcess.start(drives, {
+    MINIO_ROOT_USER_OLD: shared.accessKey,
+    MINIO_ROOT_PASSWORD_OLD: shared.secretKey,
+  });
   await rotated.mts('admin', 'user', 'info', 'srv', 'anna');
   expect((await doctor(rotated, ANY_DISK)).findings).toMatchObject([
     { check: 'shared-disk', advice: expect.stringMatching(/^Mount a separate disk at each path/) as unknown },
@@ -317,8 +324,8 @@ it('reports a replication target that rejects changes, and an offline tier, unti
   expect([code, findings[0]]).toMatchObject([2, { check: 'tiers', command: 'mts ilm tier check srv WARM' }]);
 
   await using restarted = await startServer(ofTarget);
-  await runFix(source, findings[0]!);
   expect(await mtsOn(restarted, ['quota', 'clear', 'srv/files'])).toMatchObject({ code: 0 });
+  await runFix(source, findings[0]!);
   await expect.poll(async () => (await doctor(source, ANY_DISK)).findings, WAIT).toEqual([]);
   await expect.poll(() => versionsIn(remote, 'files'), WAIT).toHaveLength(1);
 });

@@ -46,13 +46,14 @@ async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] =
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK: Check[] = ['space', 'inodes'];
 
-/** Runs the commands of the findings, which lead to their causes. */
+/** Runs the commands of the findings. The remedy for the shifted test clock is left out: it would set the machine's. */
 async function runCommands(on: RunningServer, prelude = ''): Promise<void> {
-  for (const finding of await findingsOf(on, { ignored: [...ANY_DISK, 'tiers'] })) await runFix(on, finding, { prelude });
+  for (const finding of await findingsOf(on, { ignored: [...ANY_DISK, 'tiers', 'clock'] }))
+    await runFix(on, finding, { prelude });
 }
 
 const expectNoFinding = (on: RunningServer): Promise<void> =>
-  expect.poll(() => findingsOf(on, { ignored: ANY_DISK }), WAIT).toEqual([]);
+  expect.poll(() => findingsOf(on, { ignored: [...ANY_DISK, 'clock'] }), WAIT).toEqual([]);
 
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
 

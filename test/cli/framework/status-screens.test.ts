@@ -229,7 +229,7 @@ describe('admin heal without a bucket', () => {
     flat(backgroundHealText(stateOf(incidents[name]!), { itemsHealed: 0, bytesHealed: 0 }, style));
 
   it.each([
-    ['healthy', /^No active healing.* run `mts admin heal -r prod`\.$/],
+    ['healthy', /^No active healing.* run `mts admin heal -r --scan deep prod`\.$/],
     ['a rebuild', /^Healing now: .*store-07.example.net:9000\/mnt\/disk5 is being rebuilt: 41%, about 2 hours left/],
     ['a node offline', /^Healing waits until this is fixed: ✖ store-07.* with 8 drives.* Start the node/],
     ['a lost version', /^Not healed automatically: .*invoices\/2026\/1001.pdf.*`mts cluster losses prod`/],

@@ -61,7 +61,10 @@ it('a start skips a provisioned rule that needs a confirmation, applies the rest
     metric: [1],
   });
   expect(warn).toHaveBeenLastCalledWith(`user ann does not match ${apply}: ${problem}`, expect.anything());
-  await runFix(server, (await findingsOf(server)).find(({ check }) => check === 'provisioning')!);
+  await runFix(
+    server,
+    (await findingsOf(server)).find(({ check }) => check === 'provisioning')!,
+  );
   expect(await reported()).toEqual({ findings: [], metric: [0] });
   site.close();
 });

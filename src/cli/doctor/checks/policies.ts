@@ -42,7 +42,7 @@ function editCommand(alias: string, kind: NarrowedPolicy['kind'], name: string):
     case 'policy':
       return shell`mts admin policy info ${alias} ${name} --policy-file policy.json && vi policy.json && mts admin policy create ${alias} ${name} policy.json`;
     case 'access key':
-      return shell`mts admin accesskey info ${alias} ${name} && vi policy.json && mts admin accesskey edit ${alias} ${name} --policy policy.json`;
+      return shell`mts admin user svcacct info --policy ${alias} ${name} > policy.json && vi policy.json && mts admin accesskey edit ${alias} ${name} --policy policy.json`;
     case 'bucket':
       return shell`mts anonymous get-json ${bucket} > policy.json && vi policy.json && mts anonymous set-json policy.json ${bucket}`;
   }

@@ -18,6 +18,7 @@ export {
 } from './dashboard-feed.js';
 export { detailSignal } from './detail-signal.js';
 export { runHeal, type HealRun } from './heal-run.js';
+export { lossesAt, readLosses } from './losses.js';
 export { parseMetrics, type MetricFamily, type TrafficRates } from '../../../shared/health/status/prometheus.js';
 export { restartPlan, rollingRestart, type RestartEvent } from './rolling-restart.js';
 export type { StopDecision } from '../../../shared/health/index.js';

@@ -43,7 +43,7 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
   const known = isMinio(state)
     ? 'MinIO does not report which objects need healing.'
     : 'Nothing is known to need healing.';
-  const start = `${known} To check every object and heal what is damaged, run \`mts admin heal -r ${alias}\`.`;
+  const start = `${known} To check every object and heal what is damaged, run \`mts admin heal -r --scan deep ${alias}\`.`;
   return [
     // Scripts read the first sentence, which is mc's.
     ...(pending.length > 0 ? pending : ['No active healing is detected for new drives.']),

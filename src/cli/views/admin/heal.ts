@@ -188,7 +188,7 @@ export class HealTally {
 
   /** A dry run is not expected to heal anything. */
   isSuccess(isDryRun: boolean): boolean {
-    return this.failed === 0 && (isDryRun || this.incomplete === 0);
+    return this.failed === 0 && this.lost === 0 && (isDryRun || this.incomplete === 0);
   }
 }
 
@@ -280,7 +280,7 @@ function checkedSentence(tally: HealTally, { durationMs, isDryRun, detail, paint
   const { objects, objectsWhole, objectsHealed, objectsFailed, itemsHealed, bytesHealed } = tally;
   const checked = `Checked ${plural(objects, 'object')} in ${formatRemaining(durationMs)}`;
   const isUntouched = [...tally.drives.values()].every(({ bad, skipped }) => bad + skipped === 0);
-  if (detail === '' && tally.failed + itemsHealed === 0 && objectsWhole === objects && isUntouched)
+  if (detail === '' && tally.failed + tally.lost + itemsHealed === 0 && objectsWhole === objects && isUntouched)
     return `${checked}: ${paint.good('nothing needs healing')}.`;
   const rest = objects - objectsWhole - objectsFailed - (isDryRun ? 0 : objectsHealed);
   const counts = [

@@ -172,8 +172,8 @@ export const CHINESE_STATUS: Translation = {
   swapBack: '请停止服务器，对调 {first} 和 {second} 的挂载（包括 /etc/fstab），然后再启动。',
   reorder: '服务器日志列出了每块磁盘的位置。请停止服务器，按该顺序挂载，然后再启动。',
   removeOtherFiles: '请删除不属于存储桶或 .minio.sys 的文件：可用 `{command}` 查找。',
-  replaceDisk: '请更换硬盘：在同一路径挂载一块空硬盘，服务器会自动重建。',
-  replaceAndKeep: '请在同一路径换上一块空硬盘，并保留旧硬盘直到重建结束。',
+  replaceDisk:
+    '请先运行 `mts admin heal -r --scan deep {alias}`，再在同一路径换上一块空硬盘，并保留旧硬盘直到重建结束。',
   healThenReplace:
     '该纠删集的其他磁盘也有故障。请先排除这些故障，运行 `mts admin heal -r --scan deep {alias}`，再逐块更换硬盘并保留旧硬盘。',
   copyDisk: '没有可用于重建的校验数据：请停止服务器，并用该硬盘的副本更换它。',

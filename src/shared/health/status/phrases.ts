@@ -178,8 +178,8 @@ const ENGLISH = {
   swapBack: 'Stop the server, swap the mounts of {first} and {second}, also in /etc/fstab, and start it.',
   reorder: "The server's log names the position of each. Stop the server, mount them in that order, and start it.",
   removeOtherFiles: 'Remove the files that are not in a bucket or .minio.sys: `{command}` finds them.',
-  replaceDisk: 'Replace the disk: mount an empty one at the same path, and the server rebuilds it.',
-  replaceAndKeep: 'Replace the disk with an empty one at the same path, and keep the old one until the rebuild ends.',
+  replaceDisk:
+    'Run `mts admin heal -r --scan deep {alias}`. Then replace the disk with an empty one at the same path, and keep the old one until the rebuild ends.',
   healThenReplace:
     'Other drives of the set have faults too. Fix those, run `mts admin heal -r --scan deep {alias}`, then replace one disk at a time and keep it.',
   copyDisk: 'There is no parity to rebuild from: stop the server, and replace the disk with a copy of it.',

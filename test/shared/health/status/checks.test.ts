@@ -38,9 +38,9 @@ const dying = withErrors({ corruptShards: 12, ioErrors: 1 });
 const nearlyFull = { usedspace: 14.9 * TIB, availspace: 1.1 * TIB };
 const expiring = (days: number): Partial<WireServer> => ({ mts: { certificateExpires: inDays(days) } });
 
-it('names the disk that has repeated errors, and says to replace it', () => {
+it('names the disk that has repeated errors, and advises a deep heal before its replacement', () => {
   expect(textOf([], [dying])).toMatch(
-    /^WARNING .*disk1 had 12 corrupt shards, 1 I\/O error\..* \/dev\/sdb1 ST16000NM001G S\/N ZL2K0ABC\. Replace the disk:/,
+    /^WARNING .*disk1 had 12 corrupt shards, 1 I\/O error\..* \/dev\/sdb1 ST16000NM001G S\/N ZL2K0ABC\. Run `mts admin heal -r --scan deep prod`\. Then replace the disk .* keep the old one/,
   );
 });
 
@@ -56,7 +56,7 @@ it.each([
   ['also has errors', dying],
   ['is offline', { state: 'offline' }],
 ])('puts off the replacement of a disk with errors while another drive of its set %s', (_, other) => {
-  expect(textOf([], [dying, other])).toMatch(/^(?!.*Replace the disk).* replace one disk at a time and keep it/);
+  expect(textOf([], [dying, other])).toMatch(/^(?!.*replace the disk).* replace one disk at a time and keep it/);
 });
 
 it('does not advise replacing a hanging disk whose data is needed', () => {

@@ -4,7 +4,7 @@ import type { DriveView } from '../cluster-views.js';
 import { isOnline } from '../health-facts.js';
 import { phrase, type PhraseId } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
-import { isFailing, mayNeedFailingDrives, needsFailingDrives } from '../replacement.js';
+import { isFailing, needsFailingDrives } from '../replacement.js';
 import { readSmart } from './drives.js';
 import { allDrives, byCause, diskEffects, driveNames, setsWith } from './subjects.js';
 
@@ -38,7 +38,10 @@ export function driveErrorProblems(context: ProblemContext): Problem[] {
   });
 }
 
-/** A replacement is rebuilt from the other drives, so it is safe only if they have every version. */
+/**
+ * A replacement is rebuilt from the other drives, so it is safe only if they have every version. Their shards can be
+ * corrupt without a recorded error, which is why a deep heal always comes first.
+ */
 function remedyFor(drives: readonly DriveView[], { state }: ProblemContext): PhraseId {
   const sets = setsWith(drives, state).map((set) => ({
     ...set,
@@ -46,6 +49,5 @@ function remedyFor(drives: readonly DriveView[], { state }: ProblemContext): Phr
   }));
   if (sets.some(({ parity }) => parity === 0)) return 'copyDisk';
   const hasOtherFaults = sets.some((set) => set.drives.filter(isFailing).length > 1);
-  if (sets.some(needsFailingDrives) || hasOtherFaults) return 'healThenReplace';
-  return sets.some((set) => mayNeedFailingDrives(set, state.nodes)) ? 'replaceAndKeep' : 'replaceDisk';
+  return sets.some(needsFailingDrives) || hasOtherFaults ? 'healThenReplace' : 'replaceDisk';
 }

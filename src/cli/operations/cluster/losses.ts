@@ -1,0 +1,21 @@
+/** Reads the server's list of lost versions. */
+import type { Admin } from '../../../shared/client/index.js';
+import type { LostVersion } from '../../../shared/health/index.js';
+
+const lostName = ({ bucket, key }: LostVersion): string => `${bucket}/${key}`;
+
+/** The versions of the object `path` and of all objects below it. An empty path selects all versions. */
+export function lossesAt(path: string, versions: readonly LostVersion[]): LostVersion[] {
+  const prefix = path.replace(/([^/])$/, '$1/');
+  return versions.filter((version) => lostName(version) === path || lostName(version).startsWith(prefix));
+}
+
+/** Every page of the list, sorted by name. MinIO has no such list, and rejects the request. */
+export async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promise<LostVersion[]> {
+  const byId = new Map<string, LostVersion>();
+  for (let page = await admin.listLosses('', kind); ; page = await admin.listLosses(page.next, kind)) {
+    for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
+    if (page.next === undefined) break;
+  }
+  return [...byId.values()].sort((a, b) => (lostName(a) < lostName(b) ? -1 : 1));
+}
