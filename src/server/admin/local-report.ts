@@ -90,10 +90,10 @@ export function withTrouble(drive: DriveReport, trouble: DriveProblem | undefine
 export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   const { drive, condition } = status;
   if (drive === undefined || condition === 'missing') return describeDrive(status);
-  let failure = '';
+  let failure = `drive ${drive.endpoint} is not responding`;
   const asked = drive.info().catch((error: unknown) => void (failure = errorMessage(error)));
   const report = describeDrive(status, await withDriveTimeout(asked));
-  // A drive that has just failed has no remark until the next check of its pool, so its error names the cause.
+  // A drive that has just failed has no remark until the next check of its pool, so the query's result names the cause.
   return report.state === 'faulty' && report.remark === '' ? { ...report, remark: failure } : report;
 }
 

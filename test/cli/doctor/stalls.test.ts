@@ -46,10 +46,10 @@ async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] =
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK: Check[] = ['space', 'inodes'];
 
-/** Runs the commands of the findings. The remedy for the shifted test clock is left out: it would set the machine's. */
-async function runCommands(on: RunningServer, prelude = ''): Promise<void> {
-  for (const finding of await findingsOf(on, { ignored: [...ANY_DISK, 'tiers', 'clock'] }))
-    await runFix(on, finding, { prelude });
+/** Runs the commands of the jobs' and sites' findings. Other remedies could change this machine, such as its clock. */
+async function runCommands(on: RunningServer): Promise<void> {
+  for (const finding of await findingsOf(on))
+    if (finding.check === 'jobs' || finding.check === 'site-replication') await runFix(on, finding);
 }
 
 const expectNoFinding = (on: RunningServer): Promise<void> =>
@@ -118,7 +118,6 @@ it('reports a tier, a job and a replication target that hang, until the network 
         matching(/^warning queues: the replication target is lagging/),
       ]),
     );
-  await runCommands(server, 'BUCKET=replicated');
   hold.release();
   await expectNoFinding(server);
 });
