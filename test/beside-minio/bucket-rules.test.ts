@@ -29,7 +29,7 @@ const ENV = {
 };
 const UNTIL_MS = Date.UTC(2040, 0, 1);
 const SERVERS = { mts: {}, MinIO: { program: MINIO } };
-/** What a lock that forbids something answers. */
+/** The error code with which each server refuses to change a locked version. */
 const LOCK_ANSWERS = { mts: 'AccessDenied', MinIO: 'InvalidRequest' };
 
 const TAGS: readonly Tag[] = [['team', 'a b+c']];
@@ -75,7 +75,7 @@ const code = (work: Promise<unknown>): Promise<string> =>
 async function setAll(s3: S3, server: ServerProcess, isMinio: boolean): Promise<void> {
   await s3.createBucket(LOCKED, { withLock: isMinio });
   if (!isMinio) {
-    // MinIO gives it to new buckets only, and must take it from a server that gives it later.
+    // MinIO enables object lock only on new buckets, but must honor it if mts has enabled it later.
     await s3.setVersioning(LOCKED, 'Enabled');
     await putObjectLock(s3, LOCKED, { mode: 'GOVERNANCE', unit: 'Days', count: 9 });
     await putObjectLock(s3, LOCKED, undefined);
@@ -95,7 +95,7 @@ async function setAll(s3: S3, server: ServerProcess, isMinio: boolean): Promise<
   if (!isMinio) await putBucketCors(s3, RULED, CORS);
 }
 
-/** What is there to read of it. */
+/** The rules and locks that the server reports. */
 async function reported(s3: S3): Promise<unknown> {
   const { entries } = await s3.listVersions(LOCKED);
   return {

@@ -1,5 +1,8 @@
 // @module-tag exhaustive
-/** Drives of a cluster that lived through a lot, in the hands of a real MinIO, which takes no loopback addresses for machines. Needs root. */
+/**
+ * A real MinIO opens the drives of an mts cluster after many faults. Needs root, because MinIO does not accept loopback
+ * addresses for its nodes.
+ */
 import { ListBucketsCommand, ListObjectVersionsCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
@@ -17,7 +20,7 @@ const bodyOf = (index: number): Buffer =>
   Buffer.alloc(index % 50 === 0 ? 1_200_000 + index : (index * 37) % 5000, `${index}.`);
 const keyOf = (index: number): string => `${index % 40}/${index}`;
 
-/** Through whichever node runs, again where one went meanwhile. */
+/** Sends a request through any running node, and retries if that node has stopped meanwhile. */
 async function persist<T>(cluster: TestCluster, number: number, work: (node: TestNode) => Promise<T>): Promise<T> {
   return (
     await until(
@@ -115,7 +118,7 @@ it(
     await Promise.all(cluster.nodes.map((node) => node.stop()));
     for (const node of cluster.nodes) node.launch({ minio: MINIO });
     for (const node of cluster.nodes) await node.seesOthers(120_000);
-    // For some seconds its heals call drives offline that it reads and writes already.
+    // For some seconds, MinIO's heal reports drives as offline that it already reads and writes.
     const items = await until(() => {
       const found = lookAtObjects(m2, { accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
       return found.every(({ before }) => before.drives.every(({ state }) => state !== 'offline')) && found;

@@ -23,7 +23,7 @@ const programs = {
   mts: [process.execPath, MTS],
 } as const;
 
-/** What differs from run to run, and the program's own name. */
+/** Removes the program's name and whatever differs from run to run. */
 function comparable(text: string, port: number): string[] {
   return text
     .replaceAll(`127.0.0.1:${port}`, 'SERVER')
@@ -49,7 +49,7 @@ function comparable(text: string, port: number): string[] {
     .map((row) => row.replace(/[ .]*$/, '').replace(/ {2,}|[─]+/g, ' '));
 }
 
-/** What stands between the commas, colons and brackets of a row, sorted. */
+/** Sorts the pieces between the commas, colons and brackets of a row. */
 const withSortedParts = (row: string): string =>
   row
     .split(/[,:[\]{}] ?/)
@@ -103,7 +103,7 @@ for (const program of ['mc', 'mts'] as const)
 
 const lines = commandLines.map((line, index) => ({ ...line, text: line.words.join(' '), index }));
 
-describe('the same command line', () => {
+describe('mts and mc give the same result for the command line', () => {
   const documented = readFileSync(join(import.meta.dirname, '../../docs/mc-compatibility.md'), 'utf8');
 
   it.each(lines)('$text', ({ index, differs, hasOwnMessage }) => {
@@ -129,7 +129,7 @@ describe('mc behaves the same against mts and MinIO', () => {
   it.each(lines)('$text', ({ index, words, onMts: difference }) => {
     const [real, own] = [outcomes.mc?.[index], onMts[index]];
     if (difference !== undefined) expect(own).not.toEqual(real);
-    // Why something failed is said in words of its own.
+    // mts words its error messages differently.
     else if (isFailure(real) && isFailure(own)) expect(own?.code).toBe(real?.code);
     else expect(own && withoutTiming(own, words)).toEqual(real && withoutTiming(real, words));
   });

@@ -1,24 +1,24 @@
 /**
- * Command lines as people type them for mc, in their order: later ones find what earlier ones made. `m` is the alias of a
- * server of their own; they run in a folder with the files of `filesOf`.
+ * Command lines for mc, in order: later ones use what earlier ones created. `m` is the alias of a dedicated server.
+ * They run in a folder with the files of `filesOf`.
  */
 
 export interface CommandLine {
   readonly words: readonly string[];
   readonly stdin?: string;
-  /** Results, or what is in them, come in no certain order. */
+  /** The order of the results, or of their parts, is not defined. */
   readonly isUnordered?: boolean;
-  /** What differs on purpose: a row of docs/mc-compatibility.md begins with it. */
+  /** An intended difference. A row of docs/mc-compatibility.md begins with this text. */
   readonly differs?: string;
-  /** Both fail, and mts in words of its own. */
+  /** Both programs fail, but with different messages. */
   readonly hasOwnMessage?: boolean;
-  /** What mc gets from a server of mts is not what it gets from MinIO. */
+  /** mc gets a different response from an mts server than from MinIO. */
   readonly onMts?: 'other words' | 'what MinIO lacks';
 }
 
 const line = (text: string, more: Omit<CommandLine, 'words'> = {}): CommandLine => ({ words: wordsOf(text), ...more });
 
-/** Blanks apart, `'...'` together. */
+/** Splits at spaces, except inside single quotes. */
 const wordsOf = (text: string): string[] =>
   [...text.matchAll(/'([^']*)'|(\S+)/g)].map(([, quoted, plain]) => quoted ?? plain ?? '');
 
@@ -35,7 +35,7 @@ export const filesOf: Readonly<Record<string, string>> = {
 }`,
 };
 
-/** Servers take an end within a year. */
+/** Servers accept an expiry only within a year. */
 const nextQuarter = new Date(Date.now() + 100 * 86_400_000).toISOString().slice(0, 10);
 
 const identityLines: readonly CommandLine[] = [

@@ -1,4 +1,4 @@
-/** Objects that one server compressed are the other's too, encrypted ones as well, and so are uploads that it began. */
+/** Each server reads the compressed objects of the other, also encrypted ones, and completes the other's uploads. */
 import { randomBytes } from 'node:crypto';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -44,7 +44,7 @@ function textOf(size: number, seed: string): Buffer {
   return bytes;
 }
 
-/** On the drives, where both servers look. */
+/** Enables compression in the stored settings, which both servers read. */
 function switchOn({ url }: ServerProcess): void {
   const env = { ...process.env, MC_HOST_here: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
   const words = ['admin', 'config', 'set', 'here', 'compression', 'enable=on', 'allow_encryption=on'];
@@ -120,7 +120,7 @@ it("MinIO and mts read, copy and resume each other's compressed data, and MinIO 
       region: 'us-east-1',
       forcePathStyle: true,
       maxAttempts: 1,
-      // MinIO says of its own copies the checksum of the compressed bytes.
+      // For its own copies, MinIO reports the checksum of the compressed bytes.
       responseChecksumValidation: 'WHEN_REQUIRED',
       credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
     });

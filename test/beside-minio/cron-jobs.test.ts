@@ -119,7 +119,7 @@ afterAll(async () => {
 });
 
 test.each(Object.entries(JOBS).map(([name, script], at) => [name, script, at] as const))(
-  'a job that %s',
+  'mts leaves the same objects as mc in a cron job that %s',
   async (_name, script, at) => {
     const before = await objectsOf(`mc-plain-${at}`);
     const results: string[][] = [];
@@ -129,7 +129,7 @@ test.each(Object.entries(JOBS).map(([name, script], at) => [name, script, at] as
       fs.utimesSync(path(`${bucket}/files/old`), 1e9, 1e9);
       const run = (text: string) => bash(client, text, path(bucket), `store/${bucket}`);
       let result = await run(script);
-      // mts takes no name for the beginning of others. Like mc, it refuses the path of the listed entry `/`.
+      // mts never treats a name as a prefix of other names. Like mc, it refuses the path of the listed entry `/`.
       const isPrefix = client === 'mts' && script.endsWith('$B/weekly');
       if (isPrefix || (kind === 'mts-preserved' && script.includes('$B/dumps/$entry'))) {
         expect(result.code, result.output).toBe(1);

@@ -1,4 +1,4 @@
-/** Objects that one server encrypted are the other's too, and so are uploads that it began. */
+/** Each server reads the encrypted objects of the other, and completes the other's uploads. */
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ const ofSource = {
   CopySourceSSECustomerKey: customer.SSECustomerKey,
   CopySourceSSECustomerKeyMD5: customer.SSECustomerKeyMD5,
 };
-/** What a write asks for, and what a read must bring. */
+/** For each kind of encryption, the parameters of a write and of a read. */
 const KINDS = {
   s3: { write: { ServerSideEncryption: 'AES256' }, read: {} },
   kms: { write: { ServerSideEncryption: 'aws:kms', SSEKMSEncryptionContext: 'eyJhPCI6IjEifQ==' }, read: {} },
@@ -80,7 +80,7 @@ async function write(s3: S3Client, expected: Map<string, Expected>, writer: stri
   }
 }
 
-/** Each object becomes one of the next kind, by the server alone. */
+/** Copies each object on the server, into the next kind of encryption. */
 async function copyAll(s3: S3Client, expected: Map<string, Expected>, writer: string): Promise<void> {
   const next: Record<Kind, Kind> = { s3: 'kms', kms: 'customer', customer: 's3' };
   for (const [from, { kind, bytes }] of [...expected]) {

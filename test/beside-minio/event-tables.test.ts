@@ -1,5 +1,5 @@
 // @module-tag exhaustive
-/** What databases keep of events is of one kind, whichever server tells them. */
+/** Both servers write events to database tables in the same format. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import {
@@ -24,7 +24,7 @@ type Kind = 'redis' | 'postgres' | 'mysql';
 
 it.each<{ readonly name: string; readonly servers: readonly (typeof startMts)[]; readonly kinds: readonly Kind[] }>([
   { name: 'mts', servers: [startMts, startMinio, startMts], kinds: ['redis', 'postgres', 'mysql'] },
-  // It cannot make the table of objects in MariaDB.
+  // MinIO cannot create the table of objects in MariaDB.
   { name: 'MinIO', servers: [startMinio, startMts, startMinio], kinds: ['redis', 'postgres'] },
 ])('$name creates the event tables, and the other server continues to use them', async ({ servers, kinds }) => {
   using folder = temporaryFolder('event-tables');

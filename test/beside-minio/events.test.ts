@@ -1,4 +1,4 @@
-/** Rules and targets of events that one server stored count under the other, on the same drives. */
+/** Notification rules and targets that one server stored take effect under the other, on the same drives. */
 import { join } from 'node:path';
 import {
   CreateBucketCommand,
@@ -57,7 +57,7 @@ it("MinIO and mts take over each other's notification rules and events", async (
       }),
     );
 
-  // A target counts when a server has started again.
+  // A target takes effect after a restart.
   const first = await startMts(deployment);
   await first.mts(
     'admin',

@@ -64,7 +64,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
   });
   afterAll(() => Promise.all([old, next, back].map((site) => site[Symbol.asyncDispose]())));
 
-  it('shows the migration check its bucket policies and its limits', async () => {
+  it('reports its bucket policies and its limits to the migration check', async () => {
     const { code, stdout } = await runMts(['doctor', '--migration', 'old'], old.alias);
     expect(code, stdout).toBe(0);
     expect(stdout).toContain(`bucket policy: ${BUCKET}`);
@@ -110,7 +110,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
   });
 
   if (date < '2024-08')
-    it('fails an export that it cannot complete', async () => {
+    it('makes an export fail, instead of being incomplete, if it cannot provide everything', async () => {
       const Statement = [{ Effect: 'Allow', Action: ['admin:ExportIAM', 'admin:ExportBucketMetadata'] }];
       await old.iam.policies.create('exporters', JSON.stringify({ Version: '2012-10-17', Statement }));
       const s3 = old.client(await old.addUser('exporter', 'exporters'));

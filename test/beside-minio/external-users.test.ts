@@ -1,5 +1,5 @@
 // @module-tag exhaustive
-/** Users of an OpenID provider and of an LDAP directory: what one server gave them is good on the other. */
+/** The credentials that one server issued to OpenID and LDAP users are valid on the other. */
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
@@ -33,7 +33,7 @@ async function signIn(server: ServerProcess, form: Form): Promise<readonly [stri
   return [valueOf('AccessKeyId'), valueOf('SecretAccessKey'), valueOf('SessionToken')];
 }
 
-/** Each server in turn on the same drives serves its own users, and those whom the others let in. */
+/** Starts each server in turn on the same drives. Each must accept its own users and those of the earlier servers. */
 async function takeTurns(
   settings: Form,
   forms: readonly Form[],

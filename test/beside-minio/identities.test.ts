@@ -31,7 +31,7 @@ const NARROW = {
   Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::*' }],
 };
 
-/** Which of a few requests somebody may make: one letter each. */
+/** Returns one letter for each of a few requests that the credentials may make. */
 async function permissions(
   url: string,
   [accessKeyId, secretAccessKey, sessionToken]: Key,
@@ -65,7 +65,7 @@ async function permissions(
   return letters.join('');
 }
 
-/** Somebody of each kind; gives the keys of all. */
+/** Creates one identity of each kind, and returns their credentials. */
 async function make({ url }: ServerProcess, by: string): Promise<Record<string, Key>> {
   const s3 = new S3({
     name: 'x',
@@ -107,7 +107,7 @@ async function make({ url }: ServerProcess, by: string): Promise<Record<string, 
   return keys;
 }
 
-it('have the same permissions under both servers, whichever created them, and can be revoked under both', async () => {
+it('identities have the same permissions under mts and MinIO, whichever created them, and can be revoked under both', async () => {
   using folder = temporaryFolder('identities');
   const deployment = {
     manifest: {
@@ -158,7 +158,7 @@ it('have the same permissions under both servers, whichever created them, and ca
     }
     expect(found, `under ${by}`).toEqual(wanted);
 
-    // What the one removes is gone for the other.
+    // An identity that one server removes is gone for the other.
     const before = Object.keys(wanted).find(
       (name) => name.endsWith('-user') && wanted[name] !== '' && name !== `${by}-user`,
     );

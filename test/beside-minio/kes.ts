@@ -12,7 +12,7 @@ import { one } from '../support/fixtures/test-certificates.js';
 export const KES = process.env['MTS_KES'];
 
 export interface RealKes extends AsyncDisposable {
-  /** What has a server use it. */
+  /** The variables that make a server use this KES. */
   readonly env: Readonly<Record<string, string>>;
 }
 

@@ -36,24 +36,27 @@ it('--rewind names the keys that a deleted key hides, and keeps their copies', a
   expect((await programs.ok('mts mirror --rewind 0s --exclude a/* m/hiding m/hiding')).stderr).toBe('');
 });
 
-it.each([false, true])('refuses a name that a former file would hide (versioning: %s)', async (isVersioned) => {
-  using programs = new Programs({ m: address() });
-  const [s3, Bucket] = [sdkOf(address()), `former-${isVersioned}`];
-  await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: isVersioned });
-  await programs.shell('mkdir docs; echo x | tee docs/a docs/z');
-  await programs.ok(`mts mirror docs m/${Bucket}/now`);
-  await programs.shell('rm docs/a; mkdir docs/a; echo y > docs/a/b');
-  const backup = (...flags: string[]) => programs.run('mts', 'mirror', ...flags, 'docs', `m/${Bucket}/now`);
-  const refused = await backup(...(isVersioned ? ['--remove'] : []));
-  expect(refused).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('MinIO would not list the copy') as string,
-  });
-  if (isVersioned) await programs.ok(/run: (mts rm .*)\.$/m.exec(refused.stderr)![1]!);
-  expect(await backup('--remove')).toMatchObject({ code: 0 });
-  await programs.ok(`mts mirror m/${Bucket}/now back`);
-  await programs.shell('diff -r docs back');
-});
+it.each([false, true])(
+  'mirror refuses a key that MinIO would hide behind the object of a former file (versioning: %s)',
+  async (isVersioned) => {
+    using programs = new Programs({ m: address() });
+    const [s3, Bucket] = [sdkOf(address()), `former-${isVersioned}`];
+    await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: isVersioned });
+    await programs.shell('mkdir docs; echo x | tee docs/a docs/z');
+    await programs.ok(`mts mirror docs m/${Bucket}/now`);
+    await programs.shell('rm docs/a; mkdir docs/a; echo y > docs/a/b');
+    const backup = (...flags: string[]) => programs.run('mts', 'mirror', ...flags, 'docs', `m/${Bucket}/now`);
+    const refused = await backup(...(isVersioned ? ['--remove'] : []));
+    expect(refused).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('MinIO would not list the copy') as string,
+    });
+    if (isVersioned) await programs.ok(/run: (mts rm .*)\.$/m.exec(refused.stderr)![1]!);
+    expect(await backup('--remove')).toMatchObject({ code: 0 });
+    await programs.ok(`mts mirror m/${Bucket}/now back`);
+    await programs.shell('diff -r docs back');
+  },
+);
 
 it('replaces a directory with a file only once its objects are removed, because the file would hide them', async () => {
   using programs = new Programs({ m: address() });

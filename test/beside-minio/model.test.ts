@@ -26,7 +26,7 @@ const SEQUENCES = 2000;
 
 /** A bucket can have 1,000 rules. */
 const EXPIRING_MAX = 500;
-/** MinIO looks into a folder with every sixteenth walk, of which it begins one a second where it can. */
+/** MinIO scans a folder in every sixteenth scan cycle, and starts up to one cycle per second. */
 const WALKS_MS = 30_000;
 const TRIES_MAX = 36;
 
@@ -103,12 +103,12 @@ const takesAll = ({ expiration, deleteMarkerDays }: LifecycleRule): boolean =>
 const allVersionsLast = (rules: readonly LifecycleRule[]): LifecycleRule[] =>
   rules.toSorted((a, b) => Number(a.expiration?.allVersions === true) - Number(b.expiration?.allVersions === true));
 
-/** The walks of a busy server take long. */
+/** Waits for the expected expirations. Scan cycles take long on a busy server. */
 async function expectExpired(model: Model, real: S3Bucket, rules: readonly LifecycleRule[]): Promise<void> {
   const before = [...model.keys];
   for (let tries = 1; ; tries++) {
     const kept = await real.versions();
-    // What a walk hides the next one counts among the older versions.
+    // A version that one scan cycle hides behind a marker counts as noncurrent in the next cycle.
     expire(model, rules, kept);
     model.clock.pass(1000);
     expire(model, rules, kept);
@@ -124,7 +124,7 @@ async function expectExpired(model: Model, real: S3Bucket, rules: readonly Lifec
   }
 }
 
-/** Waits until the walks over all objects find nothing more to remove. */
+/** Waits until full scan cycles remove nothing more. */
 async function nothingGoes(s3: S3): Promise<void> {
   let [before, after] = [-1, await countVersions(s3)];
   while (before !== after) {

@@ -6,9 +6,12 @@ import { setTags } from '../../src/cli/operations/objects/tags.js';
 import type { ManualClock } from '../support/doubles/manual-clock.js';
 import type { ModelResponse, KeptVersion, RealBucket } from '../support/models/bucket/real.js';
 
-/** What of a server's bucket begins with a prefix. With a clock, what is written gets its time: MinIO lets administrators say so. */
+/**
+ * The objects below a prefix of a server's bucket. With a clock, writes get its time, which MinIO lets administrators
+ * set.
+ */
 export class S3Bucket implements RealBucket {
-  /** Of what was written last. */
+  /** The time of the last write. */
   #lastNs = 0n;
 
   constructor(
@@ -41,10 +44,10 @@ export class S3Bucket implements RealBucket {
     const [s3, bucket, prefix] = [this.s3, this.bucket, this.prefix + key];
     const timeNs = this.#nextNs();
     await s3.delete(bucket, prefix, { headers: this.#dated(timeNs) });
-    // MinIO's answer does not tell of markers that are null versions.
+    // MinIO's response does not report a delete marker that is a null version.
     const [latest] = (await s3.listVersions(bucket, { prefix })).entries;
     if (latest?.isDeleteMarker !== true) return undefined;
-    // One that was there before hides the key already: nothing was written.
+    // An earlier marker already hides the key, so nothing was written.
     if (latest.modifiedAt.getTime() === Number(timeNs / 1_000_000n)) this.#lastNs = timeNs;
     return latest.versionId;
   }
@@ -114,13 +117,13 @@ async function answerOf(work: Promise<unknown>): Promise<ModelResponse> {
     await work;
     return 'done';
   } catch (error) {
-    // MinIO's word, and that of mts and Amazon.
+    // MinIO returns the first code, and mts and Amazon the second.
     if (isS3Error(error, 'InvalidRequest', 'AccessDenied')) return 'locked';
     throw error;
   }
 }
 
-/** A bucket without object lock has none to tell of. */
+/** A bucket without object lock has no lock to report. */
 function ifUnlocked(error: unknown): undefined {
   if (isS3Error(error, 'InvalidRequest', 'NoSuchObjectLockConfiguration')) return undefined;
   throw error;

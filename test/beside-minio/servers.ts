@@ -40,7 +40,7 @@ interface HealItem {
   readonly before: { readonly color: string; readonly drives: readonly { readonly state: string }[] };
 }
 
-/** All objects as a deep heal finds them that changes nothing. */
+/** Returns the results of a deep heal of all objects, as a dry run. */
 export function lookAtObjects({ url }: { readonly url: string }, { accessKey, secretKey }: Credentials): HealItem[] {
   const env = { ...process.env, MC_HOST_minio: url.replace('//', `//${accessKey}:${secretKey}@`) };
   const { stdout, stderr, status } = spawnSync(

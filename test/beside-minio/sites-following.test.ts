@@ -134,7 +134,7 @@ it.each(RELEASES)("makes a follower's changes on MinIO $date before it acknowled
   for (const site of sites) expect(await accepted(site, keyOf('ada'), keyOf('job')), site.name).toEqual([false, false]);
 });
 
-it('only disables accounts while MinIO is offline, and keeps them disabled until MinIO has that', async () => {
+it('a follower only disables accounts while the MinIO primary is offline, and keeps them disabled until MinIO has that change', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
@@ -200,7 +200,7 @@ it('removes nothing from mts sites that add an empty MinIO site, even if it cann
   }
 });
 
-it("gives MinIO's healing no bucket tags from a follower that has missed their removal", async () => {
+it("a follower that has missed the removal of bucket tags does not offer the old tags to MinIO's site healing", async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await old.s3.createBucket('docs');

@@ -10,7 +10,7 @@ const EXPIRY_AND_MARKERS =
   '<LifecycleConfiguration><Rule><ID>both</ID><Status>Enabled</Status><Filter></Filter><Expiration><Days>9</Days></Expiration>' +
   '<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration></Rule></LifecycleConfiguration>';
 
-it('joins only after it has read the settings, and restores those that no client has changed since', async () => {
+it('mts reads the bucket settings before MinIO adds it as a site, and restores those that MinIO resets and no client has changed since', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');

@@ -20,7 +20,7 @@ async function startResync(minio: Member, to: Member): Promise<void> {
   await minio.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
 }
 
-it('sets tags again that MinIO has reverted while it was sending the version, but not those of its clients', async () => {
+it("sets tags again that MinIO reverted while it was replicating the version, but not tags that MinIO's clients changed", async () => {
   skewClocks();
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
@@ -63,7 +63,7 @@ it('sets tags again that MinIO has reverted while it was sending the version, bu
 });
 
 it.each(['MinIO', 'mts'])(
-  "keeps the former tags of %s's version if MinIO cannot send yet that a client has set them again",
+  'keeps the former tags of a version from %s if a client has set them again on MinIO and MinIO cannot replicate that yet',
   async (writer) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });

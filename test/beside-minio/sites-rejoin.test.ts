@@ -140,7 +140,7 @@ it(
   },
 );
 
-it('names the repair that ends a wait for versions after a resync that MinIO never finishes', async () => {
+it('if MinIO never finishes a resync, the status names the repair command that ends the wait for the missing versions', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

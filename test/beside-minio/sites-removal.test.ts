@@ -54,7 +54,7 @@ async function requestsOf(site: Member): Promise<RegExp> {
   return new RegExp(`x-mts-sender: ${deploymentID}/`);
 }
 
-it('removes an offline site only with the primary, or together with it', async () => {
+it('removes an offline site only if the primary is reachable or is removed together with that site', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
@@ -163,7 +163,7 @@ it.each(['near', 'far'])(
   },
 );
 
-it('keeps MinIO as a member if a removed site that cannot reach it removes it', async () => {
+it('keeps MinIO as a member if a removed site, which cannot reach MinIO, tries to remove MinIO', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

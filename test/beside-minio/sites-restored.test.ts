@@ -45,7 +45,7 @@ it('sends MinIO no tags from the backup while the site that can detect the resto
   }
 });
 
-it('takes over a site that has joined since a backup whose only peer is MinIO', async () => {
+it('a site that is restored from a backup with MinIO as its only peer adopts a site that has joined since', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using restored = await Member.start('restored');
@@ -80,7 +80,7 @@ it('takes over a site that has joined since a backup whose only peer is MinIO', 
   expect(await restored.quarantined()).toEqual([`docs/deleted ${deleted}`]);
 });
 
-it('does not take over a removed site that MinIO still lists', async () => {
+it('a restored site does not adopt a removed site that MinIO still lists', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using restored = await Member.start('restored');

@@ -61,7 +61,7 @@ it("applies MinIO's removal of tags that mts has set, also after a restart or an
   await expectTags(sites, 'from-mts', undefined);
 });
 
-it('keeps tags if MinIO reports none from before it received them', async () => {
+it('keeps new tags if MinIO sends a late removal of tags from before it received the new ones', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
@@ -83,7 +83,7 @@ it('keeps tags if MinIO reports none from before it received them', async () => 
   await expectTags([old, site], 'job', 'state=second');
 });
 
-it('keeps tags that a second MinIO site clears with its state from before it received them', async () => {
+it('keeps tags that a second MinIO site clears by sending its state from before it received those tags', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using late = await Member.start('late', { program: MINIO });
@@ -150,7 +150,7 @@ it.each(['MinIO', 'mts'])(
   },
 );
 
-it("repeats tags and a retention that another site's earlier, delayed changes have replaced on MinIO", async () => {
+it("sends tags and a retention to MinIO again after another site's earlier, delayed changes have replaced them there", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -224,7 +224,7 @@ it("keeps MinIO's later tags of an encrypted object, and a legal hold that mts h
   expect([await holdOn(old), await holdOn(site)]).toEqual(['ON', 'ON']);
 });
 
-it('applies a removal on MinIO on all sites if a client saves the same tags again meanwhile', async () => {
+it('applies a removal of tags on MinIO to all sites, even if a client saves the same tags again meanwhile', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

@@ -17,7 +17,7 @@ async function addUsers(site: TestSite): Promise<void> {
 const keyCounts = (site: TestSite): Promise<number[]> =>
   Promise.all(USERS.map(async (name) => (await site.iam.users.sshKeys(name)).length));
 
-it('MinIO serves such a user, and a user whom it creates again has no keys', async () => {
+it('MinIO serves a user who has SSH keys, and a user whom MinIO creates again has no SSH keys', async () => {
   await using site = await TestSite.start('one');
   await addUsers(site);
   await site.restartAs(MINIO);
@@ -29,7 +29,7 @@ it('MinIO serves such a user, and a user whom it creates again has no keys', asy
 }, 300_000);
 
 it(
-  'MinIO imports such a user, and as a peer site ends the keys with the user',
+  'MinIO imports a user who has SSH keys, and removing the user on a MinIO peer site removes the keys too',
   { tags: ['exhaustive'], timeout: 300_000 },
   async () => {
     await using site = await TestSite.start('one');

@@ -159,7 +159,7 @@ const ORDINARY = {
 };
 
 it.each(RELEASES.flatMap((release) => RUNS.map((run) => ({ ...release, run }))))(
-  'MinIO $date decides as a policy is written, or the policy is refused beforehand (run $run)',
+  'a policy that mts sends to MinIO $date is enforced as written, or is refused beforehand (run $run)',
   { timeout: 900_000 },
   async ({ program, run }) => {
     using folder = temporaryFolder('stored-policies');

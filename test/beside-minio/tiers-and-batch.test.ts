@@ -240,7 +240,7 @@ it('finishes each type of batch job across a kill', { timeout: 240_000, tags: ['
   expect(hot.output).not.toContain(SECRET_KEY);
 });
 
-it('leaves drives from which MinIO serves all of it', { tags: ['soak'] }, async () => {
+it('MinIO serves all tiered and batch-copied objects from the drives that mts left', { tags: ['soak'] }, async () => {
   const listed = await versionsIn(s3, 'tiered');
   expect(await hot.end()).toBe(0);
   hot = await ServerProcess.start(drives, ENV, { program: MINIO, port: hot.port });

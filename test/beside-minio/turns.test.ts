@@ -22,7 +22,7 @@ it.each<{
   { name: 'two sets of 4', layout: ['d{1...8}'], drives: range('d', 8), env: { MINIO_ERASURE_SET_DRIVE_COUNT: '4' } },
   { name: 'two pools of 4', layout: ['a{1...4}', 'b{1...4}'], drives: [...range('a', 4), ...range('b', 4)] },
 ])(
-  '$name: mts formats and writes, MinIO reads, finds nothing to heal and adds, mts reads and removes, MinIO reads',
+  '$name: mts and MinIO take turns on the same drives, each reads what the other wrote, and MinIO finds nothing to heal',
   async ({ layout, drives, env = {} }) => {
     using folder = temporaryFolder('turns');
     const buckets: Written = {};

@@ -1,4 +1,4 @@
-/** Objects of every shape in which drives keep them, written through whatever server there is. */
+/** Writes objects in every on-disk form, through either server. */
 import { createHash } from 'node:crypto';
 import {
   CompleteMultipartUploadCommand,
@@ -16,10 +16,10 @@ import type { FixtureVersion } from '../support/fixtures/fixture.js';
 const KIB = 1024;
 const MIB = 1024 * KIB;
 
-/** As a manifest has them: what must come back. */
+/** The objects that must be read back, in the form of a fixture's manifest. */
 export type Written = Record<string, { versioning?: 'Enabled'; objects: Record<string, FixtureVersion[]> }>;
 
-/** Nothing, inline data up to its limit, one block, several, and names that are hard to keep as folders. */
+/** Empty, inline up to the limit, one block, several blocks, and keys that are hard to store as folders. */
 const SIZES: Readonly<Record<string, number>> = {
   empty: 0,
   'one-byte': 1,
@@ -93,7 +93,7 @@ async function putParts(s3: S3Client, Bucket: string, Key: string, seed: string)
   };
 }
 
-/** A bucket of this turn with all shapes; and overwrites, versions and a marker in buckets that all turns share. */
+/** Writes every form to a new bucket, and overwrites, versions and a marker to the buckets that all turns share. */
 export async function write(s3: S3Client, written: Written, turn: number): Promise<void> {
   const [bucket, writer] = [`turn-${turn}`, `turn ${turn}`];
   const objects: Record<string, FixtureVersion[]> = {};
@@ -106,7 +106,7 @@ export async function write(s3: S3Client, written: Written, turn: number): Promi
     written['shared'] = { objects: {} };
     written['versions'] = { versioning: 'Enabled', objects: {} };
     for (const Bucket of ['shared', 'versions']) await s3.send(new CreateBucketCommand({ Bucket }));
-    // Before there are versions: its id is null.
+    // Written before versioning is enabled, so its version ID is null.
     written['versions'].objects['kept'] = [{ ...(await put(s3, 'versions', 'kept', 3000, writer)), versionId: 'null' }];
     await s3.send(
       new PutBucketVersioningCommand({ Bucket: 'versions', VersioningConfiguration: { Status: 'Enabled' } }),
@@ -125,7 +125,7 @@ export async function write(s3: S3Client, written: Written, turn: number): Promi
   versions[gone].push({ size: 0, sha256: '', etag: '', versionId: VersionId, deleteMarker: true });
 }
 
-/** Every second object, every second version, and the markers, so that what they hid is there again. */
+/** Removes every second object and version, and the delete markers, which uncovers the versions below them. */
 export async function removeHalf(s3: S3Client, written: Written): Promise<void> {
   for (const [Bucket, { versioning, objects }] of Object.entries(written)) {
     for (const [i, [Key, all]] of Object.entries(objects).entries()) {

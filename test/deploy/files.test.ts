@@ -12,7 +12,7 @@ import { splitWords } from '../../src/server/main/settings/index.js';
 const root = join(import.meta.dirname, '../..');
 const deploy = (name: string): string => join(root, 'deploy', name);
 
-/** The failure is what the tool has to say. */
+/** Runs a checker, and fails the test with its output if it complains. */
 function expectNoComplaint(command: string, ...args: string[]): void {
   const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
   expect(status, `${stdout}${stderr}${error?.message ?? ''}`).toBe(0);
@@ -24,7 +24,7 @@ describe('the systemd unit', () => {
   beforeAll(() => {
     folder = mkdtempSync(join(tmpdir(), 'mts-test-unit-'));
     unit = join(folder, 'mts.service');
-    // systemd wants to see the program.
+    // systemd checks that the program exists.
     writeFileSync(
       unit,
       readFileSync(deploy('mts.service'), 'utf8').replace('/usr/local/bin/mts', join(root, 'bin/run.js')),
@@ -36,7 +36,7 @@ describe('the systemd unit', () => {
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', '--recursive-errors=no', unit], {
       encoding: 'utf8',
     });
-    // An unknown setting is only a warning to it.
+    // systemd only warns about an unknown setting.
     expect([status, stderr]).toEqual([0, '']);
   });
 

@@ -256,7 +256,7 @@ it('the alerts about lasting faults fire for those only', { tags: ['soak'] }, ()
   expect(ruleFailures(tests, '5m')).toBe('');
 });
 
-it('every check that the server evaluates raises an alert if it keeps failing, and a lost version at once', () => {
+it('every health check of the server raises an alert if it keeps failing, and a lost version raises one at once', () => {
   const checks = HEALTH_CHECKS.filter(({ evaluate }) => evaluate !== undefined).flatMap((row) =>
     (['warning', 'critical'] as const).flatMap((severity) =>
       row[severity] === undefined ? [] : `check="${row.code}",severity="${severity}"`,

@@ -14,7 +14,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const folder = temporaryFolder('package');
 afterAll(() => folder[Symbol.dispose]());
 
-it('admits no version of Node.js that a dependency rejects', () => {
+it('the package supports no version of Node.js that one of its dependencies rejects', () => {
   const { satisfies, minVersion } = createRequire(join(ROOT, 'node_modules/@oclif/core/'))('semver') as {
     satisfies: (version: unknown, range: string) => boolean;
     minVersion: (range: string) => unknown;
@@ -27,7 +27,7 @@ it('admits no version of Node.js that a dependency rejects', () => {
       expect(optional === true || satisfies(minVersion(range), engines?.node ?? '*'), path).toBe(true);
 });
 
-describe('require', () => {
+describe('require() of the package', () => {
   it('works in a context that loads no ES modules, as that of Jest', async () => {
     const path = join(ROOT, 'bin/require.js');
     const module: { exports?: typeof mts } = {};

@@ -27,14 +27,18 @@ async function backUp(run: GuideRun, flags: readonly string[] = []): Promise<[lo
   return [local, next];
 }
 
-it('a restore brings everything back, and its check notices each kind of loss', { tags: ['soak'] }, async () => {
-  await using run = new GuideRun();
-  const [local, next] = await backUp(run);
-  await run.follow([restore, check]);
-  const anna = new Site({ url: next.address.url, accessKey: 'anna', secretKey: 'anna-secret' });
-  expect(await contentsOf(anna).finally(() => anna.close())).toEqual(await contentsOf(local));
-  await expectLossesFound(run, check);
-});
+it(
+  "the restore in the backup guide brings everything back, and the guide's check notices each kind of loss",
+  { tags: ['soak'] },
+  async () => {
+    await using run = new GuideRun();
+    const [local, next] = await backUp(run);
+    await run.follow([restore, check]);
+    const anna = new Site({ url: next.address.url, accessKey: 'anna', secretKey: 'anna-secret' });
+    expect(await contentsOf(anna).finally(() => anna.close())).toEqual(await contentsOf(local));
+    await expectLossesFound(run, check);
+  },
+);
 
 it('a repeated backup passes a test restore, and restores a lost server', { tags: ['soak'] }, async () => {
   await using run = new GuideRun();
@@ -61,17 +65,21 @@ it('a repeated backup passes a test restore, and restores a lost server', { tags
   );
 });
 
-it('a directory restores a bucket that exceeds its quota', { tags: ['soak'] }, async () => {
-  const [download = '', upload = ''] = codeBlocks(PAGE, 'Backing up to a directory', 2);
-  await using run = new GuideRun();
-  const [local, next] = await Promise.all([run.start('local'), run.start('new')]);
-  await run.mts('mb local/full local/empty');
-  await local.put('full', 'data', Buffer.alloc(2000));
-  await new Admin(local.s3).setQuota('full', 1000);
-  await run.follow([exports, download, restore.replace(/^mts mirror.*\nmts diff.*\n/m, upload)]);
-  expect(await next.keys('full')).toEqual(['data']);
-  await expect(next.put('full', 'more', Buffer.alloc(2000))).rejects.toThrow(/quota/i);
-});
+it(
+  "a backup directory can be restored into a bucket although the data exceeds the bucket's quota",
+  { tags: ['soak'] },
+  async () => {
+    const [download = '', upload = ''] = codeBlocks(PAGE, 'Backing up to a directory', 2);
+    await using run = new GuideRun();
+    const [local, next] = await Promise.all([run.start('local'), run.start('new')]);
+    await run.mts('mb local/full local/empty');
+    await local.put('full', 'data', Buffer.alloc(2000));
+    await new Admin(local.s3).setQuota('full', 1000);
+    await run.follow([exports, download, restore.replace(/^mts mirror.*\nmts diff.*\n/m, upload)]);
+    expect(await next.keys('full')).toEqual(['data']);
+    await expect(next.put('full', 'more', Buffer.alloc(2000))).rejects.toThrow(/quota/i);
+  },
+);
 
 it('the migration to new drives keeps everything', { tags: ['soak'] }, () =>
   followMove(codeBlocks('migration.md', 'Migration to new drives', 4)),

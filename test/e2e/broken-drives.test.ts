@@ -58,7 +58,7 @@ class MountedDrives implements Disposable {
   }
 }
 
-/** Writes and reads back until told to stop; every failure and every wrong byte is kept. */
+/** Writes objects and reads them back until it is stopped. Records every failure and every wrong byte. */
 class Load {
   readonly failures: string[] = [];
   readonly stored = new Map<string, string>();
@@ -109,7 +109,10 @@ const clientOf = ({ url }: ServerProcess): S3Client =>
     credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
   });
 
-/** Waits until `mts cluster status` says so of a drive. Each time starts a process, which keeps a processor busy for half a second. */
+/**
+ * Waits until `mts cluster status` reports this state for a drive. Each poll starts a process, which costs half a
+ * second of CPU time.
+ */
 async function expectState({ url }: ServerProcess, drive: string, state: string): Promise<void> {
   await vi.waitFor(async () => expect((await driveStates(url)).get(drive)).toBe(state), {
     timeout: WAIT_MS,
@@ -247,7 +250,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     try {
       execFileSync('dd', ['if=/dev/zero', `of=${join(mounts.paths[0]!, 'ballast')}`, 'bs=1M'], { stdio: 'ignore' });
     } catch {
-      // dd ends with "no space left on device": that is the point.
+      // dd is expected to end with "no space left on device".
     }
     await load.waitForProgress(scaled(30, 100));
     await load.stop();

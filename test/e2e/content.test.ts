@@ -82,7 +82,7 @@ async function read(
   return { bytes: Buffer.from(await Body!.transformToByteArray()), answer };
 }
 
-/** Every object whole, by HEAD, in listings, and in ranges around what the formats divide. */
+/** Checks every object by GET, by HEAD, in listings, and in ranges around the boundaries of packages and chunks. */
 async function expectEverything(s3: S3Client, { manifest }: Fixture): Promise<number> {
   let count = 0;
   for (const [Bucket, { objects }] of Object.entries(manifest.buckets)) {
@@ -143,7 +143,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
     const Bucket = 'content';
     const key = keyOf(fixture.manifest.customerKey!);
 
-    // By the numbers of their parts, which are the client's.
+    // Read by the part numbers that the client uploaded.
     for (const [Key, parts, extra] of [
       [
         'multi.csv',
@@ -192,7 +192,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
       expect(attributes.ObjectSize).toBe(whole.length);
       expect(attributes.ObjectParts!.Parts!.map((part) => [part.PartNumber, part.Size])).toEqual(parts);
     }
-    // The checksum is kept sealed.
+    // The checksum is stored encrypted.
     const checked = await s3.send(
       new HeadObjectCommand({ Bucket, Key: 'ssec-multi.png', ChecksumMode: 'ENABLED', ...key }),
     );
@@ -251,7 +251,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
     await expect(
       s3.send(new UploadPartCommand({ Bucket, Key: 'own key', Body: 'x', ...foreign })),
     ).rejects.toMatchObject({ name: 'InvalidRequest' });
-    // New metadata for an encrypted object: its bytes and its seal stay.
+    // Replacing the metadata of an encrypted object keeps its bytes and its sealed key.
     await s3.send(
       new CopyObjectCommand({
         Bucket,
@@ -269,7 +269,7 @@ describe('objects that a real MinIO encrypted or compressed', () => {
       ETag: `"${fixture.manifest.buckets[Bucket]!.objects['sealed-text.txt']!.at(-1)!.etag}"`,
     });
     expect(sha256(renewed.bytes)).toBe(fixture.manifest.buckets[Bucket]!.objects['sealed-text.txt']!.at(-1)!.sha256);
-    // Conditions look at the etag that clients know.
+    // Conditions use the ETag that clients see.
     const { etag } = fixture.manifest.buckets[Bucket]!.objects['sealed-indexed.csv']!.at(-1)!;
     await expect(
       s3.send(new GetObjectCommand({ Bucket, Key: 'sealed-indexed.csv', IfNoneMatch: etag })),

@@ -31,7 +31,7 @@ const ABSENT: Content = 'absent';
 
 const sha256 = (bytes: Uint8Array): Content => createHash('sha256').update(bytes).digest('hex');
 
-/** What a key may hold: the last acknowledged content, and whatever an unanswered request may have made of it. */
+/** The contents that a key may have: the last acknowledged one, and that of any request without a response. */
 class Ledger {
   readonly #possible = new Map<string, Set<Content>>();
 

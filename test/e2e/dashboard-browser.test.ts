@@ -23,7 +23,7 @@ const open = ({ url }: AccessServer, { accessKey, secretKey }: Keys, target: str
     env: { MC_HOST_prod: url.replace('//', `//${accessKey}:${secretKey}@`) },
   });
 
-it('names clients and new buckets, and browses through resizing until Ctrl-C', async () => {
+it('the dashboard lists clients and new buckets, and its object browser survives terminal resizes until Ctrl-C', async () => {
   const server = await start();
   using terminal = open(server, ROOT, 'prod');
   await terminal.shows([/Buckets \(1\)/, /^ home /m, /\d% of .* free/]);
@@ -57,7 +57,7 @@ it('names clients and new buckets, and browses through resizing until Ctrl-C', a
 });
 
 it(
-  'opens the browser alone without the admin API, and shows a denied folder as unknown',
+  'without access to the admin API, the dashboard opens only its object browser, and shows a denied folder as unknown',
   { tags: ['soak'] },
   async () => {
     const server = await start();

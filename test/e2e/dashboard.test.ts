@@ -1,5 +1,5 @@
 // @module-tag system
-/** The dashboard as an operator has it: in a terminal, on a cluster of three nodes that things happen to. */
+/** The dashboard in a real terminal, on a cluster of three nodes with injected failures. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
@@ -45,10 +45,10 @@ beforeEach(async () => {
 });
 
 interface OpenOptions {
-  /** The node that it asks. */
+  /** The node that the dashboard queries. */
   readonly machine?: number;
   readonly env?: Readonly<Record<string, string>>;
-  /** What runs it, given its words. */
+  /** Wraps the dashboard's command line in another command. */
   readonly within?: (words: readonly string[]) => readonly string[];
 }
 
@@ -185,7 +185,7 @@ describe('the dashboard', () => {
     terminal.keys('Enter', 'Escape');
     await terminal.shows(/Drives \(6\)/);
 
-    // Keys that come at once, as from a slow line.
+    // Several keys arrive in one read, as over a slow connection.
     terminal.keys('Tab', 'Tab', 'h');
     await terminal.shows(/Heal bucket photos of prod\?/);
     terminal.keys('n');
@@ -195,7 +195,7 @@ describe('the dashboard', () => {
 
     terminal.keys('t');
     await terminal.shows(/Live trace of S3 requests/);
-    // A trace sees what begins after it does.
+    // A trace shows only the requests that begin after it has started.
     for (const deadline = Date.now() + 30_000; !/404 .*HeadObject \/photos\/nothing/.test(terminal.screen);) {
       if (Date.now() > deadline) throw new Error(`the trace shows no request:\n${terminal.screen}`);
       await head(cluster.node(2), 'nothing', 'photos').catch(() => undefined);

@@ -68,7 +68,7 @@ it.each([
   expect(directoriesByMode([at('converted'), at('parent/drive4')])).toEqual(expected);
 });
 
-it('has doctor name the directories that other users can enter, until its command has run', async () => {
+it('doctor names the directories that other users can enter, until its suggested command has run', async () => {
   using folder = temporaryFolder('modes');
   const drive = join(String(folder), 'a drive');
   mkdirSync(drive);

@@ -33,10 +33,12 @@ const BUCKET = 'watched';
 const KEYS = Array.from({ length: 50 }, (_, index) => `late/${index}`);
 const CHANGES = scaled(6, 20);
 const AWAY_MS = 30_000;
-/** Eight services take their time to start, beside other tests above all. */
+/** Eight services start slowly, especially beside other tests. */
 const MS_MAX = 600_000;
 
-/** By the names that the file has for them, with the fields that it has: what came later is said by the environment. */
+/**
+ * The services by their names and fields in config.json. Settings that were introduced later come from the environment.
+ */
 const SERVICES: Readonly<
   Record<string, { readonly start: () => Promise<EventService>; readonly fields: Readonly<Record<string, string>> }>
 > = {

@@ -76,7 +76,7 @@ describe('events of a server with two request workers', () => {
       const { eventName, s3: reported } = event as EventRecord;
       heard.push(`${eventName} ${reported.object.key}`);
     });
-    // The listener says nothing of when it is there.
+    // The listener gives no sign that it is connected, so write until it gets an event.
     await expect.poll(async () => (await put('a first'), heard.length), { timeout: 20_000 }).toBeGreaterThan(0);
     await put('a+b');
     await put('elsewhere');

@@ -1,5 +1,7 @@
 // @module-tag system
-/** A directory that an administrator names while the server runs: its users are let in by every request worker after a restart. */
+/**
+ * An administrator configures LDAP on a running server. After a restart, every request worker authenticates its users.
+ */
 import { buffer } from 'node:stream/consumers';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';

@@ -11,9 +11,9 @@ import { until } from '../support/wait.js';
 
 interface Shape {
   readonly name: string;
-  /** Drive numbers (from 1), as many in each set as its parity bears. */
+  /** Drive numbers (from 1): in each set, as many drives as its parity. */
   readonly first?: readonly number[];
-  /** As many others. Where half of the shards are parity, only the first are left then. */
+  /** As many other drives. If half of the shards are parity, only the `first` drives then remain. */
   readonly next?: readonly number[];
 }
 

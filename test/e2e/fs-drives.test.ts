@@ -36,7 +36,7 @@ import { temporaryFolder } from '../support/folders.js';
 async function serve(fixture: Fixture): Promise<{ readonly s3: S3Client; readonly url: string } & AsyncDisposable> {
   const { accessKey, secretKey } = fixture.manifest.credentials;
   const server = await startServer({ drives: fixture.layout, accessKey, secretKey });
-  // Attempts as they are by default: a refusal that clients repeat would show in the time.
+  // Keep the default retries, so that an error that makes clients retry shows as a slow test.
   const s3 = new S3Client({
     endpoint: server.url,
     region: 'us-east-1',
@@ -108,7 +108,7 @@ for (const name of ['2017-fs', '2020-fs', 'life-fs'])
               expect(part.ContentRange).toBe(`bytes 3-9/${wanted.size}`);
               expect(Buffer.from(await part.Body!.transformToByteArray()).equals(bytes.subarray(3, 10))).toBe(true);
             }
-            // A release of 2017 kept no note of the parts that an object came in.
+            // Releases of 2017 did not record the parts of an object.
             if (partsNoted(fixture.drives[0]!, Bucket, Key) > 0) {
               const second = await s3.send(new GetObjectCommand({ Bucket, Key, PartNumber: 2 }));
               expect(second.PartsCount).toBe(wanted.parts);

@@ -75,7 +75,7 @@ describe('a server that is killed repeatedly', () => {
       const s3 = clientOf(server);
       await s3.send(new CreateBucketCommand({ Bucket: BUCKET }));
       for (const key of ['kept', 'overwritten', 'deleted']) await put(s3, key, 300_000);
-      // Damage might be evidence of another disk: the drive is left out until the file is right again.
+      // A damaged format.json might mean a different disk, so the drive stays offline until the file is restored.
       const format = join(drives[SLOT]!, '.minio.sys/format.json');
       const identity = readFileSync(format);
       writeFileSync(format, '{}');

@@ -1,7 +1,7 @@
 // @module-tag long
 /**
- * A deployment in full use, taken over from a MinIO: users, groups, access keys, temporary credentials and the policies of
- * buckets. 387 requests of 15 identities are asked again; beside each stands what the real server answered.
+ * The drives of a MinIO deployment with users, groups, access keys, temporary credentials and bucket policies. The test
+ * repeats 387 requests of 15 identities, and compares the responses with those that MinIO gave.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -66,7 +66,7 @@ const keysOf = ([accessKeyId, secretAccessKey]: Key) => ({ accessKeyId, secretAc
 async function clientOf(who: string): Promise<s3.S3Client> {
   const key = manifest.keys[who.replace(/^sts:/, '')];
   if (key === null || key === undefined) {
-    // Something must be there to sign with, though nothing is signed.
+    // The SDK needs a signer, even for anonymous requests.
     const signer = { sign: (request: unknown) => Promise.resolve(request) };
     return new s3.S3Client({
       ...common(),
@@ -114,7 +114,7 @@ async function ask({ who, call, args }: Probe): Promise<Answer> {
   }
 }
 
-/** What a program sees of an answer, in the form of the records. */
+/** The parts of a response that are compared, in the form in which they were recorded. */
 const FACTS: Readonly<Record<string, (output: never) => unknown>> = {
   list_buckets: ({ Buckets = [] }: s3.ListBucketsOutput) => Buckets.map(({ Name }) => Name),
   list_objects_v2: ({ Contents = [], CommonPrefixes = [] }: s3.ListObjectsV2Output) => [
@@ -152,7 +152,7 @@ const rulesOf = (output: s3.HeadObjectOutput): unknown[] => [
   output.Expiration !== undefined,
 ];
 
-/** One text for what means the same: members, tags and statements have no order. Rules were recorded as texts. */
+/** A canonical text for a value: fields, tags and statements are sorted. Rules were recorded as text. */
 function meaningOf(value: unknown): string {
   if (typeof value === 'string' && value.startsWith('{')) return meaningOf(JSON.parse(value));
   if (Array.isArray(value)) return `[${value.map(meaningOf).sort().join()}]`;
@@ -176,7 +176,7 @@ describe('on the drives of a MinIO deployment', () => {
         result === 'ok'
           ? given[0] === 'ok' && meaningOf(given[1]) === meaningOf(first)
           : given[0] === 'refused' &&
-            // Answers to HEAD have no code; for a locked version ours is Amazon's.
+            // Responses to HEAD have no error code. For a locked version, mts uses Amazon's code.
             ((given[1] === first && (given[2] === second || call.startsWith('head_'))) ||
               (second === 'InvalidRequest' && given[2] === 'AccessDenied'));
       if (!isSame)

@@ -141,15 +141,17 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   await expect.poll(() => site.keys('data'), WAIT).not.toContain('expiring');
 }
 
-it('changes nothing outside its drives, with request workers', () => checkIsolation(2, false));
+it('an isolated server with request workers changes nothing outside its drives', () => checkIsolation(2, false));
 for (const workers of [1, 2])
-  it(`holds its work back through a scan, until the isolation ends (workers: ${workers})`, { tags: ['soak'] }, () =>
-    checkIsolation(workers, true),
+  it(
+    `an isolated server holds back its outgoing work through a scan, until the isolation ends (workers: ${workers})`,
+    { tags: ['soak'] },
+    () => checkIsolation(workers, true),
   );
 
 const CONFIG = { ...KEYS, address: '127.0.0.1:0', allowRootDrive: true, log: silentLog };
 
-it('creates no key in the KMS', async () => {
+it('an isolated server creates no key in the KMS', async () => {
   using folder = temporaryFolder('isolated');
   await using kes = await KesServer.start();
   const environment = {
@@ -177,7 +179,7 @@ it('creates no key in the KMS', async () => {
   expect(kes.keys.size).toBe(0);
 });
 
-it('forms no cluster with a node that is not isolated', async () => {
+it('an isolated node forms no cluster with a node that is not isolated', async () => {
   using folder = temporaryFolder('isolated');
   const addresses = [`127.0.0.1:${await reservePort()}`, `127.0.0.1:${await reservePort()}`];
   const drives = addresses.map((address, index) => `http://${address}${String(folder)}/${index}`);
@@ -206,7 +208,7 @@ async function startsIsolated(drives: readonly string[], flags: Partial<ServerCo
 const drivesIn = (folder: { toString(): string }): [string, string, string, string] =>
   [0, 1, 2, 3].map((index) => join(String(folder), String(index))) as [string, string, string, string];
 
-it('stays isolated until --end-isolation, also in startServer and with --read-only', async () => {
+it('a server stays isolated until --end-isolation, also in startServer and with --read-only', async () => {
   using folder = temporaryFolder('isolated');
   const drives = drivesIn(folder);
   expect(await startsIsolated(drives)).toBe(false);
@@ -240,7 +242,7 @@ it('leaves the drives of a running server as they are if --isolated names them b
   expect(await startsIsolated(drives)).toBe(false);
 });
 
-it('follows the latest start if a drive missed it', async () => {
+it('the isolation flag of the latest start applies even if one drive missed that start', async () => {
   using folder = temporaryFolder('isolated');
   const drives = drivesIn(folder);
   const withoutFirst = async (flags: Partial<ServerConfig>): Promise<void> => {
@@ -256,7 +258,7 @@ it('follows the latest start if a drive missed it', async () => {
   expect(await startsIsolated(drives)).toBe(true);
 });
 
-it('takes damaged records for isolation', async () => {
+it('a server stays isolated if its isolation records are damaged', async () => {
   using folder = temporaryFolder('isolated');
   const drives = drivesIn(folder);
   await startsIsolated(drives, { isIsolated: true });
@@ -266,7 +268,7 @@ it('takes damaged records for isolation', async () => {
   expect(await startsIsolated(drives)).toBe(false);
 });
 
-it('records the isolation on a drive that is replaced while it runs', async () => {
+it('an isolated server records the isolation on a drive that is replaced while it runs', async () => {
   using folder = temporaryFolder('isolated');
   const drives = drivesIn(folder);
   const server = await openServer({ ...CONFIG, drives, isIsolated: true });

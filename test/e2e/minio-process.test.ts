@@ -12,7 +12,7 @@ import { WAIT_MS } from '../support/wait.js';
 
 const root = join(import.meta.dirname, '../..');
 
-it('has its own name, reports default credentials, and opens no debugger', async () => {
+it('the minio command has its own process name, reports default credentials, and opens no debugger', async () => {
   using folder = temporaryFolder('process');
   const home = String(folder);
   const [user, password] = ['minioadmin', 'minioadmin'];

@@ -78,7 +78,7 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
     const Bucket = PHOTOS[name]!;
 
     it(
-      'served read only keep every byte and every time, and each change is refused with the reason',
+      'keep every byte and timestamp when served read-only, and each change is refused with the reason',
       { tags: ['soak'] },
       async () => {
         using folder = temporaryFolder(name);
@@ -256,7 +256,7 @@ describe('empty directories on drives of 2018', () => {
       };
       for (const drive of fixture.drives) {
         for (const path of ['folders/a', 'folders/b', 'folders/c']) makeFolder(drive, path, new Date('2018-07-01'));
-        // What a removal under way leaves for a moment.
+        // A removal in progress leaves such a folder for a moment.
         makeFolder(drive, 'folders/new', new Date());
       }
       await using served = await serve(fixture);

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Several processes that serve requests for one node: whoever gets a request, the answer is the same. */
+/** Several processes serve the requests of one node. The response must not depend on which one gets a request. */
 import { createHash, randomBytes } from 'node:crypto';
 import { execFileSync } from 'node:child_process';
 import { appendFileSync, cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -179,7 +179,7 @@ describe(`${WORKERS} request workers`, () => {
     }
   });
 
-  it('share one quota ledger', async () => {
+  it('enforce a bucket quota together', async () => {
     const Bucket = 'limited';
     await s3.send(new CreateBucketCommand({ Bucket }));
     await server.mts('quota', 'set', `srv/${Bucket}`, '--size', '5KiB');

@@ -55,7 +55,7 @@ describe('drives that all lost their format.json', () => {
 
   for (const { name, pools } of [
     { name: '2025-xl4', pools: 1 },
-    // Nothing tells how keys were spread over the sets: each becomes a pool, and a server looks in all pools.
+    // Nothing shows how keys were spread over the sets. Each set becomes a pool, because a server looks in all pools.
     { name: '2025-sets', pools: 2 },
     { name: '2017-xl6', pools: 1 },
     { name: '2017-spoilt-by-2025', pools: 1 },

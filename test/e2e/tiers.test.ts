@@ -13,13 +13,13 @@ import { temporaryFolder } from '../support/folders.js';
 
 const TIERS = 'config/tier-config.bin';
 
-/** The server that they were moved to, on the drive that it had. */
+/** Starts the tier's server on its original drive. */
 function startTier(folder: string): Promise<RunningServer> {
   const { manifest, layout } = unpackFixture('2025-tier', folder);
   return startServer({ drives: layout, ...manifest.credentials });
 }
 
-/** Has the drives name the address that a tier has today, of as many letters. */
+/** Rewrites the tier's address on the drives to its current one, which must have the same length. */
 async function moveTier(fixture: FixtureDeployment, url: string): Promise<void> {
   const store = storeOver(fixture);
   const chunks: Buffer[] = [];

@@ -39,20 +39,20 @@ it.each(SEEDS)(
 );
 
 it.each([...Array.from({ length: scaled(1, 10 * DRILL_SEEDS) }, (_, index) => FIRST_SEED + index), ...FIXED_DRILLS])(
-  'the probe allows only safe stops, and healing ends with complete drives (seed %i)',
+  'the maintenance probe allows only safe node stops, and healing ends with complete drives (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await drill(seed)).toEqual([]),
 );
 
 it.each([...Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + index), ...FIXED_LOSS_DRILLS])(
-  'the promised drive failures lose nothing, and every version lost to further ones is listed (seed %i)',
+  'as many drive failures as the status promises to tolerate lose nothing, and every version lost to further failures is listed (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await lossDrill(new World(seed))).toEqual([]),
 );
 
 // CI runs seed 5, which grows one node to three.
 it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + 4 + index))(
-  'a change of layout loses and hides nothing, and ends or says what it needs (seed %i)',
+  'a resize loses and hides no object, and either completes or says what it needs (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),
 );

@@ -1,5 +1,5 @@
 // @module-tag long
-/** The drives of simulations are held to the contract of all drives, at the world's pace. */
+/** Runs the contract of all drives against the simulated drives, in simulated time. */
 import { LocalDrive } from '../../src/engine/drive/index.js';
 import { describeDrive } from '../support/contracts/drive.js';
 import { Disk } from '../support/simulation/disk.js';

@@ -27,13 +27,16 @@ afterAll(async () => {
 it.each([
   ['--remove --newer-than 7d', ['--newer-than 7d', '--remove']],
   ['--watch --older-than 1h', ['--older-than 1h', '--watch']],
-])('refuses %s, and gives the command for each intention', async (flags, alternatives) => {
-  const { code, stderr } = await mts(`mirror ${flags} . s3/bucket/aged`);
-  const commands = [...stderr.matchAll(/`mts mirror (.*?) \. s3\/bucket\/aged`/g)].map(([, own]) => own);
-  expect([code, commands]).toEqual([1, alternatives]);
-});
+])(
+  'mirror refuses %s, and suggests a command for each thing that the user may have meant',
+  async (flags, alternatives) => {
+    const { code, stderr } = await mts(`mirror ${flags} . s3/bucket/aged`);
+    const commands = [...stderr.matchAll(/`mts mirror (.*?) \. s3\/bucket\/aged`/g)].map(([, own]) => own);
+    expect([code, commands]).toEqual([1, alternatives]);
+  },
+);
 
-it('counts equal errors, lists all with --json, and does not advise a mere retry', async () => {
+it('mirror groups identical errors with a count, lists them all with --json, and does not advise a mere retry', async () => {
   await programs.shell('mkdir closed; cd closed; seq 25 | xargs touch; chmod 0 *');
   const { code, stderr } = await mts('mirror closed s3/bucket/closed');
   expect([code, stderr.match(/<ERROR> Failed to copy/g)?.length]).toEqual([1, 10]);
@@ -41,7 +44,7 @@ it('counts equal errors, lists all with --json, and does not advise a mere retry
   expect((await mts('mirror --json closed s3/bucket/closed')).stdout.match(/"status":"error"/g)).toHaveLength(25);
 });
 
-it('only warns of a pipe and a broken link', async () => {
+it('mirror only warns about a named pipe and a broken link', async () => {
   await programs.shell('mkdir special; mkfifo special/pipe; ln -s nowhere special/broken');
   const { code, stderr } = await mts('mirror special s3/bucket/special');
   expect([code, stderr.match(/<\w+>/g)]).toEqual([0, ['<WARN>', '<WARN>']]);
@@ -68,7 +71,7 @@ it("replaces root's file in the user's own directory", async () => {
   expect(await programs.shell('cat own/file')).toBe('new\n');
 });
 
-it('restores a directory that was empty at that time and has changed since, but no later one', async () => {
+it('--rewind restores a directory that was empty at the chosen time, but not a directory that was created later', async () => {
   const backUp = (): Promise<unknown> => programs.ok('mts mirror --preserve --overwrite site s3/bucket/site');
   await programs.shell('mkdir -p site/uploads; echo x > site/index; touch -d yesterday site/uploads');
   await backUp();

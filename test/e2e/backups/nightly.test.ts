@@ -84,28 +84,31 @@ class Tree {
   }
 }
 
-it.each(Array.from({ length: scaled(JOBS.length, 100) }, (_, index) => FIRST_SEED + index))('seed %i', async (seed) => {
-  const [random, source] = [new Random(`nightly/${seed}`), `tree-${seed}`];
-  const [flags, rclone] = JOBS[seed % JOBS.length]!;
-  const tree = new Tree(join(programs.root, source), random);
-  const longAgo = new Date(Date.now() - 400 * 86_400_000);
-  for (let count = 0; count < 60; count++) if (random.chance(0.3)) fs.utimesSync(tree.add(), longAgo, longAgo);
-  for (let count = 0; count < 40; count++) tree.add();
-  await programs.shell(`mkfifo ${source}/pipe; ln -s nowhere ${source}/broken`);
-  const mirror = async (): Promise<void> => {
-    const { stderr } = await programs.ok(`mts mirror ${flags} ${source} s3/backups/mts-${seed}`);
-    expect(stderr).not.toContain('<ERROR>');
-  };
-  const listing = async (tool: string): Promise<string[]> =>
-    (await programs.ok(`rclone md5sum s3:backups/${tool}-${seed}`)).stdout.split('\n').sort();
-  for (let night = 0; night < NIGHTS; night++) {
-    let isRunning = true;
-    await Promise.all([mirror().finally(() => (isRunning = false)), tree.churn(() => isRunning)]);
-    for (let count = 0; count < 8; count++) tree.change();
-    await mirror();
-    await programs.ok(`rclone ${rclone} --skip-links ${source} s3:backups/rclone-${seed}`);
-    const [own, other] = [await listing('mts'), await listing('rclone')];
-    // Without removals, the run on the changing tree leaves further files.
-    expect(own).toEqual(flags.includes('--remove') ? other : expect.arrayContaining(other));
-  }
-});
+it.each(Array.from({ length: scaled(JOBS.length, 100) }, (_, index) => FIRST_SEED + index))(
+  'a nightly mirror of a changing tree succeeds and leaves the same files as rclone (seed %i)',
+  async (seed) => {
+    const [random, source] = [new Random(`nightly/${seed}`), `tree-${seed}`];
+    const [flags, rclone] = JOBS[seed % JOBS.length]!;
+    const tree = new Tree(join(programs.root, source), random);
+    const longAgo = new Date(Date.now() - 400 * 86_400_000);
+    for (let count = 0; count < 60; count++) if (random.chance(0.3)) fs.utimesSync(tree.add(), longAgo, longAgo);
+    for (let count = 0; count < 40; count++) tree.add();
+    await programs.shell(`mkfifo ${source}/pipe; ln -s nowhere ${source}/broken`);
+    const mirror = async (): Promise<void> => {
+      const { stderr } = await programs.ok(`mts mirror ${flags} ${source} s3/backups/mts-${seed}`);
+      expect(stderr).not.toContain('<ERROR>');
+    };
+    const listing = async (tool: string): Promise<string[]> =>
+      (await programs.ok(`rclone md5sum s3:backups/${tool}-${seed}`)).stdout.split('\n').sort();
+    for (let night = 0; night < NIGHTS; night++) {
+      let isRunning = true;
+      await Promise.all([mirror().finally(() => (isRunning = false)), tree.churn(() => isRunning)]);
+      for (let count = 0; count < 8; count++) tree.change();
+      await mirror();
+      await programs.ok(`rclone ${rclone} --skip-links ${source} s3:backups/rclone-${seed}`);
+      const [own, other] = [await listing('mts'), await listing('rclone')];
+      // Without removals, the run on the changing tree leaves further files.
+      expect(own).toEqual(flags.includes('--remove') ? other : expect.arrayContaining(other));
+    }
+  },
+);

@@ -130,7 +130,7 @@ async function runJob(tool: string, seed: number, job: Job) {
 }
 
 it.each([...Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index), ...FIXED])(
-  'keeps what rclone keeps, and fails unless the whole job is done (seed %i)',
+  'mirror keeps every file that rclone keeps, and fails unless it has done the whole job (seed %i)',
   async (seed) => {
     const job = jobOf(seed);
     const { command } = job;

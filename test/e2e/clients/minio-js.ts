@@ -21,7 +21,7 @@ const KEYS = [
 /** One session of an application that uses minio-js. */
 export async function minioJsSession(url: URL, accessKey: string, secretKey: string, ca: Buffer): Promise<void> {
   const useSSL = url.protocol === 'https:';
-  // Buckets that are hosts have names that nobody else knows.
+  // DNS does not know the host names of virtual-hosted buckets, so resolve them here.
   const lookup: LookupFunction = (_host, { all }, found) =>
     all ? found(null, [{ address: '127.0.0.1', family: 4 }]) : found(null, '127.0.0.1', 4);
   const agent = useSSL ? new https.Agent({ ca, lookup }) : new http.Agent();
@@ -81,7 +81,7 @@ export async function minioJsSession(url: URL, accessKey: string, secretKey: str
   await client.removeObject(BUCKET, 'v');
   expect((await read('v', { versionId })).toString()).toBe('one');
 
-  // Links for people without keys.
+  // Presigned URLs.
   const [put, get] = [
     await client.presignedPutObject(BUCKET, KEYS[0]!, 60),
     await client.presignedGetObject(BUCKET, KEYS[0]!, 60),
@@ -89,7 +89,7 @@ export async function minioJsSession(url: URL, accessKey: string, secretKey: str
   expect(await ask(put, { method: 'PUT', agent }, 'by link')).toBe('200 ');
   expect(await ask(get, { agent })).toBe('200 by link');
 
-  // Who listens hears of changes.
+  // Bucket notifications.
   const listener = client.listenBucketNotification(BUCKET, 'ü', '', ['s3:ObjectCreated:*', 's3:ObjectRemoved:*']);
   const heard = new Promise((resolve) => listener.once('notification', resolve));
   const writes: Promise<unknown>[] = [];
@@ -99,7 +99,7 @@ export async function minioJsSession(url: URL, accessKey: string, secretKey: str
   listener.stop();
   await Promise.all(writes);
 
-  // Its types know nothing of the versions that it lists.
+  // The library's types omit the versions that it lists.
   const everything = client.listObjects(BUCKET, '', true, { IncludeVersion: true });
   await client.removeObjects(BUCKET, await list<{ name: string; versionId: string }>(everything));
   await client.removeBucket(BUCKET);
@@ -112,7 +112,7 @@ async function ask(url: string, options: https.RequestOptions, body = ''): Promi
   return `${response.statusCode} ${(await buffer(response)).toString()}`;
 }
 
-/** As files and sockets give them. */
+/** Yields the bytes in chunks, as files and sockets do. */
 function* pieces(bytes: Buffer): Generator<Buffer> {
   for (let at = 0; at < bytes.length; at += 65_536) yield bytes.subarray(at, at + 65_536);
 }

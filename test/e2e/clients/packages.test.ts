@@ -41,14 +41,14 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-/** Runs a program, which ends with these words or a failure. */
+/** Runs a client program, and expects it to succeed with the given output. */
 async function expectSessions(command: string, args: string[], cwd?: string): Promise<void> {
   const env = { ...process.env, SSL_CERT_FILE: certificate };
   const { stdout } = await run(command, [...args, ACCESS_KEY, SECRET_KEY, ...urls()], { cwd, env });
   expect(stdout.trim()).toBe('everything held');
 }
 
-/** People may lack a language; CI may not. */
+/** A developer's machine may lack a language's tools, but CI must have them. */
 const has = (tool: string): boolean =>
   process.env['CI'] !== undefined || spawnSync(tool, ['version']).error === undefined;
 
@@ -81,7 +81,7 @@ describe('client libraries, over HTTP and over TLS with virtual-hosted-style req
     execFileSync('keytool', ['-importcert', '-noprompt', '-file', certificate, '-keystore', trusted, '-storepass', 'changeit'], { stdio: 'ignore' }); // prettier-ignore
     writeFileSync(hosts, `127.0.0.1 ${DOMAIN} aws-sdk-java-session.${DOMAIN}\n`);
     await expectSessions('java', [
-      // A short-lived process: the second compiler would not pay.
+      // The JVM is short-lived, so its optimizing compiler would only cost time.
       '-XX:TieredStopAtLevel=1',
       `-Djdk.net.hosts.file=${hosts}`,
       `-Djavax.net.ssl.trustStore=${trusted}`,

@@ -30,25 +30,25 @@ import { until } from '../../support/wait.js';
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const DOWNLOAD = join(import.meta.dirname, '../clients/boto3-download.py');
 const MIB = 1024 * 1024;
-/** 1024 by hand; see docs/guides/deployment.md. */
+/** Set it to 1024 for a manual run. See docs/guides/deployment.md. */
 const LARGE_MIB = Number(process.env['MTS_TEST_LARGE_MIB'] ?? scaled(16, 128));
 const PART_SIZE = 8 * MIB;
 const PARTS = Math.ceil((LARGE_MIB * MIB) / PART_SIZE);
 const SMALL_FILES = scaled(100, 1000);
 const LIMIT_MS = 120_000 + LARGE_MIB * 500;
 
-/** Bytes that nothing can guess or compress, the same each time. */
+/** Deterministic, incompressible bytes. */
 function bytes(seed: string, size: number): Buffer {
   const key = createHash('md5').update(seed).digest();
   return createCipheriv('aes-128-ctr', key, Buffer.alloc(16)).update(Buffer.alloc(size));
 }
 
 const smallKey = (index: number): string => `small/${String(index).padStart(4, '0')}`;
-/** From nothing to 64 KB. */
+/** Sizes from 0 to 64 KB. */
 const small = (index: number): Buffer => bytes(`small ${index}`, (index * 7919) % 65_536);
 const part = (number: number): Buffer => bytes(`part ${number}`, PART_SIZE);
 
-/** As many at once as `workers`. */
+/** Runs `count` tasks, at most `workers` at a time. */
 async function each(count: number, workers: number, work: (index: number) => Promise<void>): Promise<void> {
   let next = 0;
   await Promise.all(
@@ -58,7 +58,7 @@ async function each(count: number, workers: number, work: (index: number) => Pro
   );
 }
 
-/** With the retries that it has when nobody says anything. */
+/** A client with the SDK's default retries. */
 function clientOf({ url }: Balancer): S3Client & Disposable {
   const client = new S3Client({
     endpoint: url,
@@ -117,7 +117,7 @@ describe('three nodes behind nginx', () => {
     );
   }
 
-  /** What a drive missed is noted on the others until it has it; of what was completed last the note may be just under way. */
+  /** Waits until the heal journals are empty. The entry for the last completed write may still be on its way. */
   async function healed(): Promise<void> {
     const below = (path: string, pattern: RegExp): string[] =>
       existsSync(path)
@@ -253,7 +253,7 @@ describe('three nodes behind nginx', () => {
   });
 
   it(
-    'a rolling restart: the SDK sees no failure while one node after the other is stopped and started, each when the cluster is healthy',
+    'a rolling restart: the SDK sees no failure while the nodes are restarted one by one, each once the cluster is healthy',
     { tags: ['soak'], timeout: LIMIT_MS },
     async () => {
       let isOver = false;
@@ -265,7 +265,7 @@ describe('three nodes behind nginx', () => {
       };
       const work = Promise.all(
         Array.from({ length: 4 }, async (_, worker) => {
-          // Not as fast as it goes: drives that can just not keep up miss changes all the time.
+          // Pause between rounds. At full speed, drives that cannot quite keep up would keep missing changes.
           for (let round = 0; !isOver; round++, await sleep(20)) {
             const Key = `rolling/${worker}/${round % 20}`;
             const Body = bytes(`${Key} ${round}`, round % 3 === 0 ? 300_000 : 3000);

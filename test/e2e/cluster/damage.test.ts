@@ -1,6 +1,6 @@
 /**
- * What becomes of objects when their files, or whole drives, are damaged, lost or mixed up: on four machines with three
- * drives each, a set of twelve drives of which any four may be away, with TLS between everybody.
+ * Objects whose files or drives are damaged, lost or swapped. The cluster has four nodes with three drives each and
+ * uses TLS. Its set of twelve drives tolerates four failures.
  * @module-tag long
  */
 import {
@@ -42,7 +42,7 @@ beforeAll(async () => {
 });
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-/** What a folder holds, however deep: content by path. */
+/** The content of every file below a folder, by path. */
 function contentOf(folder: string): Map<string, string> {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return new Map();
   const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
@@ -72,7 +72,7 @@ function flip(path: string, at = 0.5): void {
   writeFileSync(path, bytes);
 }
 
-/** Takes something away, to be put back. */
+/** Moves a path away, and returns a function that restores it. */
 function away(path: string): { readonly back: () => void } {
   const location = `${cluster.root}/away-${Math.random()}`;
   renameSync(path, location);
@@ -84,12 +84,12 @@ function away(path: string): { readonly back: () => void } {
   };
 }
 
-/** Every byte of every drive is looked at; gives what was said of it. */
+/** Runs a deep heal, and returns its output. */
 async function deepHeal(): Promise<string> {
   const { url } = node(1);
   const env = { ...process.env, MC_HOST_local: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
   return new Promise((resolve) => {
-    // Its exit code says that not all could be healed.
+    // The command exits with an error if some objects could not be healed.
     execFile(
       process.execPath,
       [MTS, 'heal', '--insecure', '--recursive', '--scan', 'deep', '--json', 'local'],
@@ -137,7 +137,7 @@ const DAMAGES: Readonly<
     },
   },
   'no folder': { body: LARGE, damage: (folder) => rmSync(folder, { recursive: true }) },
-  // Nothing of ours: it is left alone, and said.
+  // mts did not write this file, so it reports the file and leaves it alone.
   'a file in place of the folder': {
     body: SMALL,
     healedBy: 'nobody',
@@ -156,7 +156,7 @@ const DAMAGES: Readonly<
 };
 
 describe('an object that is damaged on as many drives as the parity', () => {
-  it('B1, B2: is read correctly and listed through every node, and healed after the read', async () => {
+  it('is read correctly and listed through every node, and healed after the read', async () => {
     const names = Object.keys(DAMAGES).map((name, index) => ({ name, key: `damaged-${index}`, ...DAMAGES[name]! }));
     await Promise.all(names.map(({ key, body }, index) => putOnAll(node((index % 4) + 1), key, body)));
     const before = new Map(names.map(({ key }) => [key, folders(key).map(contentOf)]));
@@ -187,7 +187,7 @@ describe('an object that is damaged on as many drives as the parity', () => {
 
 describe('an object that is damaged on more drives than the parity', () => {
   it.each(['in its data', 'in its metadata'])(
-    'B1, B2: %s, is refused as temporarily unreadable, and none of its data is removed',
+    '%s is refused as temporarily unreadable, and none of its data is removed',
     async (where) => {
       const key = `beyond-${where.length}`;
       await putOnAll(node(1), key, LARGE);
@@ -196,7 +196,7 @@ describe('an object that is damaged on more drives than the parity', () => {
       for (const folder of damaged) flip(where === 'in its data' ? partOf(folder) : metaOf(folder));
       for (const one of cluster.nodes) {
         const read = await outcomeOf(get(one, key));
-        // The first bytes may be on their way when the damage is met: the answer is then cut off.
+        // The first bytes may have been sent when the damage is found. The response is then cut off.
         expect(read.value).toBeUndefined();
         expect(read.status ?? 503, read.code).toBe(503);
         if (where === 'in its data') expect((await head(one, key)).ContentLength).toBe(LARGE.length);
@@ -220,7 +220,7 @@ describe('an object that is damaged on more drives than the parity', () => {
     },
   );
 
-  it('D1: is not deleted by reads if its directories were removed from most drives, and is readable once they are restored', async () => {
+  it('is not deleted by reads if its directories were removed from most drives, and is readable once they are restored', async () => {
     await putOnAll(node(1), 'removed', LARGE);
     const taken = folders('removed').slice(0, 9).map(away);
     for (const one of cluster.nodes)
@@ -235,7 +235,7 @@ describe('an object that is damaged on more drives than the parity', () => {
     });
   });
 
-  it('D2, D3: is refused, never reported missing, while a deciding node is offline; deletions in that time persist', async () => {
+  it('is refused, never reported missing, while a node that is needed for a quorum is offline; deletions in that time persist', async () => {
     await putOnAll(node(1), 'with-others', LARGE);
     await putOnAll(node(1), 'deleted', LARGE);
     const taken = folders('with-others').slice(0, 2).map(away);
@@ -273,7 +273,7 @@ interface FormatFile {
   readonly xl: { this: string; sets: string[][] };
 }
 
-/** As the drive in the same place of another deployment has it. */
+/** Changes a format.json to that of the drive in the same slot of another deployment. */
 function makeForeign(value: FormatFile): void {
   value.id = randomUUID();
   const ids = new Map(value.xl.sets.flat().map((id) => [id, randomUUID()]));
@@ -290,7 +290,7 @@ describe('a drive in an unexpected state', () => {
     return JSON.stringify(value);
   };
 
-  it('S2, S5: one with a damaged, empty or foreign format.json is never written to, and returns to service once repaired', async () => {
+  it('with a damaged, empty or foreign format.json is never written to, and returns to service once repaired', async () => {
     const drives = [1, 2, 3];
     const right = drives.map((drive) => readFileSync(format(2, drive)));
     const wrong = [right[0]!.toString('latin1').replace('"this"', '"thiq"'), '', edited(2, 3, makeForeign)];
@@ -324,7 +324,7 @@ describe('a drive in an unexpected state', () => {
     );
   });
 
-  it('S5: one whose format.json is removed at run time regains its identity and missed writes, and keeps its objects', async () => {
+  it('whose format.json is removed at run time regains its identity and missed writes, and keeps its objects', async () => {
     const right = readFileSync(format(3, 1), 'utf8');
     await put(node(1), 'before-removal', LARGE);
     rmSync(format(3, 1));
@@ -341,7 +341,7 @@ describe('a drive in an unexpected state', () => {
     });
   });
 
-  it('one whose directory is inaccessible is skipped, and healed once it is accessible', async () => {
+  it('whose directory is inaccessible is skipped, and healed once it is accessible', async () => {
     const drive = node(4).drive(1);
     await node(4).stop();
     node(4).launch({ before: WITHOUT_ROOT_FILE_ACCESS });
@@ -367,7 +367,7 @@ describe('a drive in an unexpected state', () => {
     );
   });
 
-  it('S3, S4: drives of another deployment or size do not prevent their node from starting, and are not written to', async () => {
+  it('from another deployment or of another size does not prevent its node from starting, and is not written to', async () => {
     const right = [1, 2].map((drive) => readFileSync(format(1, drive)));
     await node(1).stop();
     writeFileSync(format(1, 1), edited(1, 1, makeForeign));
@@ -396,7 +396,7 @@ describe('a drive in an unexpected state', () => {
     );
   });
 
-  it('S1: drives that are swapped between two running nodes are served by their identity', async () => {
+  it('that was swapped with a drive of another running node is served in the slot of its identity', async () => {
     const [one, other, spare] = [node(1).drive(1), node(4).drive(2), join(cluster.root, 'spare')];
     const swap = (): void => {
       renameSync(one, spare);
@@ -415,7 +415,8 @@ describe('a drive in an unexpected state', () => {
         'every drive takes part',
         { details: () => cluster.output },
       );
-      // What was written before anybody looked again lies on the wrong drive, and is not taken for what it is not.
+      // Shards that were written before the swap was noticed are on the wrong drive, and must not be read as that
+      // drive's.
       for (const reader of cluster.nodes) expect((await get(reader, 'swapped')).equals(LARGE)).toBe(true);
       if (round === 'swapped')
         expect([readFileSync(format(4, 2), 'utf8'), readFileSync(format(1, 1), 'utf8')]).toEqual(ids);

@@ -1,6 +1,6 @@
 /**
- * What an operator of 2017 did to three machines with two drives each, one after another, and wrote down. The same here,
- * in one run of one cluster.
+ * Replays, in order and on one cluster, the experiments that an operator recorded in 2017 with three machines of two
+ * drives each.
  * @module-tag long
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
@@ -25,12 +25,12 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 const formatOf = (drive: string): string => readFileSync(join(drive, '.minio.sys', 'format.json'), 'utf8');
 const idOf = (drive: string): string => (JSON.parse(formatOf(drive)) as { xl: { this: string } }).xl.this;
 const isFormatted = (drive: string): boolean => existsSync(join(drive, '.minio.sys', 'format.json'));
-/** True where it is noted on the drive that another missed a change. */
+/** True if the drive's heal journal has an entry. */
 const hasNotes = (drive: string): boolean =>
   readdirSync(join(drive, '.minio.sys/mts'), { recursive: true, withFileTypes: true }).some(
     (entry) => !entry.isDirectory() && entry.parentPath.includes('/missed'),
   );
-/** Every node sees the same, and it is all there. */
+/** Checks that every node lists and serves all these objects. */
 async function expectAll(names: readonly string[], objects: readonly string[]): Promise<void> {
   for (const node of cluster.nodes) {
     if (!node.isRunning) continue;
@@ -153,7 +153,7 @@ describe('a cluster of three machines with two drives each', () => {
   it('recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one', async () => {
     const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
     const before = m1.drives.map(formatOf);
-    // Until then the second machine is no help to the first: what was written without it would be on the third alone.
+    // Wait for the heal. Until then, the objects that the second machine missed would exist only on the third.
     await until(
       () => !cluster.nodes.flatMap(({ drives }) => drives).some(hasNotes),
       'the second machine has what it missed',

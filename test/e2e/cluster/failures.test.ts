@@ -1,8 +1,5 @@
 // @module-tag long
-/**
- * What becomes of requests when nodes are killed, stopped or unresponsive. The rows are those of
- * docs/concepts/reliability.md.
- */
+/** Requests while nodes are killed, stopped or unresponsive. The cases are those of docs/concepts/reliability.md. */
 import { execFile } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -66,9 +63,9 @@ describe('a cluster of three machines with two drives each', () => {
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('P3: refuses all requests when one node of three is left, and resumes when a second returns', async () => {
+  it('refuses all requests when one node of three is left, and resumes when a second returns', async () => {
     await Promise.all([node(2).kill(), node(3).kill()]);
-    // The requests of the first moment too, all at once.
+    // Requests that are sent immediately after the loss must be refused too.
     const first = await Promise.all([
       outcomeOf(get(node(1), 'kept')),
       outcomeOf(put(node(1), 'x', 'x')),
@@ -91,7 +88,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(await text(node(2), 'small')).toBe('hello');
   });
 
-  it('K4, K5: loses no acknowledged write of a node that is killed, also right after its start', async () => {
+  it('loses no acknowledged write of a node that is killed, also right after its start', async () => {
     for (const isSettled of [false, true]) {
       await node(2).kill();
       await node(2).start();
@@ -109,7 +106,7 @@ describe('a cluster of three machines with two drives each', () => {
       isOver = true;
       await writing;
       for (const key of acknowledged) expect((await get(node(3), key)).length, key).toBe(300_000);
-      // The other two nodes have all of it: with another one away, half of the drives still decide.
+      // The other two nodes have every write, so half of the drives still suffice when another node is offline.
       await node(2).start();
     }
   });
@@ -138,14 +135,14 @@ describe('a cluster of three machines with two drives each', () => {
       for (const [key, round] of acknowledged.entries()) {
         const found = await text(one, `power-${key}`);
         const foundRound = Number(found.split(' ')[1]);
-        // What was under way may have come to its end.
+        // A write that was in flight may have completed.
         expect(foundRound, `power-${key} through node ${one.machine}`).toBeGreaterThanOrEqual(round);
         expect(found === bodyOf(key, foundRound), `power-${key} through node ${one.machine} is whole`).toBe(true);
       }
     }
   });
 
-  it('all nodes restart on a request to one, and each logs it', async () => {
+  it('restarts all nodes after a restart request to one node, and each node logs the restart', async () => {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       [MTS, 'admin', 'service', 'restart', '--json', 'local'],
@@ -158,7 +155,7 @@ describe('a cluster of three machines with two drives each', () => {
     for (const one of cluster.nodes) await one.waitForOutput(/restarting at an operator's request/);
   });
 
-  it('L1: overwrites an object that is being read without waiting, and the reader gets the complete old object', async () => {
+  it('overwrites an object that is being read without waiting, and the reader gets the complete old object', async () => {
     const old = Buffer.alloc(8_000_000, 1);
     await put(node(1), 'read', old);
     const { Body } = await node(2).client.send(new GetObjectCommand({ Bucket: 'test1', Key: 'read' }));
@@ -180,7 +177,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect((await get(node(2), 'read'))[0]).toBe(2);
   });
 
-  it('K1: an overwrite that is interrupted by a kill leaves the old object, and its temporary data is removed', async () => {
+  it('keeps the old object if an overwrite is interrupted by a kill, and removes the temporary data', async () => {
     await put(node(1), 'cut', LARGE);
     const upload = unfinishedPut(node(2), 'cut');
     const before = new Set([...tmpOf(node(1)), ...tmpOf(node(3))]);
@@ -189,7 +186,7 @@ describe('a cluster of three machines with two drives each', () => {
     await node(2).kill();
     await upload;
     expect((await get(node(1), 'cut')).equals(LARGE)).toBe(true);
-    // What was cut off while it was staged is recovered a minute later; see the tests of recovery.
+    // A write that was interrupted while it was staged is recovered a minute later. The recovery tests cover that.
     await until(() => written().length === 0, 'the other nodes have dropped the parts', {
       limitMs: 45_000,
       details: () => JSON.stringify(written()),
@@ -218,7 +215,7 @@ describe('a cluster of three machines with two drives each', () => {
     });
   });
 
-  it('L2: the lock of a writer that was killed is released', async () => {
+  it('releases the lock of a writer that was killed', async () => {
     await put(node(1), 'locked', 'old');
     // Many writers of one key keep its lock held by node 2 nearly all the time.
     let isOver = false;
@@ -269,7 +266,7 @@ describe('a cluster of four machines with one drive each', () => {
   afterEach(healthy);
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('Q1: returns a quorum error, never NoSuchKey, while the drives that hold an object are offline', async () => {
+  it('returns a quorum error, never NoSuchKey, while the drives that hold an object are offline', async () => {
     await node(1).kill();
     await put(node(2), 'without-1', 'hello');
     await put(node(2), 'large-without-1', LARGE);
@@ -277,7 +274,7 @@ describe('a cluster of four machines with one drive each', () => {
     await Promise.all([node(3).kill(), node(4).kill()]);
     for (const machine of [1, 2]) {
       const outcome = await outcomeOf(get(node(machine), 'without-1'));
-      // Brought to drive 1 from the notes of the others meanwhile, it can be read; otherwise nobody can know.
+      // The object is readable if the journal has healed drive 1 meanwhile. Otherwise the server cannot know its state.
       if (outcome.status === 200) expect(outcome.value?.toString()).toBe('hello');
       else expect(outcome.status, outcome.code).toBe(503);
     }
@@ -290,7 +287,7 @@ describe('a cluster of four machines with one drive each', () => {
     });
   });
 
-  it('K2, K3: finishes a write when one node is killed, and heals it on return; with two down, reads continue and writes are refused', async () => {
+  it('finishes a write when one node is killed, and heals that node on its return; with two nodes down, reads continue and writes are refused', async () => {
     await put(node(1), 'k3', LARGE);
     const writing = outcomeOf(put(node(1), 'k2', Buffer.alloc(20_000_000, 5)));
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -320,7 +317,7 @@ describe('a cluster of four machines with one drive each', () => {
     expect(await keys(node(2))).toContain('k3');
   });
 
-  it('K6: a bulk delete that is interrupted by a kill leaves each key in the same state on all nodes', async () => {
+  it('leaves each key in the same state on all nodes after a bulk delete is interrupted by a kill', async () => {
     const names = Array.from({ length: 160 }, (_, index) => `bulk-${String(index).padStart(3, '0')}`);
     for (let at = 0; at < names.length; at += 16)
       await Promise.all(names.slice(at, at + 16).map((name, index) => put(node((index % 4) + 1), name, name)));
@@ -342,12 +339,12 @@ describe('a cluster of four machines with one drive each', () => {
     }
     await node(2).start();
     expect(await left(node(2))).toEqual(remaining);
-    // What is done again is done to its end.
+    // Repeating the request deletes the remaining keys.
     expect((await removeAll(node(4), names)).Errors ?? []).toEqual([]);
     for (const one of cluster.nodes) expect(await left(one)).toEqual([]);
   });
 
-  it('K7: an upload whose completion is interrupted by a kill is either complete or can be completed by another node', async () => {
+  it('leaves an upload whose completion is interrupted by a kill either complete or completable by another node', async () => {
     for (const delayMs of [0, 5, 25]) {
       const key = `upload-${delayMs}`;
       const upload = await beginUpload(node(2), key, [Buffer.alloc(5 * 1024 * 1024, 1), Buffer.alloc(1000, 2)]);

@@ -1,4 +1,7 @@
-/** Three nodes with two request workers each: whoever is removed on one is refused by all, from the moment that the removal is answered. */
+/**
+ * Three nodes with two request workers each. Once the removal of a user is acknowledged, every process must refuse that
+ * user.
+ */
 import { Agent } from 'node:http';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
@@ -10,10 +13,10 @@ import { TestCluster, outcomeOf, type TestNode } from '../../support/cluster/har
 import { assumeRole } from '../../support/sites/site.js';
 import { until } from '../../support/wait.js';
 
-/** More than a node has workers: each request comes on a connection of its own, and none may be left out. */
+/** Each request uses a new connection, so more requests than workers reach every worker. */
 const REQUESTS = 8;
 
-/** What a node's processes answer somebody. */
+/** The responses of a node's processes to these credentials. */
 async function answers({ url }: TestNode, accessKeyId: string, secretAccessKey: string): Promise<Set<string>> {
   const client = new S3Client({
     endpoint: url,

@@ -86,7 +86,7 @@ describe('a node without its peers', () => {
   it('waits for the others, logs their names, and stops on a signal', async () => {
     const before = node(1).output.length;
     node(1).launch();
-    // One after the other where the first is found missing before the second was asked.
+    // The log names the nodes in separate lines if one is found missing before the other was contacted.
     const names = [2, 3].map((machine) => `${node(machine).host}:${cluster.port}`);
     const said = (): string[] =>
       node(1)

@@ -30,7 +30,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
   });
   afterAll(() => cluster[Symbol.asyncDispose]());
 
-  it('P1: one partitioned from three: it refuses all requests, and the others continue', async () => {
+  it('with one machine partitioned from the other three, that machine refuses all requests, and the others continue', async () => {
     for (const other of [2, 3, 4]) cluster.hosts.cut(1, other);
     const [alone, among] = await Promise.all([
       outcomeOf(put(node(1), 'p1', 'alone')),
@@ -63,7 +63,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     );
   });
 
-  it('P2: two partitioned from two: neither side writes or reports an object as missing', async () => {
+  it('with two machines partitioned from the other two, neither side writes or reports an object as missing', async () => {
     for (const a of [1, 2]) for (const b of [3, 4]) cluster.hosts.cut(a, b);
     const writes = await Promise.all(
       [1, 2, 3, 4].map((machine) => outcomeOf(put(node(machine), 'p2', String(machine)))),
@@ -86,7 +86,7 @@ describe.runIf(isRoot)('four machines with one drive each', () => {
     async (directions) => {
       if (directions === 'both directions') cluster.hosts.cut(1, 2);
       else cluster.hosts.silence(2, 1);
-      // Keys of its own: machines that bring each other what they missed of others' may hold the locks of those, and can't give them back.
+      // Use new keys. Nodes that are healing earlier keys may hold those locks, and cannot release them across the cut.
       const written = [1, 2, 3].map((machine) => `link in ${directions} ${machine}`);
       const writes = await Promise.all(written.map((key, i) => outcomeOf(put(node(i + 1), key, LARGE))));
       for (const { status, code } of writes) {

@@ -9,7 +9,7 @@ import { expect, it } from 'vitest';
 import { mtsOn, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 import { TestCluster } from '../../support/cluster/harness.js';
 
-it('shows only root what a waiting node waits for, and rebuilds format.json of the lost nodes from it', async () => {
+it('a node that waits for lost peers shows its state only to the root user, and the lost nodes rebuild format.json from it', async () => {
   await using cluster = await TestCluster.start({
     nodes: 3,
     drivesPerNode: 2,

@@ -1,5 +1,5 @@
 // @module-tag long
-/** What an administrator sets on one node counts on all, in each of their processes, from the moment that it is answered. */
+/** Once a change of settings is acknowledged on one node, it takes effect in every process of every node. */
 import { Agent, get } from 'node:http';
 import { expect, it } from 'vitest';
 
@@ -12,7 +12,7 @@ import { until } from '../../support/wait.js';
 /** More than a node has workers: each request comes on a connection of its own. */
 const REQUESTS = 8;
 
-/** Which origins a node's processes let read an answer. */
+/** The CORS origins that a node's processes allow. */
 async function originsOf({ url }: TestNode, origin: string): Promise<(string | undefined)[]> {
   const ask = (): Promise<string | undefined> =>
     new Promise((resolve, reject) => {

@@ -56,7 +56,7 @@ const requests = fc.record({
 describe.each([
   ['one process', {}],
   ['request workers and a trusted proxy', { MTS_REQUEST_WORKERS: '2', MTS_TRUSTED_PROXIES: '127.0.0.1' }],
-])('with %s', (_, env) => {
+])('on a server with %s,', (_, env) => {
   it.each([
     ['unconfigured credentials work only for programs and pages on this machine', UNSET],
     ['configured credentials work everywhere, even if they are the default ones', SET],

@@ -45,13 +45,16 @@ const isWatch = ({ options }: Case): boolean => options.has('watch');
 const sets = largerSets(SEED, scaled(40, 1000), 'small');
 const ofPairs = { mirror: pairs(SEED, 'mirror', !IS_SOAK), cp: pairs(SEED, 'cp', !IS_SOAK) };
 
-test.each(['mirror', 'cp'] as const)('every option of %s is classified, and meets every other', (command) => {
-  expect(unclassified(command)).toEqual([]);
-  for (const name of optionsOf(command)) {
-    const met = ofPairs[command].flatMap(({ options }) => (options.has(name) ? [...options] : []));
-    expect(new Set(met), name).toEqual(new Set(optionsOf(command)));
-  }
-});
+test.each(['mirror', 'cp'] as const)(
+  'every option of %s is classified, and is tested together with every other option',
+  (command) => {
+    expect(unclassified(command)).toEqual([]);
+    for (const name of optionsOf(command)) {
+      const met = ofPairs[command].flatMap(({ options }) => (options.has(name) ? [...options] : []));
+      expect(new Set(met), name).toEqual(new Set(optionsOf(command)));
+    }
+  },
+);
 
 test.each([
   ['pairs of options of mirror', ofPairs.mirror.filter((each) => !isWatch(each)), 1],
@@ -61,7 +64,7 @@ test.each([
   ['options with --watch', [...ofPairs.mirror, ...sets].filter(isWatch), WATCHES_PARALLEL],
   ['multipart files', largerSets(SEED, scaled(4, 40), 'large'), 1],
   ['more names than a page of a listing', largerSets(SEED, scaled(1, 12), 'many'), 1],
-])('%s keep the invariants', { timeout: 3_600_000 }, async (_name, cases, parallel) => {
+])('runs with %s copy and remove what the model predicts', { timeout: 3_600_000 }, async (_name, cases, parallel) => {
   const failures = await failuresOf(cases, parallel);
   expect(failures.length, failures).toBe(0);
 });

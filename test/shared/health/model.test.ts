@@ -139,7 +139,7 @@ describe('the health of a cluster', () => {
     expect([health, sets[0]?.readFailuresLeft, sets[0]?.writeFailuresLeft]).toEqual(['degraded', 1, 0]);
   });
 
-  it('is writable if one of two pools is full, but not if one is read-only', () => {
+  it('allows writes if one of two pools is full, but not if one is read-only', () => {
     expect(clusterHealth(refusing('full'))).toMatchObject({ health: 'no-writes', isOutOfSpace: true });
     expect(clusterHealth(withSecondPool(refusing('full')))).toMatchObject({ health: 'degraded', canWrite: true });
     expect(clusterHealth(withSecondPool(refusing('read-only')))).toMatchObject({ canWrite: false, canRead: true });

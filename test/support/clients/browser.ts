@@ -23,7 +23,7 @@ interface Barrier {
   readonly nodes: readonly { readonly html: string }[];
 }
 
-/** Without what Chromium asks its makers for. */
+/** Flags that keep Chromium from contacting Google's services. */
 const ALONE = ['--disable-quic', '--disable-background-networking', '--disable-component-update', '--disable-sync'];
 
 /** Prefers Chromium's headless shell, which needs half the CPU time. Only the complete browser has a PDF viewer. */
@@ -43,7 +43,7 @@ export function openBrowser({ isComplete = false } = {}): Promise<Browser> {
   return chromium.launch({ executablePath, args: ALONE });
 }
 
-/** Opens the console. The page fails the test where a script of it does. */
+/** Opens the console. An uncaught error in the page's scripts fails the test. */
 export async function openConsole(
   browser: Browser,
   url: string,
@@ -68,7 +68,9 @@ export async function logIn(page: Page, { accessKey, secretKey }: Omit<Keys, 'ur
   await page.getByRole('navigation', { name: 'Main menu' }).waitFor();
 }
 
-/** What it costs the processor, however busy that is with others, until somebody can log in who has nothing of the console yet. */
+/**
+ * The CPU time that a first visit takes until the login form is usable. Other load on the machine does not affect it.
+ */
 export async function firstLoadMs(browser: Browser, url: string): Promise<number> {
   const page = await browser.newPage({ viewport: PHONE });
   const session = await page.context().newCDPSession(page);
@@ -80,13 +82,13 @@ export async function firstLoadMs(browser: Browser, url: string): Promise<number
   return ms;
 }
 
-/** How long a page has had a processor since it was asked to count. */
+/** The CPU time that the page has used since measuring began. */
 export async function pageMs(session: CDPSession): Promise<number> {
   const { metrics } = await session.send('Performance.getMetrics');
   return 1000 * (metrics.find(({ name }) => name === 'TaskDuration')?.value ?? Number.NaN);
 }
 
-/** What keeps people from using the view, as far as a program can tell. */
+/** The accessibility violations that an automated check finds in the view. */
 export async function barriers(page: Page): Promise<string[]> {
   await page.evaluate(axe.source);
   const { violations } = await page.evaluate<{ readonly violations: readonly Barrier[] }>('axe.run()');

@@ -108,7 +108,7 @@ export class Harness implements AsyncDisposable {
     await this.s3.put('bkt', key, Buffer.from(content), { headers });
   }
 
-  /** Lines in the files that remember transfers under way: one each, and one for each finished part. */
+  /** The lines in the session files of unfinished transfers: one for each transfer, and one for each finished part. */
   sessionLines(): number {
     const folder = join(this.configDir, 'transfers');
     if (!existsSync(folder)) return 0;

@@ -1,4 +1,4 @@
-/** What somebody works with: a mouse, or the keys alone. */
+/** Ways to operate the console: with a mouse, or with the keyboard alone. */
 import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 
@@ -13,13 +13,13 @@ export const mouse: InputMethod = {
   write: (field, text) => field.fill(text),
 };
 
-/** No view has so many stops. */
+/** More tab stops than any view has. */
 const STOPS_MAX = 150;
 
 const hasFocus = async (control: Locator): Promise<boolean> =>
   (await control.and(control.page().locator(':focus')).count()) > 0;
 
-/** Goes on by Tab until it is there. */
+/** Presses Tab until the control has the focus. */
 async function reach(control: Locator): Promise<void> {
   await control.waitFor();
   const passed: string[] = [];
@@ -31,7 +31,7 @@ async function reach(control: Locator): Promise<void> {
   }
 }
 
-/** A list is one stop; the arrows move in it. */
+/** A list is one tab stop, and the arrow keys move within it. */
 async function reachRow(row: Locator): Promise<void> {
   const page = row.page();
   const list = row.locator('xpath=ancestor::*[@role="grid"]');

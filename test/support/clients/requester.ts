@@ -31,7 +31,7 @@ export interface RequestSpec {
   readonly unlisted?: string;
   /** Changes the finished Authorization value. */
   readonly tamper?: (authorization: string) => string;
-  /** What the client joins to one space in what it signs; runs of spaces where not given. */
+  /** The whitespace in header values that the client collapses to one space for signing. Default: runs of spaces. */
   readonly joined?: RegExp;
 }
 
@@ -137,7 +137,7 @@ export interface ChunkPlan {
   readonly corruptTrailer?: boolean;
 }
 
-/** An aws-chunked body that goes on from a signed request. */
+/** An aws-chunked body whose signatures continue from that of the request. */
 export function encodeChunks(seed: Signed, plan: ChunkPlan): Buffer {
   let previous = seed.signature;
   const out: Buffer[] = [];

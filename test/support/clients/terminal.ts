@@ -10,7 +10,9 @@ let count = 0;
 export interface TerminalOptions {
   readonly columns: number;
   readonly rows: number;
-  /** All that the program finds in its environment beside PATH, HOME and a UTF-8 locale: tests may run where CI is set. */
+  /**
+   * The program's whole environment, apart from PATH, HOME and a UTF-8 locale. Variables such as CI are not inherited.
+   */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -76,7 +78,10 @@ export class Terminal implements Disposable {
     process.kill(Number(readFileSync(`/proc/${shell}/task/${shell}/children`, 'utf8').trim().split(' ')[0]), signal);
   }
 
-  /** Waits until one screen matches all patterns; gives it. What is looked for later may be missing: a screen can be caught half drawn. */
+  /**
+   * Waits until one screen matches all patterns, and returns it. That screen may be half drawn, so pass every pattern
+   * that the test needs.
+   */
   async shows(wanted: RegExp | readonly RegExp[], limitMs = WAIT_MS): Promise<string> {
     const patterns = [wanted].flat();
     const deadline = Date.now() + limitMs;

@@ -1,4 +1,4 @@
-/** A browser without its window: it keeps its cookie, and says where its requests come from. */
+/** A minimal HTTP client for the console, which keeps its cookie and sends an Origin header as a browser does. */
 
 interface RequestOptions {
   readonly method?: string;

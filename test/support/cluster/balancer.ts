@@ -1,4 +1,7 @@
-/** nginx in front of the nodes of a test cluster, with the configuration that is shipped: only addresses and waits are put in. */
+/**
+ * nginx in front of the nodes of a test cluster, with the shipped configuration. Only addresses and timeouts are
+ * replaced.
+ */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -14,17 +17,17 @@ const NGINX = existsSync('/usr/sbin/nginx') ? '/usr/sbin/nginx' : 'nginx';
 export interface BalancerOptions {
   /** `host:port` of each node. */
   readonly nodes: readonly string[];
-  /** In place of the ten seconds for which a node that failed is left out. */
+  /** Replaces the ten seconds for which nginx skips a node that has failed. */
   readonly leftOutSeconds?: number;
-  /** In place of the 15 seconds that a node has to begin its answer to a read. */
+  /** Replaces the 15 seconds that a node has to begin its response to a read. */
   readonly readSeconds?: number;
 }
 
-/** A request that it passed on. */
+/** A request that nginx has forwarded. */
 interface Passed {
   readonly method: string;
   readonly status: number;
-  /** Nodes that were asked, one after another, and what they answered; nginx's own word where they did not. */
+  /** The nodes that were tried, in order, and their statuses. If a node did not respond, the status is nginx's own. */
   readonly nodes: readonly string[];
   readonly statuses: readonly string[];
 }
@@ -53,7 +56,7 @@ export class Balancer implements AsyncDisposable {
     return balancer;
   }
 
-  /** `nginx -t`; throws with its words. */
+  /** Runs `nginx -t`, and throws with its output if it fails. */
   check(): void {
     execFileSync(NGINX, ['-t', ...this.#words], { stdio: 'pipe', encoding: 'utf8' });
   }
@@ -111,7 +114,7 @@ function siteConfig({ nodes, leftOutSeconds, readSeconds }: BalancerOptions, add
   return text;
 }
 
-/** What the main file of a distribution has, as far as it matters, with everything it writes in a folder of the test. */
+/** The relevant parts of a distribution's nginx.conf, with all written files in the test's folder. */
 function mainConfig(folder: string): string {
   const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
     (name) => `  ${name}_temp_path ${folder}/${name};`,

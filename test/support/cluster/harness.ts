@@ -1,4 +1,4 @@
-/** A cluster of real `mts server` processes, whose machines and drives can be treated badly. */
+/** A cluster of real `mts server` processes, with fault injection for its machines and drives. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';
@@ -22,11 +22,11 @@ export interface ClusterOptions {
   /** Only for namespaces, where no other test listens. Default: a reserved port. */
   readonly port?: number;
   readonly env?: Readonly<Record<string, string>>;
-  /** Everything over TLS: requests, and what nodes say to each other. */
+  /** Uses TLS for client requests and between nodes. */
   readonly isTls?: boolean;
   /** True if the test calls `setClock`. */
   readonly setsClocks?: boolean;
-  /** Path of a MinIO binary, whose servers these are then. */
+  /** The path of a MinIO binary to run instead of mts. */
   readonly minio?: string;
   /** Default: `WAIT_MS`. */
   readonly startLimitMs?: number;
@@ -79,7 +79,7 @@ export class TestCluster implements AsyncDisposable {
     try {
       await cluster.startAll();
     } catch (error) {
-      // Nobody else has it yet, to end its processes.
+      // The caller has no reference to the cluster yet, so end its processes here.
       await cluster[Symbol.asyncDispose]();
       throw error;
     }
@@ -111,7 +111,7 @@ export class TestCluster implements AsyncDisposable {
     return this.nodes[machine - 1]!;
   }
 
-  /** The same on every node, as an operator of 2017 would have typed it: machine by machine. */
+  /** The drive arguments, which are the same on every node. They list the drives machine by machine, without ranges. */
   get args(): string[] {
     return this.nodes.flatMap((node) => node.drives.map((path) => `${this.scheme}://${node.host}:${this.port}${path}`));
   }
@@ -160,7 +160,7 @@ export class TestNode {
     return `${this.cluster.scheme}://${this.host}:${this.cluster.port}`;
   }
 
-  /** What it printed so far, both streams, all its lives. */
+  /** The output of all its runs so far, both streams. */
   get output(): string {
     return this.#output;
   }
@@ -222,7 +222,7 @@ export class TestNode {
     this.#child = child;
   }
 
-  /** Serves S3, with as many drives as can be read. */
+  /** Waits until the node serves S3 with enough drives for reads. */
   async ready(limitMs = WAIT_MS): Promise<void> {
     await until(
       async () => {
@@ -258,8 +258,8 @@ export class TestNode {
   }
 
   /**
-   * Waits until it sees the drives of all other nodes. Before maintenance, a node says whether those suffice to write, and
-   * in clusters of this size they just do.
+   * Waits until this node sees the drives of all other nodes. It uses the maintenance probe, which in clusters of this
+   * size passes only if all other drives are online.
    */
   seesOthers(limitMs = WAIT_MS): Promise<true> {
     return until(
@@ -269,7 +269,7 @@ export class TestNode {
     );
   }
 
-  /** Runs a command that knows this node as `local`; gives what it said where it failed. */
+  /** Runs a command with this node as the alias `local`. Returns the command's output if it failed. */
   mts(...words: string[]): Promise<string | undefined> {
     const env = { ...process.env, MC_HOST_local: this.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
     return new Promise((resolve) =>
@@ -277,7 +277,7 @@ export class TestNode {
     );
   }
 
-  /** What an operator looks at before the next node's turn. */
+  /** The check that an operator makes before restarting the next node. */
   async isHealthy(): Promise<boolean> {
     return (await this.mts('cluster', 'status', 'local')) === undefined;
   }
@@ -302,7 +302,7 @@ export class TestNode {
     return gone;
   }
 
-  /** As a machine that loses its power, but for its drives' memory. */
+  /** Kills the process. Unlike a power failure, this keeps data that was not synced. */
   kill(): Promise<number | null> {
     return this.end('SIGKILL');
   }

@@ -10,9 +10,9 @@ export interface Hosts {
   address(machine: number): string;
   /** Words before a command that make it run on the machine. */
   on(machine: number): readonly string[];
-  /** Whatever one sends to the other vanishes, both ways, and neither is notified. */
+  /** Silently drops all packets between two machines, in both directions. */
   cut(a: number, b: number): void;
-  /** The same in one direction: the other is still heard. */
+  /** Silently drops the packets in one direction only. */
   silence(from: number, to: number): void;
   reconnect(): void;
   close(): void;
@@ -48,7 +48,7 @@ const NOBODY = '02:00:00:00:00:01';
 
 const ip = (...words: string[]): void => void execFileSync('ip', words, { stdio: ['ignore', 'ignore', 'pipe'] });
 
-/** Needs root. Names are drawn, so that several runs on one machine do not meet. */
+/** Needs root. The namespaces get random names, so that concurrent runs on one machine do not collide. */
 export class NamespaceHosts implements Hosts {
   readonly #name: string;
   readonly #network: string;
@@ -88,7 +88,9 @@ export class NamespaceHosts implements Hosts {
     this.silence(b, a);
   }
 
-  /** It sends to a network card that nobody has. A blackhole route would tell it at once that there is no way. */
+  /**
+   * Sends the packets to a MAC address that does not exist. A blackhole route would give the sender an immediate error.
+   */
   silence(from: number, to: number): void {
     ip(
       '-n',

@@ -1,4 +1,4 @@
-/** Short words for what the tests of a cluster ask its nodes. */
+/** Helpers for the S3 requests that cluster tests send to nodes. */
 import {
   CompleteMultipartUploadCommand,
   CreateBucketCommand,
@@ -21,7 +21,7 @@ import type { TestNode } from './harness.js';
 
 type Node = Pick<TestNode, 'client'>;
 
-/** Larger than what is kept inside metadata. */
+/** Too large to be stored inline. */
 export const LARGE = randomBytes(1_500_000);
 
 export const makeBucket = (node: Node, name: string) => node.client.send(new CreateBucketCommand({ Bucket: name }));
@@ -47,7 +47,7 @@ export async function keys(node: Node, bucket = 'test1'): Promise<string[]> {
   return ((await node.client.send(new ListObjectsV2Command({ Bucket: bucket }))).Contents ?? []).map(({ Key }) => Key!);
 }
 
-/** An upload in parts that is there but for its completion, which any node can be asked for. */
+/** Uploads all parts of a multipart upload, which any node can then complete. */
 export async function beginUpload(node: Node, key: string, bodies: readonly Buffer[], bucket = 'test1') {
   const { UploadId } = await node.client.send(new CreateMultipartUploadCommand({ Bucket: bucket, Key: key }));
   const Parts = await Promise.all(

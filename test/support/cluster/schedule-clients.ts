@@ -1,4 +1,6 @@
-/** Clients of a cluster that is treated badly: each asks any node for this and that, one thing after another, and keeps a record. */
+/**
+ * The clients of a fault schedule. Each sends random requests to random nodes, one at a time, and records the results.
+ */
 import { createHash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
@@ -17,7 +19,7 @@ import type { TestNode } from './harness.js';
 
 /** Sizes of objects: inline, in part files, of several stripes. */
 const SIZES = [11, 3000, 60_000, 300_000, 700_000, 1_500_000] as const;
-/** What a client hears of a node that is killed, or that cannot be reached. */
+/** The errors that a client gets from a node that is killed or unreachable. */
 const BROKEN = new Set([
   'ECONNRESET',
   'ECONNREFUSED',
@@ -43,12 +45,12 @@ interface S3Error {
 
 export class ScheduleClients {
   readonly history = new History();
-  /** Bytes by etag, of all that was ever sent. */
+  /** Every content that was ever sent, by ETag. */
   readonly contents = new Map<string, Uint8Array>();
-  /** Answers that are wrong whatever the order: bytes that nobody wrote, and errors that must not be. */
+  /** Responses that are wrong in any order of operations: bytes that no client wrote, and forbidden errors. */
   readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
-  /** Version ids that puts were answered with. */
+  /** The version IDs that PUTs have returned. */
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
   /** Set while nodes stop only if the maintenance probe allows it: the others must then serve every request. */
   keepsQuorum = false;
@@ -63,7 +65,7 @@ export class ScheduleClients {
     readonly seed: number,
   ) {}
 
-  /** One client, until the faults are over. All keys are read; those that are `changed` are. */
+  /** Runs one client until the faults end. It reads all keys, and writes only those in `changed`. */
   async run(
     chance: Chance,
     { isOver, changed }: { readonly isOver: () => boolean; readonly changed: readonly string[] },
@@ -118,7 +120,7 @@ export class ScheduleClients {
     });
   }
 
-  /** In one part: what is of interest are its files, which lie elsewhere until it is completed. */
+  /** One part is enough: what matters is that its files are stored elsewhere until the upload is completed. */
   async putInParts(
     node: TestNode,
     other: TestNode,
@@ -262,7 +264,7 @@ export class ScheduleClients {
     }
   }
 
-  /** Gives the etag, undefined where there is no object, false where there was no answer. */
+  /** Returns the ETag, undefined if there is no object, or false if there was no response. */
   async read(
     node: TestNode,
     bucket: BucketUnderTest,

@@ -1,4 +1,7 @@
-/** What befalls a running cluster, planned from a seed: processes killed, stopped or standing still, a drive away and back or lost, drives swapped, rotten bits, clocks that jump. */
+/**
+ * Seeded faults for a running cluster: killed, stopped or frozen processes, drives that go offline, are lost or are
+ * swapped, bitrot, and clock jumps.
+ */
 import { closeSync, existsSync, fstatSync, openSync, readSync, readdirSync, renameSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -36,13 +39,15 @@ export function objectFiles(folder: string): string[] {
 
 export class ScheduleFaults {
   readonly counts = new Map<FaultKind, number>();
-  /** The drive that may lose data that was just acknowledged: one more loss is what every acknowledged write can bear. */
+  /**
+   * The only drive that may lose freshly acknowledged data, because every acknowledged write tolerates one more loss.
+   */
   readonly victim: string;
-  /** Drives on which objects that all drives have may rot: as many as the parity, the victim among them. */
+  /** The drives that may get bitrot in objects that all drives have: as many as the parity, including the victim. */
   readonly #rotting: readonly string[];
-  /** Where the folder of a drive is that is in another's place. */
+  /** The current directory of each drive that was swapped. */
   readonly #swapped = new Map<string, string>();
-  /** Nodes of which a drive is not in its place. */
+  /** The nodes that have a drive out of place. */
   readonly #unsettled = new Set<TestNode>();
   readonly #plan: readonly Fault[];
   readonly #under: Promise<void>[] = [];
@@ -70,7 +75,7 @@ export class ScheduleFaults {
     this.#plan = this.#planned();
   }
 
-  /** Strikes by the plan; resolves when all faults have begun. */
+  /** Injects the planned faults. Resolves when all have begun. */
   async run(): Promise<void> {
     const startMs = performance.now();
     for (const fault of this.#plan) {
@@ -80,7 +85,7 @@ export class ScheduleFaults {
     }
   }
 
-  /** Everything is well again from now on. */
+  /** Ends all faults. */
   async end(): Promise<void> {
     this.#isOver = true;
     await Promise.all(this.#under);
@@ -171,7 +176,7 @@ export class ScheduleFaults {
     return this.#swapped.get(drive) ?? drive;
   }
 
-  /** One of these at a time for each node. */
+  /** Allows only one move of drives at a time on each node. */
   async #moved(node: TestNode, move: () => Promise<void>): Promise<void> {
     if (this.#unsettled.has(node)) return;
     this.#unsettled.add(node);
@@ -179,7 +184,7 @@ export class ScheduleFaults {
     this.#unsettled.delete(node);
   }
 
-  /** Two disks of a machine are pulled out, and each put into the other's bay; somebody notices after a while. */
+  /** Swaps two disks of a machine, and swaps them back after a while. */
   async #swap({ drives }: TestNode, downMs: number): Promise<void> {
     const [one, other] = drives as [string, string];
     const exchange = (): void => {
@@ -195,7 +200,10 @@ export class ScheduleFaults {
     });
   }
 
-  /** Put back as it was, unless its server has made a new drive in its place meanwhile: what that one took would be lost with it. */
+  /**
+   * Moves a drive away, and later back. It stays away if the server has created a new drive at its path meanwhile,
+   * because the new drive's data would be lost.
+   */
   async #rename(downMs: number): Promise<void> {
     const away = `${this.victim}-away`;
     if (existsSync(away) || !existsSync(this.victim)) return;

@@ -1,4 +1,4 @@
-/** One schedule of faults for a running cluster, from a seed: it is used, suffers, recovers, and its drives are looked at. */
+/** One seeded fault schedule on a running cluster: load with faults, recovery, and an inspection of the drives. */
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,7 +24,7 @@ const KEPT = [
   ['kept/parts', 700_000],
   ['kept/stripes', 1_500_000],
 ] as const;
-/** After the faults: everything can be read, and all that drives missed has been brought to them. */
+/** After the faults, everything must be readable, and then all missed writes healed, within these times. */
 const READABLE_MS = 15_000;
 const HEALED_MS = 120_000;
 
@@ -136,7 +136,7 @@ async function conclude(
     const said = await deepHeal(cluster, name);
     if (said !== '') found.push(`the heal of ${name} says: ${said}`);
   }
-  // Whatever was open is decided now: every node sees the same.
+  // Every unacknowledged change is decided by now, so all nodes must return the same.
   const last = clients.history.operations.length;
   for (const { machine } of cluster.nodes) await readAll(clients, machine);
   const seen = new Map<string, Set<string>>();
@@ -146,7 +146,7 @@ async function conclude(
   for (const [key, values] of seen)
     if (values.size > 1) found.push(`nodes see different objects ${key} after the heal: ${[...values].join(', ')}`);
   const inspected = { disks, contents: clients.contents, buckets: clients.buckets, keys: clients.keys, victim };
-  // What a read sees to may still be under way.
+  // Heals that the reads have triggered may still be running.
   if (!(await becomes(() => inspect(inspected).length === 0, 10_000))) found.push(...inspect(inspected));
   return found;
 }
@@ -162,7 +162,7 @@ function readAll(clients: ScheduleClients, machine: number): Promise<boolean[]> 
   );
 }
 
-/** Work under way, and notes of what drives missed. */
+/** Unfinished writes and heal journal entries on the drive. */
 function leftOn({ path }: InspectedDisk): string[] {
   const below = (folder: string, pattern: RegExp): string[] => {
     let names: string[] = [];
@@ -183,7 +183,7 @@ function leftOn({ path }: InspectedDisk): string[] {
   ];
 }
 
-/** Every byte of every drive is looked at. Gives what was said, nothing where all went well. */
+/** Runs a deep heal. Returns its complaints, if any. */
 function deepHeal(cluster: TestCluster, bucket: string): Promise<string> {
   const env = { ...process.env, MC_HOST_local: cluster.node(1).url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
   return new Promise((resolve) => {
@@ -196,7 +196,7 @@ function deepHeal(cluster: TestCluster, bucket: string): Promise<string> {
   });
 }
 
-/** A drive's folder as the inspection wants it. */
+/** A drive's directory in the form that `inspect` takes. */
 function diskOf(path: string): InspectedDisk {
   return {
     path,

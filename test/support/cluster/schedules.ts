@@ -5,7 +5,7 @@
 import { TestCluster } from './harness.js';
 import { runSchedule } from './schedule.js';
 
-/** A cluster lives through so many; then its drives are thrown away. */
+/** The number of schedules that run on one cluster before its drives are discarded. */
 const PER_CLUSTER = 10;
 
 const [first = 1, count = 1] = process.argv.slice(2).map(Number);
@@ -39,7 +39,7 @@ console.log(
 );
 process.exit(failed.length === 0 ? 0 : 1);
 
-/** Refusals are what schedules are about. */
+/** The servers' log lines, without the refusals that faults are expected to cause. */
 function saidBy({ output }: TestCluster): string {
   return output
     .split('\n')

@@ -1,6 +1,6 @@
 /**
- * What every codec of the format room holds to: values come back from their bytes, and bytes that nobody vouches for are
- * read or refused with a StorageError, quickly, whatever they are.
+ * The contract of every codec of the drive format: values round-trip, and any untrusted bytes are quickly either
+ * decoded or refused with a StorageError.
  */
 import { expect, it } from 'vitest';
 import { StorageError } from '../../../src/shared/base/index.js';

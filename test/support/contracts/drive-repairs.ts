@@ -1,4 +1,4 @@
-/** What drives offer to healing: bitrot checks, data moved aside, and notes of what others missed. */
+/** The drive calls that healing uses: bitrot checks, moving data aside, and the journal of missed writes. */
 import { describe, expect, it } from 'vitest';
 
 import type { Drive } from '../../../src/engine/drive/index.js';

@@ -33,7 +33,7 @@ import { describeSpace } from './drive-space.js';
 import { describeWalks } from './drive-walks.js';
 import { WAIT_MS } from '../wait.js';
 
-/** A drive on an empty root, formatted for nobody; used by one test after the other. */
+/** A drive on an empty, unformatted root. The tests use it one after the other. */
 interface DriveUnderTest {
   readonly drive: Drive;
   close(): Promise<void>;

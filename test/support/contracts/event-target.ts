@@ -99,7 +99,7 @@ const unacceptable = (record: EventRecord): EventRecord => ({
 
 const KEYS = ['a b+c.txt', 'd/é%2F.txt', "it's (1)*!.txt"];
 
-/** By object: the numbers of its changes, each once, as they came first. */
+/** For each object, the numbers of its changes in the order of their first arrival. */
 function orderOf(records: readonly EventRecord[]): Record<string, number[]> {
   const order: Record<string, number[]> = {};
   for (const { s3 } of records) {

@@ -1,5 +1,5 @@
 /**
- * What every body of the erasure code must do, whatever it is made of. `expected` computes the same another way.
+ * The contract of every implementation (body) of the erasure code. `expected` computes the same results independently.
  */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** What the targets hold to that keep a row for each object (format `namespace`), tried with their real services. */
+/** The contract of the targets that keep one row per object (format `namespace`), tested with their real services. */
 import { describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../../src/server/events/index.js';

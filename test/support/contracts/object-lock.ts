@@ -1,4 +1,4 @@
-/** What every ObjectStore must do about object lock, whoever asks and by whatever way. */
+/** The object lock rules that every ObjectStore must enforce, for any caller and any operation. */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
 import { StorageError } from '../../../src/shared/base/index.js';

@@ -1,4 +1,4 @@
-/** Answers as a real server of RELEASE.2025-10-15 gives them, for a cluster of three nodes with two drives each. */
+/** Admin responses of MinIO RELEASE.2025-10-15 for a cluster of three nodes with two drives each. */
 import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive } from '../../../src/shared/client/admin/types.js';
 
 export const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
@@ -22,7 +22,7 @@ export function wireDrive(index: number, more: Partial<WireDrive> = {}): WireDri
   };
 }
 
-/** @param changes by index of the drive, over the healthy answer */
+/** @param changes by drive index, the fields that differ from the healthy response */
 export function cluster(
   changes: Readonly<Record<number, Partial<WireDrive>>> = {},
   offlineNodes: readonly number[] = [],

@@ -13,7 +13,7 @@ export { NOW_MS };
 export interface Given {
   readonly columns?: number;
   readonly rows?: number;
-  /** By index of the drive, over the healthy answer. */
+  /** By drive index, the fields that differ from the healthy response. */
   readonly drives?: Readonly<Record<number, Partial<WireDrive>>>;
   readonly offlineNodes?: readonly number[];
   readonly value?: Partial<DashboardValue>;

@@ -1,4 +1,4 @@
-/** An HTTP server that answers what a test says and remembers what it was asked. */
+/** An HTTP server that sends scripted responses and records its requests. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';

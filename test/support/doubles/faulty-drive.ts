@@ -1,6 +1,4 @@
-/**
- * A drive that does as another does, until it is told to misbehave: fail, be slow, hang, flip bits, forget the end.
- */
+/** A wrapper around a drive that injects faults on request: errors, delays, hangs, flipped bits and truncated reads. */
 import { StorageError, totalLength, type DriveErrorCode } from '../../../src/shared/base/index.js';
 import { FrameTargets } from '../../../src/engine/drive/frame.js';
 import type {
@@ -74,7 +72,7 @@ type Fault =
 interface Rule {
   readonly call: FaultyCall | 'every';
   readonly fault: Fault;
-  /** Counted from the moment the rule was given; undefined: each. */
+  /** Which call misbehaves, counted from when the rule was added. Undefined for every call. */
   readonly nth: number | undefined;
   seen: number;
 }
@@ -97,7 +95,7 @@ export class FaultyDrive implements Drive {
     return this;
   }
 
-  /** Forgets all rules and lets go of what hangs. */
+  /** Removes all rules, and resumes the calls that hang. */
   behave(): void {
     this.#rules = [];
     this.#state = undefined;
@@ -110,7 +108,7 @@ export class FaultyDrive implements Drive {
     this.#released = new Promise((resolve) => (this.#release = resolve));
   }
 
-  /** Claims to be in a state; undefined: the one of the drive below. */
+  /** Reports this state. Undefined restores the state of the wrapped drive. */
   pretend(state: DriveState | undefined): void {
     this.#state = state;
   }

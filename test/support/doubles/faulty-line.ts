@@ -1,11 +1,11 @@
-/** A line between two nodes that a test can cut, slow down and black out. */
+/** A connection between two nodes that a test can cut, slow down, or make drop all data. */
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 
 export interface FaultyLine {
   readonly port: number;
   /** Bytes per direction until the line breaks; Infinity for never. Counts anew for each connection. */
   cutAfterBytes: number;
-  /** Takes everything and passes nothing on. */
+  /** Accepts all data and forwards none. */
   isBlack: boolean;
   delayMs: number;
   /** What the dialing side sent, all connections after each other. */

@@ -1,4 +1,6 @@
-/** A KES server in miniature: answers as real ones do (KES of May 2025), with keys in memory and one client that it knows. */
+/**
+ * A minimal KES server that responds like the KES release of May 2025. It keeps keys in memory and knows one client.
+ */
 import { createCipheriv, createDecipheriv, createHash, randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:https';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -8,7 +10,7 @@ import type { TLSSocket } from 'node:tls';
 import { one } from '../fixtures/test-certificates.js';
 import { reservePort } from '../ports.js';
 
-/** An API key, and the name by which policies know who has it: both as `kes identity new` shows them. */
+/** An API key and the identity by which policies refer to it, as `kes identity new` prints them. */
 export const API_KEY = 'kes:v1:AJkhk0Za96mYPlcAyZjx8wMMwKfYa7nV1QAqtf9aTPP6';
 export const IDENTITY = 'd6e766b7ba67f19e0cf6873d375f6036f4509424e83d316586a14bb528d81fd0';
 
@@ -23,9 +25,9 @@ export class KesServer implements AsyncDisposable {
   /** Calls that the policy of the client forbids. */
   readonly denied = new Set<string>();
   readonly identities = new Set([IDENTITY]);
-  /** Answers nobody, and keeps connections open. */
+  /** Sends no responses, and keeps connections open. */
   isHanging = false;
-  /** Closes the connection that brings the next question. */
+  /** Closes the connection of the next request. */
   breaksNext = false;
   readonly #port: number;
   #server: Server | undefined;
@@ -45,7 +47,7 @@ export class KesServer implements AsyncDisposable {
     return `https://127.0.0.1:${this.#port}`;
   }
 
-  /** On the port that it had. */
+  /** Starts the server, on its previous port if it had one. */
   async start(): Promise<void> {
     const options = { ...one, requestCert: true, rejectUnauthorized: false };
     const server = createServer(options, (request, response) => void this.#answer(request, response));

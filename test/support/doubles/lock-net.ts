@@ -17,7 +17,7 @@ export class LockNode {
   readonly table: LockTable;
   readonly group: LockGroup;
   isAlive = true;
-  /** Milliseconds that this node's clock is ahead of the others': it stood still for so long while they went on. */
+  /** How many milliseconds this node's clock has jumped, as after a pause of its process. */
   jumpMs = 0;
 
   constructor(
@@ -86,7 +86,7 @@ export class LockNet {
   }
 }
 
-/** One node's way to another's table: messages keep their order. */
+/** One node's connection to the lock table of another. Messages keep their order. */
 class Link implements LockVoter {
   #lastMs = 0;
 
@@ -113,7 +113,7 @@ class Link implements LockVoter {
       const late = setTimeout(() => reject(new Error('no answer')), deadlineMs);
       const arriveMs = Math.max(performance.now() + this.net.latencyMs(), this.#lastMs);
       this.#lastMs = arriveMs;
-      // The process that is addressed: what was on its way to one that died does not reach the next.
+      // Bind the message to the current process, so that a message for a killed process does not reach its successor.
       const target = this.net.nodes.get(this.node);
       setTimeout(() => {
         if (!this.#isOpen(target)) return;

@@ -8,7 +8,7 @@ export class ManualClock implements Clock {
 
   constructor(private readonly startMs = Date.UTC(2026, 0, 1)) {}
 
-  /** What a clock would say that is never set. */
+  /** The true time, without the offset of `setOff`. */
   get rightMs(): number {
     return this.startMs + this.#passedMs;
   }

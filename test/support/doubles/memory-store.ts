@@ -55,7 +55,7 @@ export class MemoryStore implements store.ObjectStore {
   constructor(private readonly nowMs: () => number = Date.now) {}
   #lastNs = 1_767_225_600_000_000_000n;
   #count = 0;
-  /** Writes follow each other, for what their conditions saw must still be so. */
+  /** Writes are serialized, so that a precondition still holds when its write is applied. */
   #writes: Promise<unknown> = Promise.resolve();
 
   #write<T>(work: () => Promise<T>): Promise<T> {
@@ -155,7 +155,7 @@ export class MemoryStore implements store.ObjectStore {
         async *read(range?: store.ByteRange) {
           await Promise.resolve();
           const end = range ? range.start + range.length : bytes.length;
-          // One buffer, overwritten for each piece: readers that hold on to it are found out.
+          // Reuse one buffer for all pieces, which exposes readers that keep a piece for too long.
           const shared = Buffer.alloc(Math.min(64 * 1024, bytes.length));
           for (let start = range?.start ?? 0; start < end; start += shared.length) {
             const length = bytes.copy(shared, 0, start, Math.min(end, start + shared.length));
@@ -546,7 +546,7 @@ export class MemoryStore implements store.ObjectStore {
   }
 }
 
-/** What throws synchronously, as a promise. */
+/** Turns a synchronous exception into a rejection. */
 async function attempt<T>(work: () => T): Promise<T> {
   await Promise.resolve();
   return work();

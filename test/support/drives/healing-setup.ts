@@ -16,7 +16,7 @@ export const fastPause: Schedule = (callback, delayMs) => {
   return () => clearTimeout(timer);
 };
 
-/** Healing whose notices the test set's operations reach. */
+/** A healing service that gets the damage reports of the test set's operations. */
 export function healingOf(testSet: TestSet): StoreHealing {
   const listBuckets = async (): Promise<{ name: string; createdMs: number }[]> => {
     const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
@@ -45,7 +45,10 @@ export async function wanting(healing: StoreHealing): Promise<HealItem[]> {
   return items;
 }
 
-/** Notes of missed changes on all drives, or of one drive only: on a busy machine others may have been late as well. */
+/**
+ * Counts the heal journal entries of all drives, or those for one drive. On a busy machine, other drives may have been
+ * late too.
+ */
 export async function journalEntries(testSet: TestSet, slot?: number): Promise<number> {
   const lists = await Promise.all(testSet.drives.map((drive) => drive.listMissed(1000)));
   return lists.flat().reduce((sum, missed) => sum + (slot === undefined || missed.slot === slot ? missed.count : 0), 0);

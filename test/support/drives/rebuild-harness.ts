@@ -62,7 +62,7 @@ export async function prepare({
 
 interface ReportedDrive {
   readonly endpoint: string;
-  /** MinIO's word for it. */
+  /** The state as MinIO names it. */
   readonly state: string;
   readonly format: string;
   /** The minor number of its device. */
@@ -92,7 +92,7 @@ export function minioAnswers(reported: readonly ReportedDrive[]): Reply {
     set_index: 0,
     disk_index: index,
   }));
-  // In the order of the servers, which is none.
+  // MinIO lists the servers in no particular order.
   const info = {
     mode: 'online',
     servers: [
@@ -105,7 +105,7 @@ export function minioAnswers(reported: readonly ReportedDrive[]): Reply {
 
 export const formatFile = (drive: string): string => join(drive, '.minio.sys', 'format.json');
 
-/** Names, sizes, times and contents of everything below: what must be the same where nothing was written. */
+/** The names, sizes, times and contents of all files below a path, to check that nothing was written. */
 export function treeOf(path: string): string {
   const digest = createHash('sha256');
   const visit = (at: string): void => {

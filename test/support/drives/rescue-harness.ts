@@ -1,4 +1,4 @@
-/** What tests of rescue share: drives in disarray, everything saved from them, and a witness of every byte and time. */
+/** Helpers for the tests of rescue: scrambling drives, saving their objects, and checking that they stay unchanged. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
@@ -71,7 +71,7 @@ export function driveSnapshot(folder: string): string[] {
     });
 }
 
-/** Takes every format.json away and gives the folders names that say nothing; gives the new paths, in no order. */
+/** Removes every format.json and gives the directories meaningless names. Returns the new paths, in no order. */
 export function scrambleDrives(drives: readonly string[], seed: number): string[] {
   const random = randomOf(seed);
   return shuffled(

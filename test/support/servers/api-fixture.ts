@@ -26,7 +26,7 @@ export interface ApiFixture<S extends ObjectStore = MemoryStore> {
   readonly clock: Clock & { nowMs: number };
   /** What was logged as an error. */
   readonly errors: string[];
-  /** The same for warnings, with all that was said beside the message. */
+  /** The logged warnings, with their fields. */
   readonly warnings: string[];
   client(options?: ConstructorParameters<typeof S3Client>[0]): S3Client;
   close(): Promise<void>;
@@ -38,11 +38,11 @@ interface ApiOptions {
   readonly compression?: () => CompressionRules | undefined;
   readonly region?: string;
   readonly domains?: readonly string[];
-  /** Who there is beside the root user. */
+  /** The identities other than the root user. */
   readonly directory?: Directory;
   /** Looks for an unknown access key on the drives. Default: finds none. */
   readonly look?: Identities['look'];
-  /** Whose users are let in. Default: none. */
+  /** The external identity providers. Default: none. */
   readonly sources?: SourceSettings;
   /** By the real clock, not always at NOW_MS. */
   readonly realTime?: boolean;
@@ -59,8 +59,8 @@ export function openApi(
 type Backend = 'memory' | 'drives';
 
 /**
- * The same tests before the store in memory and, as `long` ones, before real drives: test/support/contracts/store.ts
- * holds both to the same.
+ * Runs the same tests on the in-memory store and, tagged `long`, on real drives. test/support/contracts/store.ts checks
+ * that both stores behave alike.
  */
 export function onEachStore(tests: (backend: Backend) => void): void {
   describe('on memory:', () => tests('memory'));

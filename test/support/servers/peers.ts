@@ -14,7 +14,7 @@ import {
 
 export interface NodeSettings {
   readonly secret?: string;
-  /** The one before it. */
+  /** The previous secret, during a change of credentials. */
   readonly formerSecret?: string;
   readonly certificate?: Certificate;
   readonly clock?: Clock;
@@ -33,7 +33,7 @@ export interface TestNode {
   close(): Promise<void>;
 }
 
-/** A node that answers; requests that are no upgrade get 200 and their path. */
+/** A listening node. Requests other than protocol upgrades get 200 and their path. */
 export async function listeningNode(name: string, settings: NodeSettings = {}): Promise<TestNode> {
   const logged: string[] = [];
   const server = new PeerServer({
@@ -60,7 +60,7 @@ export async function listeningNode(name: string, settings: NodeSettings = {}): 
   };
 }
 
-/** A connection from a node `name` to another; `port` where something stands between. */
+/** A connection from the node `name` to another node. Pass `port` to go through a proxy. */
 export function connectionTo(
   to: TestNode,
   settings: NodeSettings & { readonly port?: number; readonly logged?: string[]; readonly as?: string } = {},

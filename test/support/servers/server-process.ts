@@ -41,7 +41,7 @@ export const stagedOn = (drives: readonly string[]): string[] =>
   drives.flatMap((drive) => readdirSync(join(drive, '.minio.sys/tmp')));
 
 interface Launch {
-  /** Where the drives name it, as those of several hosts do. */
+  /** A fixed port, for drive URLs that name one. */
   readonly port?: number;
   /** The address to listen on; empty for all. Default `127.0.0.1`. */
   readonly host?: string;
@@ -49,7 +49,7 @@ interface Launch {
   readonly program?: string;
   /** Folder with its certificate: it serves TLS. */
   readonly certificates?: string;
-  /** Further ones, as typed. */
+  /** Further command-line flags. */
   readonly flags?: readonly string[];
   /** `cluster/read` is for a server that starts without taking writes. */
   readonly probe?: 'cluster' | 'cluster/read';

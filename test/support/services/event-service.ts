@@ -11,7 +11,7 @@ import {
 
 /** A service on a loopback port, with data of its own that outlive its process. */
 export interface EventService extends AsyncDisposable {
-  /** Settings of a target that tells it every event (format `access` where there is a choice): `endpoint` -> its address. */
+  /** The settings of a target that sends every event to this service, in the format `access` if there is a choice. */
   readonly settings: Readonly<Record<string, string>>;
   /** Records of all that it has received, in order. */
   received(): Promise<readonly EventRecord[]>;
@@ -43,7 +43,7 @@ const settingsFor = (kind: string, settings: EventService['settings']): Settings
     },
   );
 
-/** @param folder for what waits; without one it is in memory */
+/** @param folder the queue directory; without one, the queue is in memory */
 export const openTargets = (kind: string, settings: EventService['settings'], folder?: string): Promise<EventTargets> =>
   EventTargets.open(settingsFor(kind, settings), {
     folder,
@@ -52,7 +52,7 @@ export const openTargets = (kind: string, settings: EventService['settings'], fo
     log: silentLog,
   });
 
-/** As an administrator’s change of its settings tries it. @param kind of its settings: `notify_webhook` is `webhook` */
+/** Tests the connection, as a change of the settings does. `kind` is `webhook` for `notify_webhook`. */
 export const testConnection = (
   kind: string,
   settings: EventService['settings'],

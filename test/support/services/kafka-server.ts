@@ -12,16 +12,16 @@ import { one } from '../fixtures/test-certificates.js';
 
 /** From test/support/setup/install-tools.sh. */
 const JARS = join(import.meta.dirname, '../../../node_modules/.cache/test-services/kafka');
-/** They start sooner than they run fast. */
+/** JVM options that favor a quick start over speed. */
 const JAVA = ['-Xmx384m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', `${JARS}/*`];
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule';
 const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule';
 
 interface Ports {
-  /** Where users sign in. */
+  /** The listener that requires authentication. */
   readonly client: number;
   readonly tls: number;
-  /** Where nobody signs in. */
+  /** The listener without authentication. */
   readonly inner: number;
   readonly controller: number;
 }
@@ -33,7 +33,7 @@ interface Message {
 }
 
 export class KafkaServer extends ServiceProcess implements EventService {
-  /** People may lack Maven, which brings it; CI may not. */
+  /** A developer's machine may lack Maven, which installs Kafka, but CI must have it. */
   static readonly isThere = process.env['CI'] !== undefined || existsSync(JARS);
   readonly messages: Message[] = [];
   /** The next offset to read, by partition. */

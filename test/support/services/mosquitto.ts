@@ -1,4 +1,4 @@
-/** A real Mosquitto, which keeps for its one listener what he misses. */
+/** A real Mosquitto, which queues the messages that its one subscriber misses. */
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** A real nsqd, which keeps for its one listener what he misses. */
+/** A real nsqd, which queues the messages that its one subscriber misses. */
 import { existsSync, writeFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
@@ -12,11 +12,11 @@ import { one } from '../fixtures/test-certificates.js';
 /** From test/support/setup/install-tools.sh. */
 const PROGRAM = join(import.meta.dirname, '../../../node_modules/.cache/test-services/nsqd');
 const MESSAGE = 2;
-/** Who does not answer it is dropped. */
+/** nsqd disconnects a client that does not respond to this heartbeat. */
 const SIGN = Buffer.from('_heartbeat_');
 
 export class Nsqd extends ServiceProcess implements EventService {
-  /** People may lack Go, which builds it; CI may not. */
+  /** A developer's machine may lack Go, which builds nsqd, but CI must have it. */
   static readonly isThere = process.env['CI'] !== undefined || existsSync(PROGRAM);
   readonly messages: string[] = [];
   #listener: Socket | undefined;
@@ -71,7 +71,7 @@ export class Nsqd extends ServiceProcess implements EventService {
         const frame = unread.subarray(8, end);
         if (frame.equals(SIGN)) socket.write('NOP\n');
         if (unread.readUInt32BE(4) === MESSAGE) {
-          // After the time and the count of attempts: its name.
+          // The body follows the timestamp, the number of attempts and the message ID.
           this.messages.push(frame.toString('utf8', 26));
           socket.write(`FIN ${frame.toString('latin1', 10, 26)}\n`);
         }

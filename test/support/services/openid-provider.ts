@@ -60,7 +60,7 @@ export class OpenIdProvider implements AsyncDisposable {
     return new URL(location);
   }
 
-  /** Signs somebody in for a client. */
+  /** Logs a user in to a client. */
   async signIn(name: string, client: string): Promise<{ readonly token: string; readonly accessToken: string }> {
     const query = { client_id: client, response_type: 'code', scope: 'openid', redirect_uri: CALLBACK };
     const location = await this.visit(`/auth?${new URLSearchParams(query).toString()}`, name);

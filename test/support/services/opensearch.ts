@@ -1,4 +1,4 @@
-/** A real OpenSearch, without its plug-ins: nobody signs in. */
+/** A real OpenSearch without plug-ins, and therefore without authentication. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ interface Found {
 }
 
 export class OpenSearch extends ServiceProcess implements EventService {
-  /** People may lack Maven, which brings it; CI may not. */
+  /** A developer's machine may lack Maven, which installs OpenSearch, but CI must have it. */
   static readonly isThere = process.env['CI'] !== undefined || existsSync(PROGRAM);
 
   private constructor(
@@ -30,7 +30,7 @@ export class OpenSearch extends ServiceProcess implements EventService {
 
   static async start(): Promise<OpenSearch> {
     const server = new OpenSearch(await reservePort(), await reservePort());
-    // Whoever runs it may see nothing of this folder.
+    // The unprivileged user who runs the program may be unable to read the checkout.
     cpSync(PROGRAM, join(server.folder, 'program'), { recursive: true });
     if (UNPRIVILEGED !== undefined)
       execFileSync('chown', ['-R', `${UNPRIVILEGED.uid}:${UNPRIVILEGED.gid}`, server.folder]);
@@ -63,7 +63,7 @@ export class OpenSearch extends ServiceProcess implements EventService {
     return {
       program: 'java',
       args: [
-        // It starts sooner than it runs fast.
+        // JVM options that favor a quick start over speed.
         ...['-Xmx512m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', join(home, 'lib/*')],
         ...Object.entries(properties).map(([name, value]) => `-D${name}=${value}`),
         'org.opensearch.bootstrap.OpenSearch',

@@ -81,12 +81,12 @@ load_definitions = ${folder}/definitions.json
   protected get command(): ServiceCommand {
     const { folder } = this;
     return {
-      // The one on the path asks to be another user.
+      // The wrapper on the PATH would switch to another user.
       program: '/usr/lib/rabbitmq/bin/rabbitmq-server',
       args: [],
       env: {
         HOME: folder,
-        // Else a shell stays in front of it.
+        // Otherwise a shell stays as the parent of the server.
         RUNNING_UNDER_SYSTEMD: 'true',
         RABBITMQ_NODENAME: 'mts@localhost',
         RABBITMQ_CONFIG_FILE: join(folder, 'rabbitmq.conf'),

@@ -16,7 +16,7 @@ export interface ServiceCommand {
   readonly user?: typeof UNPRIVILEGED;
 }
 
-/** Whoever runs the tests, or nobody in place of root. */
+/** The user who runs the tests, or `nobody` if that is root. */
 export const UNPRIVILEGED = process.getuid?.() === 0 ? { uid: 65_534, gid: 65_534 } : undefined;
 
 export abstract class ServiceProcess implements AsyncDisposable {
@@ -33,14 +33,14 @@ export abstract class ServiceProcess implements AsyncDisposable {
 
   protected abstract readonly command: ServiceCommand;
 
-  /** Whether it serves; a service that listens before that knows better. */
+  /** Whether the service is ready. Override this for a service that listens before it is ready. */
   protected isUp(): Promise<boolean> {
     return isOpen(this.port);
   }
 
   async listen(): Promise<void> {
     for (const until = Date.now() + START_MS_MAX; Date.now() < until; await sleep(50)) {
-      // After a kill some end at first, until what they left behind is gone.
+      // After a kill, some services exit at startup until their leftovers are gone, so start them again.
       if (this.#child === undefined || this.#child.exitCode !== null) this.#spawn();
       if (await this.isUp()) return;
     }

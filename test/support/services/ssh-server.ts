@@ -140,7 +140,7 @@ export class SshAgent implements AsyncDisposable {
   }
 }
 
-/** Words before sshd: in a mount namespace of its own the user has this password. */
+/** A command prefix that runs sshd in its own mount namespace, in which the user has this password. */
 function withPassword(folder: string, user: string, password: string): string[] {
   const shadow = join(folder, 'shadow');
   const hash = execFileSync('openssl', ['passwd', '-6', '-stdin'], { input: password, encoding: 'utf8' }).trim();

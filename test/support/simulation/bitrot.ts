@@ -1,4 +1,4 @@
-/** Bits that change on a disk without anybody's doing. */
+/** Simulates bitrot on a disk. */
 import type { Disk } from './disk.js';
 import type { Chance } from './world.js';
 

@@ -1,4 +1,4 @@
-/** Clients of the simulated cluster: each asks any node for this and that, one thing after another, and keeps a record. */
+/** The clients of a simulation. Each sends random requests to random nodes, one at a time, and records the results. */
 import { createHash } from 'node:crypto';
 
 import { isStorageError, PART_SIZE_MIN, StorageError } from '../../../src/shared/base/index.js';
@@ -36,17 +36,17 @@ export interface BucketUnderTest {
   readonly keepsOlder: boolean;
 }
 
-/** What became of a request. `lost`: the process that was asked ended, or gave no answer in time. */
+/** The outcome of a request. `lost` means that the process ended or did not respond in time. */
 export type Reply<T> = { readonly value: T } | { readonly error: unknown } | 'lost';
 
 export class Clients {
-  /** Bytes by etag, of all that was ever sent. */
+  /** Every content that was ever sent, by ETag. */
   readonly contents = new Map<string, Uint8Array>();
-  /** Answers that are wrong whatever the order: bytes that nobody wrote, and errors that must not be. */
+  /** Responses that are wrong in any order of operations: bytes that no client wrote, and forbidden errors. */
   readonly violations: string[] = [];
   readonly counts = new Map<string, number>();
   readonly #waiting = new Map<object, { readonly process: NodeProcess; readonly lose: () => void }>();
-  /** Version ids that puts were answered with. */
+  /** The version IDs that PUTs have returned. */
   readonly #versions = new Map<string, { readonly versionId: string; readonly value: string }[]>();
   /** Set while no request may fail. */
   #situation: string | undefined;
@@ -360,7 +360,7 @@ export class Clients {
     if (reply !== 'lost' && 'error' in reply) this.#finalize('retag', `${bucket.name}/${key}`, reply.error, process);
   }
 
-  /** Gives what the work gave, undefined where the outcome is open or it was refused. */
+  /** Returns the result of the work, or undefined if it was refused or its outcome is unknown. */
   async change(
     process: NodeProcess,
     name: string,
@@ -509,7 +509,7 @@ export class Clients {
     let state = (number * 2_654_435_761) >>> 0;
     const words = new Uint32Array(bytes.buffer, 0, size >> 2);
     for (let i = 0; i < words.length; i++) words[i] = state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    // An empty object is as unique as any other in what it is called.
+    // Empty objects get a unique ETag too, so that the history can distinguish them.
     const etag = size === 0 ? `empty-${number}` : md5(bytes);
     this.contents.set(etag, bytes);
     return { bytes, etag };
@@ -530,7 +530,7 @@ export function body(bytes: Uint8Array): Body {
   async function* chunks(): AsyncGenerator<Uint8Array, void> {
     for (let at = 0; at < bytes.length; at += 256 * 1024) yield bytes.subarray(at, at + 256 * 1024);
   }
-  // The etag is known already; digests of large bodies would be computed in threads, which have a time of their own.
+  // Pass the known ETag. Large bodies would be hashed in threads, which run outside the simulated time.
   return { size: bytes.length, stream: chunks(), digests: [] };
 }
 

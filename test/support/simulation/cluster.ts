@@ -1,4 +1,4 @@
-/** Nodes, drives and network of one simulation, and what can befall them. */
+/** The nodes, drives and network of one simulation, and the faults that can be injected. */
 import { Disk } from './disk.js';
 import { FileSystems, MOUNTS } from './file-systems.js';
 import { Network } from './network.js';
@@ -28,7 +28,7 @@ export class Cluster {
   readonly clockJumpsMs = new Map<string, number>();
   /** What must never be logged. */
   readonly forbiddenLogs: string[] = [];
-  /** Told when a process ends, for whatever waits for its answers. */
+  /** Called when a process ends, for callers that wait for its responses. */
   onEnd: (process: NodeProcess) => void = () => {};
   /** The setting of the STANDARD storage class for nodes that start, such as `EC:2`. */
   standardClass: string | undefined;
@@ -103,7 +103,7 @@ export class Cluster {
     );
   }
 
-  /** `kill -9`; with its power gone, nobody hears of it and drives lose what they had not synced. */
+  /** Like `kill -9`. With a power failure, peers are not notified, and drives lose the data that was not synced. */
   kill(name: string, options: { readonly losesPower: boolean } = { losesPower: false }): void {
     const process = this.process(name);
     if (process !== undefined) {
@@ -118,7 +118,7 @@ export class Cluster {
     }
   }
 
-  /** It dies in the midst of what one of its drives does next. */
+  /** Makes the node die during one of the next file calls of its drives. */
   light(name: string, options: { readonly losesPower: boolean }): void {
     const { chance } = this.world;
     const disk = chance.pick(this.disksOf(name));

@@ -21,9 +21,9 @@ export class Inode {
   modifiedMs = 0;
   /** Sequence number of its last change in the journal. */
   changed = 0;
-  /** What the disk has for sure, while there is more in memory. */
+  /** The durable content, while there are unsynced writes. */
   synced: { readonly data: Uint8Array; readonly size: number } | undefined;
-  /** What came since. */
+  /** The writes since the last sync. */
   unsynced: Write[] = [];
 
   constructor(
@@ -98,7 +98,7 @@ export class Disk {
     file.modifiedMs = this.nowMs();
   }
 
-  /** What a sync of a file or folder begun now has made last when it is done. */
+  /** Begins a sync of a file or folder. The returned function makes the state at the beginning durable. */
   beginSync(inode: Inode): () => void {
     const sequence = inode.changed;
     const count = inode.unsynced.length;

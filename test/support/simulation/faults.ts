@@ -1,8 +1,7 @@
 /**
- * What befalls a simulated cluster while clients use it. Anything may be away, late or cut off; what destroys acknowledged data (an
- * emptied drive, rotten bits) befalls one drive only, because one more loss is what every acknowledged write can bear.
- * That holds only if half of the shards are parity. Otherwise a write is acknowledged without a spare shard, so a seed
- * either destroys data or makes drives miss writes.
+ * The faults that a simulated cluster meets under load. Anything may be offline, slow or cut off, but only one drive
+ * loses acknowledged data (by being emptied, or by bitrot), because every acknowledged write tolerates one more loss.
+ * That holds only if half of the shards are parity. Otherwise a seed either destroys data or makes drives miss writes.
  */
 import { defaultParity } from '../../../src/engine/cluster/index.js';
 import { damageFile } from './bitrot.js';
@@ -75,7 +74,7 @@ export class Faults {
     world.schedule(delayMs, 'a decommission', () => this.#strike('decommission'), 'nobody');
   }
 
-  /** Everything is well again from now on. */
+  /** Ends all faults. */
   end(): void {
     this.#isOver = true;
     const { cluster } = this;
@@ -229,7 +228,7 @@ export class Faults {
         break;
       }
       case 'swap': {
-        // Two disks are pulled out, perhaps of different machines, and each is put into the other's bay. Somebody may notice.
+        // Two disks are swapped, perhaps between machines. An operator may swap them back.
         const one = chance.pick(cluster.paths);
         const other = chance.pick(cluster.poolPaths.find((paths) => paths.includes(one))!);
         cluster.files.swap(one, other);

@@ -323,7 +323,7 @@ class SimulatedCalls {
     );
   }
 
-  /** What waits for the device; while the disk hangs, it goes on waiting. */
+  /** Schedules a call that waits for the device. It keeps waiting while the disk hangs. */
   #later(disk: Disk, label: string, work: () => number, done: Done): void {
     const { world } = this.files;
     const attempt = (): void => {
@@ -396,7 +396,7 @@ class SimulatedCalls {
   }
 
   #changing(disk: Disk, needsSpace: boolean): void {
-    // What else it had under way in the moment of its death.
+    // A process that has died makes no further calls, even if they were already under way.
     if (this.files.world.current?.isDead === true) throw new Error('the process is dead');
     if (disk.fault === 'read-only') throw failure('EROFS');
     if (disk.fault === 'full' && needsSpace) throw failure('ENOSPC');

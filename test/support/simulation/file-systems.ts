@@ -57,7 +57,7 @@ export class FileSystems {
     return this.#open.delete(descriptor);
   }
 
-  /** Descriptors that the living have open. */
+  /** The number of descriptors that live processes have open. */
   get openCount(): number {
     return [...this.#open.values()].filter(({ incarnation }) => incarnation?.isDead !== true).length;
   }

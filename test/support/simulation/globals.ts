@@ -1,4 +1,4 @@
-/** The world's time, chance and files in the place of the process's, for as long as a simulation runs. */
+/** Replaces the process's time, randomness and files with those of the simulation while it runs. */
 import crypto from 'node:crypto';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
@@ -20,7 +20,7 @@ class Timer {
   readonly [Symbol.dispose] = (): void => this.scheduled?.cancel();
 }
 
-/** Puts them in place; the result takes them away. */
+/** Installs the replacements. The result removes them. */
 export function installGlobals(world: World, files: FileSystems): () => void {
   const start = (delayMs: number, label: string, callback: () => void): Timer => {
     const timer = new Timer();

@@ -23,11 +23,11 @@ export interface Operation {
   readonly startMs: number;
   /** Infinity where the outcome is open. */
   readonly endMs: number;
-  /** When the client heard that the outcome is open. */
+  /** When the client got the error that left the outcome unknown. */
   readonly openMs?: number;
   /** True for a listing, which may show the old state until a change in progress is acknowledged. */
   readonly isListing?: boolean;
-  /** For people: the node that was asked. */
+  /** The node that got the request, for failure messages. */
   readonly through: string;
 }
 
@@ -42,7 +42,7 @@ export class History {
     return [...new Set(this.operations.map(({ key }) => key))].sort();
   }
 
-  /** What cannot be explained, key by key. */
+  /** Describes, for each key, the responses that no order of operations explains. */
   contradictions(): string[] {
     return this.keys.flatMap((key) => {
       const operations = this.operations.filter((operation) => operation.key === key);
@@ -72,7 +72,7 @@ interface State {
   readonly versions: readonly string[];
   /** Values that may be seen instead of the newest, `-` for none; `~value` for a version that may be gone. */
   readonly open: readonly string[];
-  /** Open values below an acknowledged one: they may come to light when it is removed. */
+  /** Values of unacknowledged changes below an acknowledged version. They may appear when that version is removed. */
   readonly below: readonly string[];
 }
 
@@ -90,7 +90,7 @@ function isRemoval(value: string): boolean {
   return value.startsWith('~');
 }
 
-/** The state after an operation, undefined where it cannot have been answered so. */
+/** The state after an operation, or undefined if the operation's response is impossible in this state. */
 function applied(state: State, { effect, endMs }: Operation): State | undefined {
   const { versions, open, below } = state;
   const isOpen = endMs === Infinity;
@@ -214,7 +214,7 @@ function spanningCommits(operation: Operation, all: readonly Operation[]): Opera
   };
 }
 
-/** Leaves out what nobody knows to have happened and nobody saw anything of. */
+/** Omits the unacknowledged changes whose effect no read has seen. */
 function* withoutIdle(all: readonly Operation[]): Generator<Operation> {
   const seen = new Set<string>();
   let sawNothing = false;

@@ -1,4 +1,4 @@
-/** What must be so when all faults are over and everything was healed: the disks are read as they are, without the server. */
+/** Checks the disks directly, without a server, after all faults have ended and everything was healed. */
 import {
   parseXlMeta,
   decodeVersion,
@@ -19,7 +19,7 @@ export interface InspectedDisk {
 
 export interface Inspected {
   readonly disks: readonly InspectedDisk[];
-  /** Bytes by etag, of all that was ever sent. */
+  /** Every content that was ever sent, by ETag. */
   readonly contents: ReadonlyMap<string, Uint8Array>;
   readonly buckets: readonly { readonly name: string }[];
   readonly keys: readonly string[];
@@ -108,7 +108,7 @@ function inspectObject(
         const part = `${entryDataDir(entry) ?? ''}/part.${number}`;
         const held = meta.inline.get(versionId) ?? files.get(part) ?? new Uint8Array(0);
         known.add(part);
-        // A completed upload whose server went away before it had tidied up; it goes with the object.
+        // The server died before it had cleaned up this completed upload. The file is removed with the object.
         known.add(`${part}.meta`);
         if (wanted === undefined || Buffer.compare(held, wanted) !== 0)
           found.push(

@@ -17,7 +17,7 @@ import { isExpected } from '../../../src/shared/net/peer/errors.js';
 import { decodeFailure, decodeValue, encodeFailure, encodeValue } from '../../../src/shared/net/peer/framing/values.js';
 import type { SimulatedProcess, World } from './world.js';
 
-/** What one process of a node answers. */
+/** The call handlers of one process of a node. */
 export class SimulatedService implements PeerService {
   readonly calls = new Map<string, CallHandler>();
   readonly streams = new Map<string, StreamHandler>();
@@ -41,7 +41,7 @@ export class Network {
   readonly services = new Map<string, SimulatedService>();
   /** `from to`: what is sent that way does not arrive. */
   readonly cuts = new Set<string>();
-  /** What waits in front of a cut, in order. */
+  /** The messages that are held at a cut, in order. */
   readonly #parked: { readonly way: string; readonly arrive: () => void }[] = [];
   readonly connections = new Set<Connection>();
   /** Added to every message. */
@@ -68,7 +68,7 @@ export class Network {
     for (const { arrive } of this.#parked.splice(0)) arrive();
   }
 
-  /** A process ended: the machine says so to who is connected, unless it went with its power. */
+  /** Closes the connections of a process that has ended. After a power failure, the other side is not notified. */
   ended(incarnation: SimulatedProcess, isSilent: boolean): void {
     for (const connection of [...this.connections]) connection.ended(incarnation, isSilent);
   }
@@ -79,7 +79,7 @@ export class Network {
   }
 }
 
-/** A message's way: those of one connection kind keep their order. */
+/** One direction of a connection, in which messages keep their order. */
 class Way {
   #lastMs = 0;
 
@@ -200,7 +200,7 @@ class Connection {
     this.#forget();
   }
 
-  /** The dialer asks for a sign of life from time to time. */
+  /** The dialing side sends periodic pings. */
   #ping(): void {
     const { world } = this.network;
     world.schedule(
@@ -384,7 +384,7 @@ export class SimulatedPeer implements Peer {
     if (!this.#isClosed) this.#dial(this.network.world.chance.between(50, 100));
   }
 
-  /** At the other end. */
+  /** Handles a call at the receiving end. */
   #handle(
     connection: Connection,
     connectionKind: 'control' | 'data',

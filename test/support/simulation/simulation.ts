@@ -1,4 +1,4 @@
-/** One run of a cluster from a seed: it is used, suffers, recovers, and is looked at. */
+/** One seeded run of a cluster: load with faults, recovery, and an inspection of the disks. */
 import { loadPoolJobs } from '../../../src/engine/store/pools/open-pools.js';
 import { Clients, type BucketUnderTest } from './clients.js';
 import { Cluster } from './cluster.js';
@@ -28,7 +28,7 @@ export interface Outcome {
   readonly events: number;
   readonly counts: ReadonlyMap<string, number>;
   readonly faults: ReadonlyMap<string, number>;
-  /** The latest that happened, where it was asked for. */
+  /** The last events of the run, if they were requested. */
   readonly lines: readonly string[];
 }
 
@@ -115,7 +115,7 @@ async function live(cluster: Cluster, actors: Actors): Promise<string[]> {
   if (!(await world.run(() => isReady || failure !== undefined, world.nowMs + 60_000)) || failure !== undefined)
     return [`the first requests do not succeed: ${String(failure)}`];
 
-  // Most lives are short: many of them find more than a long one.
+  // Most runs are short, because many short runs find more bugs than one long run.
   const untilMs = world.nowMs + (chance.is(0.05) ? chance.between(6000, 25_000) : chance.between(1000, 4000));
   const restartsMin = clients.keepsQuorum ? chance.integer(2, 3) : 0;
   let hasEnded = false;
@@ -133,7 +133,7 @@ async function live(cluster: Cluster, actors: Actors): Promise<string[]> {
   await world.run(() => world.nowMs >= untilMs, untilMs);
   if (!(await world.run(() => (operator?.restarts ?? 0) >= restartsMin, world.nowMs + MAINTENANCE_LIMIT_MS)))
     return ['the maintenance probe does not allow the next restart'];
-  // The last outage is felt too.
+  // Keep running, so that clients also meet the last outage.
   if (restartsMin > 0) await world.run(() => false, world.nowMs + 700);
   hasEnded = true;
   faults.end();
@@ -168,14 +168,17 @@ async function prepare(cluster: Cluster, { clients, metadata }: Actors): Promise
   await readDuringChanges({ clients, keys: KEYS });
 }
 
-/** Until an operator has seen to them, what one of them holds is not in use, and some of it may be on too few others. */
+/**
+ * True if two disks have the same drive identity. Until an operator fixes that, one of them is unused, and some of its
+ * data may be on too few other drives.
+ */
 function hasDoubledDisks(cluster: Cluster): boolean {
   return cluster.serving[0]!.opened!.statuses().some(({ condition }) => condition === 'doubled');
 }
 
 /**
- * What an operator does who comes after a while and reads that two drives have one identity: an empty disk got it while the one that had
- * it lay in another machine, which was down.
+ * Empties duplicate disks, as an operator would after reading that two drives have one identity. That happens if an
+ * empty disk gets the identity while the original is in another machine that is down.
  */
 function emptyDoubledDisks(cluster: Cluster): void {
   if (!hasDoubledDisks(cluster)) return;
@@ -194,7 +197,7 @@ function emptyDoubledDisks(cluster: Cluster): void {
 async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors): Promise<string[]> {
   const { world } = cluster;
   const found: string[] = [];
-  // Everything is found again by each node, as soon as its drives are known to be back.
+  // Each node can read everything again once it has noticed that the drives are back.
   await clients.sleep(7500);
   for (const process of cluster.serving) {
     for (const bucket of BUCKETS) {
@@ -208,7 +211,7 @@ async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors)
   }
   found.push(...((await faults.decommission?.finish()) ?? []));
   const endMs = world.nowMs + HEAL_LIMIT_MS - 7500;
-  // What drives missed and what is left half done is seen to by itself.
+  // Missed writes and unfinished transactions must be repaired without an operator.
   let left: string[] = ['not looked'];
   while (left.length > 0 && world.nowMs < endMs) {
     await clients.sleep(1500);
@@ -233,7 +236,7 @@ async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors)
     );
   }
   found.push(...left.map((what) => `${(HEAL_LIMIT_MS / 1000).toFixed(0)} s after the faults: ${what}`));
-  // What rot nobody read, and what too few drives have, is an operator's heal to find.
+  // Only a manual heal finds bitrot that no read has met, and versions that too few drives have.
   const healed = await clients.ask(cluster.serving[0]!, async (store) => {
     const failed: string[] = [];
     for await (const item of store.healing.heal({}, { recursive: true, isDryRun: false, scan: 'deep', remove: true })) {
@@ -250,7 +253,7 @@ async function conclude(cluster: Cluster, { clients, metadata, faults }: Actors)
     found.push(`the heal of everything fails: ${healed === 'lost' ? healed : String(healed.error)}`);
   else found.push(...healed.value);
   await clients.sleep(500);
-  // Whatever was open is decided now: every node sees the same, and goes on to.
+  // Every unacknowledged change is decided by now, so all nodes must keep returning the same.
   const last = clients.history.operations.length;
   await clients.withoutFailures('after the heal', async () => {
     for (const process of cluster.serving) {

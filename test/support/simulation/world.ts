@@ -1,9 +1,9 @@
 /**
- * A world with its own time and its own chance: everything that happens in it happens in one order, which a seed decides.
- * What code of a node does is an event of that node's process; the promises that an event settles run to exhaustion before the next event.
+ * A simulation with its own time and randomness. All events happen in one order, which the seed decides. A node's code
+ * runs as events of that node's process, and all promises that an event settles run before the next event.
  */
 
-/** One process of a node. What belongs to a dead one never happens; what belongs to one that stands still waits. */
+/** One process of a node. The events of a dead process never run, and those of a paused process wait. */
 export class SimulatedProcess {
   isDead = false;
   isPaused = false;
@@ -25,7 +25,7 @@ export interface Scheduled {
   cancel(): void;
 }
 
-/** Taken before anybody can replace them. */
+/** Saved before the simulation replaces the globals. */
 const realSetImmediate = setImmediate;
 const EVENTS_PER_TURN = 256;
 
@@ -36,7 +36,7 @@ export const DRIFT_MAX_MS = 300;
 
 export class World {
   nowMs = 0;
-  /** Whose code runs. */
+  /** The process whose code is running. */
   current: SimulatedProcess | undefined;
   readonly chance: Chance;
   #traceA = 0x811c9dc5;
@@ -45,7 +45,7 @@ export class World {
   #lastOrder = 0;
   readonly #queue: Happening[] = [];
   readonly #killListeners: ((incarnation: SimulatedProcess) => void)[] = [];
-  /** The latest lines of what happened, for people. */
+  /** The latest events, for failure messages. */
   readonly lines: string[] = [];
 
   constructor(
@@ -64,7 +64,7 @@ export class World {
     return `${(this.#traceA >>> 0).toString(16)}${(this.#traceB >>> 0).toString(16)}`;
   }
 
-  /** Has something happen later, in the caller's process unless another, or none, is named. */
+  /** Schedules an event, in the caller's process unless another process, or none, is named. */
   schedule(
     delayMs: number,
     label: string,
@@ -83,7 +83,7 @@ export class World {
     return { cancel: () => (happening.isCancelled = true) };
   }
 
-  /** Says what happened; part of the trace. */
+  /** Adds a line to the trace. */
   note(text: string): void {
     this.#mix(text);
     if (this.linesMax === 0) return;
@@ -206,7 +206,7 @@ function isBefore(a: Happening, b: Happening): boolean {
   return a.atMs < b.atMs || (a.atMs === b.atMs && a.order < b.order);
 }
 
-/** Chance from a seed (sfc32). */
+/** A seeded random number generator (sfc32). */
 export class Chance {
   #a: number;
   #b: number;

@@ -332,7 +332,7 @@ describe('a bucket that is created like its source', () => {
   });
 });
 
-it('a watch looks up a changed object with HEAD, and lists neither an excluded bucket nor an excluded prefix', async () => {
+it('looks up a changed object with HEAD, and skips excluded buckets and the pages of an excluded prefix when listing', async () => {
   const scene = new Scene('x/b/a x/b/skip/1 x/b/skip/2 x/b/skip/3 x/c/a');
   const { listObjects } = scene.x;
   const list = vi

@@ -93,7 +93,7 @@ describe('the snapshot of a file', () => {
     );
   });
 
-  it('fails on a short read and after it is closed, and stops early in a long file that has grown', async () => {
+  it('fails to be read if the file was truncated, if the snapshot was closed, or if a long file has grown', async () => {
     const [short, closed, long] = [await opened('abc'), await opened('abc'), await opened('a'.repeat(MIB))];
     truncateSync(short.path, 2);
     appendFileSync(long.path, 'a');

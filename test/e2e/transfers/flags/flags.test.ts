@@ -26,7 +26,7 @@ afterAll(() => pool.stop());
 for (let seed = FIRST; seed < FIRST + scaled(7, 420); seed++) {
   const turn = <T>(items: readonly T[]): T => items.at(seed % items.length)!;
   const spec: FlagCase = { seed, command: turn(COMMANDS), route: turn(ROUTES), filter: turn(FILTER_KINDS) };
-  test(`seed ${seed}: ${spec.command}, ${spec.route}, ${spec.filter}`, async () => {
+  test(`filters, dry runs and backups match the model for seed ${seed}: ${spec.command}, ${spec.route}, ${spec.filter}`, async () => {
     expect.hasAssertions();
     await using trees = new Trees(spec, pool.directory(`flags-${seed}`));
     await trees.build(pool.ports);

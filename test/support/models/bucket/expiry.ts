@@ -1,11 +1,11 @@
-/** What rules let go of a bucket's model. */
+/** Applies lifecycle expiration to the model of a bucket. */
 import type { LifecycleRule } from '../../../../src/shared/bucket/index.js';
 import type { Model, ModelVersion } from './model.js';
 import type { KeptVersion } from './real.js';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 
-/** @param kept what the real bucket has since: delete markers got their ids there */
+/** @param kept the real bucket's versions afterwards, which supply the IDs of new delete markers */
 export function expire(model: Model, rules: readonly LifecycleRule[], kept: readonly KeptVersion[]): void {
   const isOver = (sinceMs: number, days: number | undefined): boolean =>
     days !== undefined && model.clock.now() > (Math.floor(sinceMs / DAY_MS) + days + 1) * DAY_MS;

@@ -27,7 +27,7 @@ export class Model {
     return this.keys.get(key) ?? [];
   }
 
-  /** The nth of a key, counted round; undefined where it has none. */
+  /** The nth version of a key, modulo their number. Undefined if the key has none. */
   version(key: string, nth: number): ModelVersion | undefined {
     const all = this.versionsOf(key);
     return all[nth % Math.max(1, all.length)];
@@ -37,7 +37,7 @@ export class Model {
     this.#add(key, { ...version, isMarker: false, modTimeMs: this.#newMs() });
   }
 
-  /** A deletion that names no version. What was never there needs no marker, nor what one hides already. */
+  /** A deletion without a version ID. It adds no marker if the key never existed or is already hidden by a marker. */
   hide(key: string, markerId: string): void {
     if (this.versioning === 'unversioned') this.keys.delete(key);
     else if (this.versionsOf(key)[0]?.isMarker === false)

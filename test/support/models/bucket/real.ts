@@ -28,6 +28,6 @@ export interface RealBucket {
 }
 
 export interface ExpiringBucket extends RealBucket {
-  /** Removes what these rules let go. */
+  /** Removes the versions that these rules expire. */
   expire(rules: readonly LifecycleRule[]): Promise<void>;
 }

@@ -6,7 +6,7 @@ export const TAGS = fc.subarray<Tag>([['color', 'red'], ['kind', 'log'], ['owner
 
 const maybe = <T>(value: fc.Arbitrary<T>): fc.Arbitrary<T | undefined> => fc.option(value, { nil: undefined });
 
-/** One or two rules that a client may set: delete markers have no tags to be chosen by. */
+/** One or two valid rules. A rule for delete markers cannot filter by tags, because markers have none. */
 export function rulesOf(days: fc.Arbitrary<number>): fc.Arbitrary<LifecycleRule[]> {
   const date = days.map((day) => ({ dateMs: Date.UTC(2026, 0, day) }));
   const expiration = fc.oneof(

@@ -128,7 +128,7 @@ const setClock = (...offs: readonly number[]): fc.Arbitrary<Step> =>
 
 export const stepsOfNow = [put, hide, remove, tag, retain, hold, version];
 export const steps = [...stepsOfNow, expire, pass, setClock(-400, 0, 400)];
-/** Where no time passes, what is written can be some days old. */
+/** Steps for a bucket whose clock cannot advance: instead, writes may be dated some days back. */
 export const stepsOfThePast = [...stepsOfNow, setClock(-9, -7, -5, -3, -1)];
 
 export async function expectSame(model: Model, real: RealBucket): Promise<void> {

@@ -20,7 +20,7 @@ import type { ModelResponse, ExpiringBucket, KeptVersion } from './real.js';
 
 const TAGGING = 'X-Amz-Tagging';
 
-/** What of a store's bucket begins with a prefix, so that many sequences can share it. */
+/** The objects below a prefix of a store's bucket, so that many sequences can share one bucket. */
 export class StoreBucket implements ExpiringBucket {
   constructor(
     private readonly store: Store,
@@ -68,7 +68,7 @@ export class StoreBucket implements ExpiringBucket {
     await this.store.setLock(this.bucket, this.prefix + key, { versionId }, { legalHold });
   }
 
-  /** As the scanner does it, but for the objects of other sequences. */
+  /** Expires as the scanner does, but leaves the objects of other sequences alone. */
   async expire(rules: readonly LifecycleRule[]): Promise<void> {
     const { store, clock, bucket, prefix } = this;
     const document = Buffer.from(storedLifecycle({ rules: below(prefix, rules) }));
