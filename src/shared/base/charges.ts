@@ -1,13 +1,16 @@
 /**
- * The memory and the file descriptors that requests hold in this process. The code that takes them charges them here. A
- * server sets the limits; without one there are none.
+ * Accounts for the memory and the file descriptors that requests hold in this process. Code that takes a resource adds
+ * ("charges") the amount to an `Allowance`, and subtracts it afterwards. A server sets the limits; without a server
+ * there are none.
  */
 
 const listeners = new Set<() => void>();
 let isNotifying = false;
 let hasNewRoom = false;
 
-/** Calls `listener` whenever a charge has fallen, until the returned function is called. Earlier listeners come first. */
+/**
+ * Calls `listener` whenever a charge is released, until the returned function is called. Earlier listeners come first.
+ */
 export function onRoom(listener: () => void): () => void {
   listeners.add(listener);
   return () => void listeners.delete(listener);
@@ -32,7 +35,9 @@ export class Allowance {
   max = Infinity;
   #used = 0;
 
-  /** @param whole is charged too, and can be full before its parts are */
+  /**
+   * @param whole a larger allowance that this one is part of. It is charged too, and can be full before this one is.
+   */
   constructor(private readonly whole?: Allowance) {}
 
   get used(): number {
@@ -43,12 +48,14 @@ export class Allowance {
     return Math.min(this.max - this.#used, this.whole?.room ?? Infinity);
   }
 
-  /** An unused allowance has room for any amount, so that no kind of work stops entirely. */
+  /**
+   * True if there is room for `amount`. An unused allowance accepts any amount, so that no kind of work stops entirely.
+   */
   fits(amount: number): boolean {
     return amount <= this.room || this.#used === 0;
   }
 
-  /** Charges a whole number, also beyond the limit. A negative one releases a charge. */
+  /** Charges an integer amount, even beyond the limit. A negative amount releases a charge. */
   add(amount: number): void {
     this.#used += amount;
     if (this.whole !== undefined) this.whole.add(amount);
@@ -59,7 +66,7 @@ export class Allowance {
 const memory = new Allowance();
 
 export const charges = {
-  /** In bytes. Its two parts have limits of their own, so neither can starve the other. */
+  /** In bytes: `requests` and `buffers` together. Each has its own limit, so neither can starve the other. */
   memory,
   /** The state and the socket buffers of running requests. */
   requests: new Allowance(memory),
@@ -69,7 +76,7 @@ export const charges = {
   partFiles: new Allowance(),
   /** The resident size beyond which the system may kill this process. A query that would exceed it is refused. */
   residentBytesMax: Infinity,
-  /** With request workers: the memory that the queries of every process can have at once. More needs the node's turn. */
+  /** With request workers: the memory that each process may use for Select queries. For more, it must ask its node. */
   ownQueryBytes: Infinity,
   /** How long a request waits for room before it is refused. */
   waitMs: 10_000,

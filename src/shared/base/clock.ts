@@ -21,15 +21,18 @@ export interface Random {
   fraction(): number;
 }
 
-/** Monotonic milliseconds for the CLI, where the first use of `performance` would load nine modules of Node.js. */
+/** Monotonic milliseconds for the CLI. It avoids `performance`, whose first use would load nine modules of Node.js. */
 export function monotonicMs(): number {
   const [seconds, nanoseconds] = process.hrtime();
   return seconds * 1e3 + nanoseconds / 1e6;
 }
 
-/** The two clocks of a process differ by less than this until the wall clock is changed. */
+/** `Date.now()` and the high-resolution clock differ by less than this, unless the wall clock has been changed. */
 const DRIFT_MAX_NS = 5_000_000n;
-/** A larger step back is a correction. Mod times follow it, or they would stay in the future until a restart. */
+/**
+ * If the clock is set back by more than this, mod times follow it. Otherwise they would be in the future until a
+ * restart.
+ */
 const STEP_BACK_MAX_NS = 1_000_000_000n;
 
 export class SystemClock implements Clock {

@@ -64,8 +64,8 @@ export function collectGarbage(type: 'full' | 'minor'): void {
 let uncollectedBytes = 0;
 
 /**
- * Sockets and ssh2 leave dead buffers behind for each packet, out of the reach of `freeMemory`. V8 responds with
- * frequent full collections, after the buffers have piled up. A minor collection in time frees them cheaply.
+ * Runs a minor collection after every `bytesPerCollection` bytes. Sockets and ssh2 leave a dead buffer behind for each
+ * packet, which `freeMemory` cannot reach. Left alone, they pile up until V8 runs costly full collections.
  */
 export function collectAfter(transferredBytes: number, bytesPerCollection: number): void {
   uncollectedBytes += transferredBytes;

@@ -1,7 +1,8 @@
 /**
- * A map for short-lived entries, such as the calls in progress. When a `Map` replaces its table, the old table keeps its
- * values and points to the new one. Once one table has reached V8's old generation, every later value therefore
- * survives until the next full collection, with everything it refers to. Here a deleted entry lets go of its value.
+ * A map for short-lived entries, such as the calls in progress, that lets deleted values be collected early. When a
+ * plain `Map` resizes, its old table keeps its values and points to the new table. Once one table has reached V8's old
+ * generation, all later values survive until the next full collection. Here each value is in a box that deletion
+ * empties.
  */
 export class InFlightMap<K, V extends object> {
   readonly #entries = new Map<K, { value: V | undefined }>();

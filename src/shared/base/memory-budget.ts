@@ -1,10 +1,12 @@
 /** The memory that this process may use for the object data of its transfers. */
 const MIB = 1024 * 1024;
 export const MEMORY_BUDGET_BYTES_MIN = 16 * MIB;
-/** One event loop cannot keep more data moving, and these pages stay resident once they were used. */
+/**
+ * The cap on the working memory. One event loop cannot keep more data moving, and the pages stay resident once used.
+ */
 const WORKING_BYTES_MAX = 128 * MIB;
 
-/** A server replaces this default, which commands that open drives themselves keep. */
+/** A server sets its own budget. Commands that open drives directly use this default. */
 let budgetBytes = 256 * MIB;
 
 export const memoryBudget = (): number => budgetBytes;

@@ -1,8 +1,8 @@
 /**
- * Buffers that live as long as a request. glibc keeps freed memory below any allocation that is still in use, so a process
- * stays as large as its busiest moment. During a burst, large buffers are therefore mapped one by one. That costs a page
- * fault for each page, but they return to the system when they are freed. A server without request workers does not
- * do this, because the page faults cost over a millisecond per MiB.
+ * Allocates buffers that live as long as a request. glibc cannot return freed memory that lies below an allocation in
+ * use, so a process stays as large as at its busiest moment. During a burst of load, each large buffer therefore gets
+ * its own mapping, which returns to the system when it is freed. The page faults cost over a millisecond per MiB, so a
+ * server without request workers never does this.
  */
 
 /** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */
@@ -18,7 +18,9 @@ export const LARGE_BUFFER_BYTES = 16 * 1024;
 const BURST_KEY = 'mts.burst';
 let burst: Uint8Array | undefined;
 
-/** One byte that this thread shares with its parent, and with the threads that it starts afterwards. */
+/**
+ * The flag that marks a burst: one byte that this thread shares with its parent and the threads that it starts later.
+ */
 export function burstFlag(): Uint8Array {
   if (burst !== undefined) return burst;
   const { getEnvironmentData, setEnvironmentData } = process.getBuiltinModule('node:worker_threads');
@@ -27,7 +29,7 @@ export function burstFlag(): Uint8Array {
   return burst;
 }
 
-/** Marks load that this process has only for a short time. */
+/** Sets whether this process is handling a short burst of load. */
 export function setBurst(isBurst: boolean): void {
   burstFlag()[0] = Number(isBurst);
 }

@@ -8,7 +8,7 @@ import { workingMemory } from './memory-budget.js';
 const SMALLEST_BYTES = 4096;
 
 export class SharedMemory {
-  /** By size. The size that was returned last comes last. */
+  /** The free buffers by size. The size that was most recently returned comes last. */
   readonly #free = new Map<number, SharedArrayBuffer[]>();
   #freeBytes = 0;
   readonly #idle = new IdleRelease(
@@ -38,7 +38,9 @@ export class SharedMemory {
     this.#idle.touch();
   }
 
-  /** Drops the sizes of an earlier load first, so that they cannot keep those of the current load out. */
+  /**
+   * Frees pooled buffers, starting with the least recently used sizes, so that they do not crowd out the sizes in use.
+   */
   #trim(keptBytes: number): void {
     for (const [size, free] of this.#free)
       while (this.#freeBytes > keptBytes && free.pop() !== undefined) this.#freeBytes -= size;

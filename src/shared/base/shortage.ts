@@ -45,7 +45,7 @@ interface Refusal {
   readonly headers?: Readonly<Record<string, unknown>>;
 }
 
-/** These also come with `Retry-After`, but from a server that is starting or has lost its quorum. */
+/** These errors also come with `Retry-After`, but mean that the server is starting or has lost its quorum. */
 const OUTAGE_CODES: ReadonlySet<unknown> = new Set(['XMinioServerNotInitialized', 'SlowDownRead', 'SlowDownWrite']);
 
 /**

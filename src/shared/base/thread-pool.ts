@@ -9,7 +9,7 @@ export interface ThreadPoolOptions {
   readonly threadCountMax: number;
   /** A thread without jobs is stopped after this time, which frees its memory. */
   readonly idleMs?: number;
-  /** Replaces `idleMs` for a thread that starts in an empty pool. Occasional jobs all go to that thread. */
+  /** The idle time of the first thread in an empty pool, instead of `idleMs`. That thread gets all occasional jobs. */
   readonly firstIdleMs?: number;
   readonly start: () => Worker;
 }

@@ -11,7 +11,7 @@ export function startThread(
   youngHeapMb: number,
   { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData' | 'env'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
-  // The thread inherits the flag only if it exists by now.
+  // Create the shared burst flag now, because the new thread inherits it only if it already exists.
   burstFlag();
   // Node rejects --input-type for script files, and threads inherit it from a program given on the command line.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));

@@ -1,6 +1,8 @@
 /** The time that a piece of work still needs, once there is a basis for an estimate. */
 
-/** Any one of these suffices. The first seconds of a job are spent on setup and small system objects, and say little. */
+/**
+ * An estimate needs one of these minimums of progress and time. The first seconds of a job go to setup, and say little.
+ */
 const BASES = [
   { share: 0.5, elapsedMs: 0 },
   { share: 0.05, elapsedMs: 10_000 },

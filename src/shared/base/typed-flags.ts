@@ -59,8 +59,8 @@ function listedForm(value: string, options: readonly string[] = []): string {
 }
 
 /**
- * The flags for oclif's parser only: its help would show each as `--[no-]force`. An option may be repeated, as with mc,
- * which oclif would otherwise reject; `lastValues` takes the last.
+ * Returns flags that accept `--no-` forms and repeated options, as mc does; `lastValues` then takes the last value. Use
+ * them only for oclif's parser, because its help would show each boolean as `--[no-]force`.
  */
 export function lenient<F extends object>(flags: F): F {
   return Object.fromEntries(

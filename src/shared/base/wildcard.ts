@@ -6,7 +6,7 @@ const QUESTION_MARK = 63;
 const isPairAt = (text: string, at: number): boolean =>
   (text.charCodeAt(at) & 0xfc00) === 0xd800 && at + 1 < text.length;
 
-/** The start of the literal text at a position. It is short, so that a search for it takes linear time. */
+/** Up to 16 characters of literal text from a position of the pattern. The limit keeps the search for it linear. */
 const literalAt = (pattern: string, at: number): string => pattern.slice(at, at + 16).split(/[*?]/, 1)[0] ?? '';
 
 /** The work that a caller still permits. */

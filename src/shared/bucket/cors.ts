@@ -122,7 +122,7 @@ export function corsRuleFor(rules: readonly CorsRule[], wish: CorsRequest): Cors
   );
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly CorsRule[]>();
 
 /** The rules of a bucket, undefined if it has none. Throws what parseCors throws. */

@@ -56,7 +56,7 @@ export function encryptionDocument({ algorithm, keyId }: DefaultEncryption): str
   );
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, DefaultEncryption>();
 
 /** Undefined if the bucket has no default encryption. Throws document-malformed. */

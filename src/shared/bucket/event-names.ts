@@ -54,7 +54,7 @@ export function removalEvent(
 /** True for an event name, or a pattern that ends in `*`. */
 export const isEventPattern = (text: string): boolean => NAMES.has(text);
 
-/** Clients look for the first sentence, which is Amazon's. */
+/** The first sentence is Amazon's wording, which clients search for. */
 export const unknownEventMessage = (name: string): string =>
   `A specified event is not supported for notifications. Unknown event type ${JSON.stringify(name.slice(0, 80))}.`;
 

@@ -15,7 +15,9 @@ export interface DatedVersion {
   readonly tags: ReadonlyMap<string, string>;
   /** True while a replication target lacks the version: it does not expire until then. */
   readonly awaitsReplication?: boolean;
-  /** Of a delete marker: a version that it hides may arrive from another site until then. */
+  /**
+   * For a delete marker: it must not expire before this time, because a version that it hides may still be replicated.
+   */
   readonly keptUntilMs?: number;
 }
 

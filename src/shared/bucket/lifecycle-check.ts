@@ -27,7 +27,7 @@ export function mergedFilter({ rulePrefix, filter, and }: FilterParts): Lifecycl
   };
 }
 
-/** Throws document-malformed. Clients keep only one of several conditions outside And, which would widen the rule. */
+/** Throws document-malformed for several conditions outside And. Clients would keep only one, which widens the rule. */
 export function checkFilterParts({ filter, and }: FilterParts): void {
   if (conditionCount(filter) + Math.min(conditionCount(and), 1) > 1)
     throw invalid('A Filter can have only one condition; combine multiple conditions with And.');

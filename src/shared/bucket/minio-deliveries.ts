@@ -1,7 +1,10 @@
 /**
- * MinIO dates neither a removal of tags nor the tags that mts sets there. So its report of a removal looks like a late
- * request, and another site's earlier change can replace a later change there. The site that delivered a change therefore
- * records that, and reads the version on MinIO again in both cases.
+ * Keeps the tags of a version consistent with MinIO replication targets. MinIO records no time for a removal of tags,
+ * or for tags that mts sets there. So its report of a removal cannot be told from a delayed old request, and an older
+ * change from another site can overwrite a newer one there.
+ *
+ * Each site therefore records which tags it has delivered to which MinIO target. In both cases it then reads the
+ * version on MinIO again, to see what really happened.
  */
 import type { ObjectVersion, Version } from '../format/index.js';
 import {
@@ -18,13 +21,18 @@ import {
 import { afterUpdate, isPendingFor } from './replication-work.js';
 import type { BucketSettings } from './settings.js';
 
-/** Undefined unless this server has delivered the current tags to that target. */
+/**
+ * The record of the delivery to the target `arn`; undefined unless this server has delivered the current tags there.
+ */
 export function tagDelivery(version: Version, arn: string): Delivery | undefined {
   const delivery = deliveriesOf(version).get(arn);
   return delivery?.tagsNs === changeTimeNs(version, 'tags') ? delivery : undefined;
 }
 
-/** True if only a client can have removed the tags on that target. Another MinIO target that lacks them can clear them. */
+/**
+ * True if the target is known to have received the current tags, so that only a client can have removed them there.
+ * False while another target still lacks them, because a MinIO target without the tags can clear them on the others.
+ */
 export function holdsOwnTags(version: Version, arn: string): boolean {
   const lacksTags = (one: string): boolean => isPendingFor(version, one) && tagDelivery(version, one) === undefined;
   const isUnderWay = unsentChanges(version).includes('tags') && [...targetStatuses(version).keys()].some(lacksTags);
@@ -34,14 +42,19 @@ export function holdsOwnTags(version: Version, arn: string): boolean {
   return tagDelivery(version, arn) !== undefined && !isDoubtful && !isUnderWay;
 }
 
-/** Pending without a change of its own, so that the transfer only reads the version, and weakens nothing. */
+/**
+ * Marks the version as pending for these targets without adding a change, so that the next transfer only reads it
+ * there.
+ */
 function pendingCheck<V extends Version>(version: V, arns: readonly string[]): V {
   if (arns.length === 0) return version;
   const listed = { ...version, metaSys: withUnsentChanges(version.metaSys, unsentChanges(version)) };
   return arns.reduce((marked, arn) => withStatus(marked, arn, 'PENDING'), listed);
 }
 
-/** A version that a source has updated. A report of no tags is checked on the targets that have received these. */
+/**
+ * If the update from a source reports that there are no tags, schedules a check of the targets that received the tags.
+ */
 export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion): ObjectVersion {
   if (tagRemovalNs(after) === undefined || tagRemovalNs(after) === tagRemovalNs(before)) return after;
   return pendingCheck(
@@ -51,8 +64,8 @@ export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion):
 }
 
 /**
- * The version after a client has removed its tags on MinIO. The removal directly follows them, so any other change wins.
- * MinIO sends it to the other MinIO targets itself.
+ * The version after a client has removed its tags on MinIO. The removal's real time is unknown, so it is dated just
+ * after the tags, and any other change wins. It counts as delivered, because MinIO sends it to the other MinIO targets.
  */
 export function afterTagRemoval(settings: BucketSettings, key: string, before: ObjectVersion): ObjectVersion {
   const metaUser = new Map([...before.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
@@ -69,7 +82,7 @@ export interface Transfer {
   readonly sent: Version;
   readonly arn: string;
   readonly isMinio: boolean;
-  /** The target is a site, which may have sent an earlier change to the others until now. */
+  /** The target is a peer site. Until this transfer, it may have been sending an older change to the other targets. */
   readonly isSite: boolean;
   /** The target has other tags, which the transfer has left as they are. */
   readonly keepsOtherTags: boolean;
@@ -85,7 +98,8 @@ export function afterTransfer(current: Version, { sent, arn, isMinio, isSite, ke
   const known = deliveries.get(arn);
   if (isMinio && (known !== undefined || !isCheck)) {
     const tagsNs = unsent.includes('tags') ? changeTimeNs(sent, 'tags') : (known?.tagsNs ?? 0n);
-    // A transfer to another site can have ended during this one, which then confirms nothing.
+    // A delivery is confirmed by sending new tags, or by a check that began after it became unconfirmed. If it became
+    // unconfirmed during this transfer, it stays so.
     const isSettled =
       tagsNs !== known?.tagsNs || (!keepsOtherTags && deliveriesOf(sent).get(arn)?.isConfirmed === false);
     deliveries.set(arn, { tagsNs, isConfirmed: isSettled || known?.isConfirmed === true });
@@ -93,7 +107,9 @@ export function afterTransfer(current: Version, { sent, arn, isMinio, isSite, ke
   return withDeliveries(current, deliveries);
 }
 
-/** Once the last target has a change, no site has an earlier one to send. The unconfirmed deliveries are then checked. */
+/**
+ * Once every target has a change, no site can still send an older one. Schedules the check of unconfirmed deliveries.
+ */
 export function afterLastTransfer(sent: Version, completed: Version): Version {
   const statuses = targetStatuses(completed);
   if (unsentChanges(sent).length === 0 || [...statuses.values()].some((status) => status !== 'COMPLETED'))

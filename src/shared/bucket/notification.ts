@@ -126,7 +126,7 @@ export function isKeyIn(key: string, { prefix, suffix }: KeyFilter): boolean {
   return key.length >= prefix.length + suffix.length && key.startsWith(prefix) && key.endsWith(suffix);
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly NotificationRule[]>();
 
 /** Skips invalid stored rules, which could never match: MinIO accepts a prefix that no key can have, for example. */

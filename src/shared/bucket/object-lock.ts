@@ -68,7 +68,7 @@ export function objectLockDocument(retention: DefaultRetention | undefined): str
   );
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, DefaultRetention | 'none'>();
 
 /** The default retention of an object created at `fromMs`. Throws what parseObjectLock throws. */

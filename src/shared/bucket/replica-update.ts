@@ -32,9 +32,10 @@ type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
 const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
 
 /**
- * The metadata of the version after the update. Tags, retention and legal hold each keep their value if it changed here
- * later than on the source. An equal time is accepted: MinIO sends the removal of tags with the time they were set.
- * But only a later time weakens a lock. Throws object-locked if that lock is a retention that cannot be bypassed.
+ * The metadata of the version after the update. Tags, retention and legal hold each keep their local value if it
+ * changed later than on the source. With equal times the update wins, because MinIO sends a removal of tags with the
+ * time at which they were set; but weakening a lock needs a later time. Throws object-locked if that lock is a
+ * retention that cannot be bypassed.
  */
 export function updatedReplica(
   current: Metadata & Pick<ObjectVersion, 'modTimeNs' | 'versionId'>,
@@ -43,13 +44,15 @@ export function updatedReplica(
   nowNs: bigint,
 ): Metadata {
   const { writtenNs = current.modTimeNs } = update;
-  // MinIO takes two writes with the same ETag in one second for the same version, and sends only their difference.
+  // The update may be for an older write of an unversioned key. MinIO treats two writes with the same ETag in the same
+  // second as one version, and sends only a metadata update.
   const isReplacedWrite = current.versionId === NULL_VERSION_ID && nsToMs(writtenNs) < nsToMs(current.modTimeNs);
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
     const shownNs = update.changeTimesNs[property] ?? (isReplacedWrite ? writtenNs : current.modTimeNs);
     const ownNs = changeTimeNs(current, property);
-    // A late clock dates a first change before its version. That of a null version can belong to an earlier write.
+    // If the source's clock is behind, its first change can be dated before the version itself; accept it anyway. Not
+    // for a null version, where such a change may belong to an earlier write of the key.
     const isFirst = ownNs === current.modTimeNs && current.versionId !== NULL_VERSION_ID;
     const sentNs = isFirst && shownNs < ownNs ? ownNs : shownNs;
     const isWeaker = property !== 'tags' && weakensLock(lockOf(current.metaUser), update.lock, property);
@@ -59,7 +62,8 @@ export function updatedReplica(
   };
   const sent = new Map(isReplacedWrite ? [] : update.metaUser);
   if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
-  // This can be a removal of the tags that MinIO got from here. `afterReplicaUpdate` schedules the check.
+  // MinIO's empty tags look outdated, but a client may really have removed the tags that were sent from here. Record
+  // the report, so that `afterReplicaUpdate` schedules a check.
   else if (update.tags === '' && update.isFromMts !== true && findName(current.metaUser, 'x-amz-tagging'))
     metaSys = withTagRemoval({ ...current, metaSys }, nowNs);
   const { retention, legalHold } = update.lock;

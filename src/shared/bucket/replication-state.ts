@@ -117,8 +117,9 @@ export function withChangeTime(metaSys: InternalMetadata, property: ReplicatedPr
 }
 
 /**
- * The time of a client's change, which follows the previous one even if a faster clock dated that. A receiver accepts tags
- * with the time of its own, so two sites would swap different ones; their hash therefore adds up to a millisecond.
+ * The time to record for a client's change. It is later than the previous change, even if a faster clock dated that
+ * one. For tags, up to a millisecond derived from their hash is added: a receiver accepts tags with an equal time, so
+ * two sites that set different tags at the same time would otherwise swap them.
  */
 export function nextChangeTimeNs(
   before: TimedVersion,
@@ -167,7 +168,7 @@ export function withUnsentChanges(metaSys: InternalMetadata, changes: readonly R
 export interface Delivery {
   /** The time of the last tags; 0 if it has received only a lock. */
   readonly tagsNs: bigint;
-  /** False if another site may have replaced it there with an earlier change. */
+  /** False if an older change from another site may have overwritten the delivered one on the target. */
   readonly isConfirmed: boolean;
 }
 
@@ -192,7 +193,7 @@ export function tagRemovalNs(version: TimedVersion): bigint | undefined {
   return reportedNs >= changeTimeNs(version, 'tags') ? reportedNs : undefined;
 }
 
-/** The internal metadata with such a report. Its time follows that of the tags and of the previous report. */
+/** Records that a source has reported having no tags. The time is after that of the tags and of the previous report. */
 export function withTagRemoval(version: TimedVersion, nowNs: bigint): InternalMetadata {
   const previousNs = tagRemovalNs(version) ?? changeTimeNs(version, 'tags');
   return withText(version.metaSys, TAG_REMOVAL, nsToRfc3339(nowNs > previousNs ? nowNs : previousNs + 1n));
@@ -216,7 +217,10 @@ export function purgeStatusOf({ metaSys }: StoredVersion, arn: string): SourceSt
 export const sentTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, SENT_TIME);
 export const receivedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, REPLICA_TIME);
 
-/** The version with a target's status. Without `nowNs` the time stays, so that a replica that is passed on still shows as one. */
+/**
+ * The version with a new status for one target. Without `nowNs` the status time is left alone, so that a replica which
+ * is forwarded to another site still shows as a replica.
+ */
 export function withStatus<V extends Version>(version: V, arn: string, status: SourceStatus, nowNs?: bigint): V {
   const statuses = replacing(targetStatuses(version), arn, status);
   let metaSys = withText(version.metaSys, SENT_STATUS, formatEntries(statuses));
@@ -256,7 +260,7 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
  */
 export const PLACEHOLDER_TIME_NS = NS_PER_SECOND + 1n;
 
-/** When a tombstone was written, if it does not have that time as the time of the deletion. */
+/** When a tombstone was written. Set only if the tombstone records another time as that of the deletion. */
 export const queuedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, QUEUED_TIME);
 
 export function withQueuedTime(tombstone: DeleteMarker, nowNs: bigint): DeleteMarker {
@@ -309,7 +313,7 @@ export function withoutReplicationState<V extends Version>(version: V): V {
   };
 }
 
-/** True for a delete marker that a lifecycle rule created in a replicated bucket, and that was never sent. */
+/** True for a delete marker that a lifecycle rule created in a replicated bucket, and that was never replicated. */
 export function isExpiryMarker(version: Version): boolean {
   const isLocal = textOf(version.metaSys, EXEMPT) !== undefined && replicationStatus(version) === undefined;
   return version.kind === 'delete-marker' && isLocal;

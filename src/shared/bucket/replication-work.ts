@@ -67,7 +67,7 @@ export function afterCreation(
   return pendingFor(decidingRules(settings, key, tagsOf(version)), version, nowNs);
 }
 
-/** A new replica or lifecycle delete marker, which must not pass for an existing object when the rules change. */
+/** Marks a new replica or lifecycle delete marker, so that a later change of the rules does not send it as existing. */
 export function notForwarded<V extends Version>(settings: BucketSettings, key: string, version: V): V {
   const arns = [...new Set(replicationRules(settings).map(({ arn }) => arn))];
   const covered = arns.filter((arn) => isExistingFor(settings, key, version, arn));
@@ -92,7 +92,8 @@ export function afterUpdate(
   { before, after }: { readonly before: ObjectVersion; readonly after: ObjectVersion },
   nowNs: bigint,
 ): ObjectVersion {
-  // A legal hold that is set again overrides a concurrent release. Any other repeated value could undo a later change.
+  // Setting a legal hold again counts as a change, so that it overrides a concurrent release on another site. Other
+  // repeated values do not count, because they could undo a later change there.
   const isHeldAgain =
     lockOf(after.metaUser).legalHold === 'ON' && changeTimeNs(before, 'legalHold') !== changeTimeNs(after, 'legalHold');
   const changed = REPLICATED_PROPERTIES.filter(
@@ -131,15 +132,16 @@ export function afterDeletion(
 }
 
 /**
- * The same for a deletion that came from another server. With a third site it is passed on: this site may have sent the
- * version there after the deletion had arrived.
+ * Like `afterDeletion`, for a deletion that came from another site. With three or more sites it is forwarded, because
+ * this site may have sent the version to a third site after the deletion had already arrived there.
  */
 export function afterSiteDeletion(settings: BucketSettings, version: Version, nowNs: bigint): DeleteMarker | undefined {
   const arns = siteArns(settings);
   if (arns.length < 2) return undefined;
   const statuses = new Map(arns.map((arn) => [arn, 'PENDING'] as const));
   if (version.versionId !== NULL_VERSION_ID) return tombstoneOf(version, statuses, nowNs);
-  // The deletion of a null version spares a later one, and the time of the original deletion is not known.
+  // Deleting a null version must spare any later null version. The time of the original deletion is unknown, so use the
+  // version's own time.
   return withQueuedTime(tombstoneOf(version, statuses, version.modTimeNs), nowNs);
 }
 
@@ -185,10 +187,12 @@ export function pendingSinceMs(
   if (statusOf(version, arn) !== undefined || !isExistingFor(settings, key, version, arn)) return undefined;
   const rulesMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
   const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
-  // Replicas and lifecycle's delete markers have no status either, but are sent only if they predate the rules.
-  // A client's marker has a status for another target, and may be dated ahead to hide a version from a faster clock.
+  // Replicas and the delete markers of lifecycle rules also have no status, but are sent only if they predate the
+  // rules. A client's delete marker is recognized by its status for another target, because its time may be in the
+  // future.
   const isByClient = !isReplica(version) && (version.kind === 'object' || replicationStatus(version) !== undefined);
-  // A replica with such a status may hold a client's change, and a peer's later update has replaced its time of arrival.
+  // A replica with a status for another target may hold a client's change. Treat it as older than the rules, because a
+  // peer's later update has overwritten its time of arrival.
   const isOlder = arrivedMs <= rulesMs || targetStatuses(version).size > 0;
   return isByClient || (isOlder && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
 }

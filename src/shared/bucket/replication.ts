@@ -170,7 +170,7 @@ function filterElements({ prefix, tags }: ReplicationRule): string {
   return prefix === '' && tags.length === 1 ? elements : wrap('And', element('Prefix', prefix || undefined) + elements);
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const parsed = new WeakMap<Uint8Array, readonly ReplicationRule[]>();
 const NO_RULES: readonly ReplicationRule[] = [];
 

@@ -13,13 +13,18 @@ export interface BucketIdentity {
 }
 
 export interface BucketSiteState extends BucketIdentity {
-  /** Only a deletion from this time on applies to it. Later than `originMs` if it has survived a deletion. */
+  /**
+   * Only deletions from this time on apply to the bucket. Later than `originMs` if the bucket has survived a deletion.
+   */
   readonly liveMs: number;
   /** The deployment IDs of the sites whose existing versions have not all arrived here. */
   readonly awaited: readonly string[];
-  /** A join has compared it with the members' bucket. Until it is linked or this time, nothing in it expires. */
+  /**
+   * Set while this site joins other sites. Nothing in the bucket expires until it is linked to them, or until this
+   * time.
+   */
   readonly joinsUntilMs?: number | undefined;
-  /** While it catches up after a restore: versions from before this time come from the backup. */
+  /** Set while the bucket catches up after a restore. Versions from before this time come from the backup. */
   readonly restoredMs?: number | undefined;
 }
 
@@ -39,7 +44,7 @@ const stored = storedDocument<BucketSiteState>({
     }),
 });
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, BucketSiteState>();
 
 /** Throws state-unreadable. */
@@ -67,7 +72,10 @@ export function isCatchingUp(settings: BucketSettings): boolean {
   }
 }
 
-/** A delete marker that a lifecycle rule wrote during a join would be sent to the members as an existing one. */
+/**
+ * True during a join. Lifecycle rules must not run then: a delete marker would be sent to the other sites as existing
+ * data.
+ */
 export function isJoining(settings: BucketSettings, nowMs: number): boolean {
   if (!settings.documents.has(DOCUMENT)) return false;
   return (unlessStorageError(() => bucketSiteState('', settings).joinsUntilMs, 'state-unreadable') ?? 0) > nowMs;
@@ -79,14 +87,14 @@ export function quarantineReasonOf(bucket: string, settings: BucketSettings): st
   return 'it was deleted after the backup from which this site was restored';
 }
 
-/** With it, a site names itself and its running node in each request to a peer: `DEPLOYMENT/INSTANCE`. */
+/** The header in which a site names itself and its running node in each request to a peer: `DEPLOYMENT/INSTANCE`. */
 export const SENDER_HEADER = 'x-mts-sender';
 
 /** True if `later` was created after `earlier` had been deleted. */
 export const replaces = (later: BucketIdentity, earlier: BucketIdentity): boolean =>
   later.replacedMs >= earlier.originMs;
 
-/** With it, a site names the bucket for which it sends or requests an object. */
+/** The header in which a site sends the `BucketIdentity` of the bucket for which it sends or requests an object. */
 export const BUCKET_IDENTITY_HEADER = 'x-mts-bucket-identity';
 
 /** Empty for a bucket that does not replicate to sites. */

@@ -111,7 +111,7 @@ export function isBelowAny(prefixes: readonly string[], key: string): boolean {
   return prefixes.some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, readonly string[]>();
 
 function excludedPrefixes(documents: VersioningSettings['documents']): readonly string[] {

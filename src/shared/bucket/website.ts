@@ -151,7 +151,7 @@ export function websiteDocument(website: Website): string {
   );
 }
 
-/** Keyed by the document, which stays the same bytes until the bucket's settings change. */
+/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
 const known = new WeakMap<Uint8Array, Website>();
 
 /** Undefined if the bucket is not a website. Throws what parseWebsite throws. */

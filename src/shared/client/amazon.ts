@@ -50,14 +50,16 @@ export function regionalHost(endpoint: AmazonEndpoint, region: string): string |
   }
 }
 
-/** Takes longer than most commands, so it is done only for a bucket outside the endpoint's region. */
+/**
+ * Loads the SDK's endpoint rules. That takes longer than most commands, so only a bucket in another region needs it.
+ */
 function loadRules(): NonNullable<typeof rules> {
   silenceSdk();
   const { S3Client } = createRequire(import.meta.url)('@aws-sdk/client-s3') as typeof Sdk;
   return new S3Client({ region: 'us-east-1', defaultsMode: 'standard' }).config.endpointProvider;
 }
 
-/** Otherwise the AWS SDK warns on stderr under Node.js 20 that it will require Node.js 22. */
+/** Suppresses the AWS SDK's warning on stderr under Node.js 20 that it will require Node.js 22. */
 export function silenceSdk(): void {
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
 }

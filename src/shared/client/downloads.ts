@@ -1,7 +1,9 @@
 /**
- * Connections for large downloads, which mts reads itself. `node:http` writes each request to a stream of its own, and
- * parses the response from it. That stream omits the body of a plain successful response, and has all of any other.
- * `node:http` would allocate two buffers for each read of the body; reused buffers save about a third of the CPU time.
+ * Connections for large downloads, whose bodies mts reads directly into reused buffers. `node:http` would allocate two
+ * buffers for each read; avoiding that saves about a third of the CPU time.
+ *
+ * `node:http` still writes the request and parses the response, through a `Download` stream. For a successful response
+ * with a simple `Content-Length`, that stream passes on only the headers. It passes on any other response in full.
  */
 import type { OnReadOpts, Socket } from 'node:net';
 import { Duplex } from 'node:stream';
@@ -23,9 +25,12 @@ function plainLength(head: string): number | undefined {
 
 /** One request and its response. Destroying it before the end of the body closes the connection. */
 export class Download extends Duplex {
-  /** The body, if the stream omits it. It is set before the headers end. Each chunk is valid until the next is requested. */
+  /**
+   * The body, if `node:http` does not get it. Set before the headers end. Each chunk is valid until the next is
+   * requested.
+   */
   chunks: AsyncIterable<Uint8Array> | undefined;
-  /** The headers so far; undefined once they are known not to be plain. */
+  /** The headers so far; undefined once it is clear that `node:http` must get the whole response. */
   #head: string | undefined = '';
   #isReusable = false;
 
@@ -92,7 +97,7 @@ export class Download extends Duplex {
 /** The connections to one origin. */
 export class Downloads {
   readonly #sockets = new Set<Socket>();
-  /** Each with the timer that closes it. */
+  /** The idle connections, each with the timer that closes it. */
   readonly #idle = new Map<ReadingSocket, NodeJS.Timeout>();
 
   constructor(private readonly connect: (onread: OnReadOpts) => Socket) {}

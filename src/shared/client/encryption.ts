@@ -56,7 +56,7 @@ export class Encryption {
     ].sort((a, b) => b.prefix.length - a.prefix.length);
   }
 
-  /** An object under `prefix` without a rule of its own gets that of the same name under `of`. */
+  /** Makes `PREFIX/NAME` use the rule of `OF/NAME` (with `prefix` and `of`), unless it has a rule of its own. */
   extendTo(prefix: string, of: string): void {
     this.#copies = { prefix, of };
   }

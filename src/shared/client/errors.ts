@@ -137,7 +137,10 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
   return new S3Error(answer.status, fields, endpoint || undefined, retryAfterMs(answer, code), answer.headers);
 }
 
-/** MinIO, and mts while it starts, always name a minute or more, although they are usually back within seconds. */
+/**
+ * The wait that the server requests. It is ignored for MinIO and a starting mts, which always ask for a minute or more,
+ * although they are usually back within seconds.
+ */
 function retryAfterMs(answer: ErrorResponse, code: string): number | undefined {
   const text = header(answer, 'retry-after').trim();
   const isFixed = productOfHeaders(answer.headers) === 'minio' || code === 'XMinioServerNotInitialized';

@@ -66,13 +66,14 @@ export class OutageClock {
       const askedMs = error instanceof S3Error ? error.retryAfterMs : undefined;
       if (askedMs === undefined && this.#reads.answeredCount + this.#writes.answeredCount === 0) return undefined;
       const nowMs = monotonicMs();
-      // Nothing is known about a long time without requests, as in `mirror --watch`.
+      // Start a new outage if the last failure is long ago. The server may have been fine in between, as when `mirror
+      // --watch` is idle.
       if (service.failing === undefined || startedMs - service.failing.lastMs > limitMs)
         service.failing = { sinceMs: nowMs, lastMs: nowMs };
       service.failing.lastMs = nowMs;
       const elapsedMs = nowMs - Math.min(service.failing.sinceMs, (firstFailureMs ??= nowMs));
       if (elapsedMs >= limitMs) return 'give-up';
-      // If other requests were answered meanwhile, the fault lies with this one.
+      // If other requests succeeded meanwhile, this is no outage, so the failure counts toward the request's attempts.
       const isCounted = askedMs === undefined && service.answeredCount > answeredCount;
       ({ answeredCount } = service);
       if (!isCounted) onWait?.(this.url, elapsedMs);

@@ -52,7 +52,7 @@ export async function storablePolicy<T>(
 const isPolicyForMinio = async (s3: S3, document: unknown): Promise<boolean> =>
   hasContent(document) && (await s3.identify()) === 'minio';
 
-/** The other values stand for no policy. */
+/** False for the values that stand for "no policy". */
 const hasContent = (document: unknown): boolean =>
   typeof document === 'object' && Object.values(document ?? {}).some((member) => member !== null && member !== '');
 

@@ -20,7 +20,9 @@ export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10
 
 const CAUSES_MAX = 5;
 
-/** The attempts that preceded an error. A transfer counts those of its requests, so that retries do not multiply. */
+/**
+ * For an error: how many attempts preceded it. A transfer counts its requests' attempts, so retries do not multiply.
+ */
 const attemptsBefore = new WeakMap<Error, number>();
 
 /** The error and its causes. */

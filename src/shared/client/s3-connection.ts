@@ -45,7 +45,7 @@ import { Support } from './support.js';
 import { Transport } from './transport.js';
 import { parseResponse, type XmlElement } from './xml.js';
 
-/** For a body that does not match its signature. */
+/** How often a body is sent again after the server reports that it does not match its signature. */
 const RESENDS_MAX = 2;
 /** Except during an outage or with a stated number of attempts, a request fails at once if the server cannot be reached. */
 const REQUEST_RETRY: RetryPolicy = {
@@ -57,12 +57,14 @@ const REQUEST_RETRY: RetryPolicy = {
 const REROUTES_MAX = 3;
 /** Health checks and the probe need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3|admin\/v3\/identify)(\/|$)/;
-/** A smaller body is sent before a refusal can close the connection. */
+/** From this size on, a refusal can close the connection before the body is sent. */
 const LARGE_BODY_BYTES = 256 * 1024;
-/** Some other servers discard the signatures of chunks. */
+/** The servers that verify the signatures of chunks. Some others discard them. */
 const CHECKS_CHUNKS: readonly Product[] = ['amazon', 'minio', 'mts'];
 const THROTTLING_STATUS = new Set([429, 503]);
-/** While a throttling server serves other requests, a refused one waits for its turn without using up its attempts. */
+/**
+ * The most times that a throttled request waits without using up an attempt, while the server serves other requests.
+ */
 const TURNS_MAX = 30;
 const TURN_WAIT_MS_MAX = 400;
 
@@ -100,8 +102,8 @@ export class S3Connection {
   #provider: Promise<() => Promise<Credentials>> | undefined;
   #credentials: Credentials;
   /**
-   * A server that refuses an upload may close the connection while the body is sent, which loses its response. After
-   * that, large uploads ask first.
+   * Set after a server closed the connection during an upload that it refused, so that its response was lost. Large
+   * uploads then send `Expect: 100-continue` first.
    */
   #expectsContinue = false;
   #product: Product = 'unknown';
@@ -307,7 +309,10 @@ export class S3Connection {
     }
   }
 
-  /** A chunk that was altered in transit gets the same error as a wrong secret key, which an earlier success rules out. */
+  /**
+   * True if a chunk may have been altered in transit. That gets the same error as a wrong secret key, but an earlier
+   * successful request shows that the key is right.
+   */
   #mayBeCorrupted({ body, attempts }: S3Request, { code }: S3Error): boolean {
     if (body === undefined || attempts !== undefined) return false;
     const isChunked = !(body instanceof Uint8Array) && this.#signsChunks;

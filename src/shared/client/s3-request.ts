@@ -5,11 +5,12 @@ import type { Readable } from 'node:stream';
 import type { Query } from './sign.js';
 
 /**
- * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact.
- * `isFast` says that the stream delivers data as fast as it is sent, so that it can go in large frames.
- * A chunk's memory may be reused once the next is requested. The connection closes the stream when the request fails.
- * If the server requires a checksum, the data is
- * read once more, with `read` if `open` counts or throttles it.
+ * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact. `isFast` says
+ * that the stream delivers data as fast as it is sent, so that it can go in large frames. A chunk's memory may be
+ * reused once the next is requested. The connection closes the stream when the request fails.
+ *
+ * If the server requires a checksum, the data is read a second time. `read` is used for that if given, so that the
+ * progress count or rate limit of `open` does not apply twice.
  */
 export type S3Body =
   | Uint8Array

@@ -1,4 +1,7 @@
-/** A site that misses its removal keeps sending, and only a site that has been notified refuses that. */
+/**
+ * A removed site that is offline does not learn of its removal, and keeps sending changes. A member rejects them only
+ * if it has learned of the removal, so the two must not both be offline.
+ */
 
 /** Why these sites cannot be removed now; undefined if they can. All are names of sites. */
 export function siteRemovalRefusal(removed: readonly string[], offline: readonly string[]): string | undefined {

@@ -9,7 +9,7 @@ interface Refusable {
   readonly needsPermission?: true;
 }
 
-/** If an error names none of them, they are given up in this order. */
+/** Optional features that a server may refuse. If its error names none of them, they are dropped in this order. */
 const REFUSABLE = {
   'checksums in responses': { naming: /checksum/i },
   'conditional writes': { naming: /if-none-match|conditional/i },
@@ -26,7 +26,7 @@ const REFUSABLE = {
 /** A request can be sent with or without each of these. */
 export type Feature = keyof typeof REFUSABLE;
 
-/** The lack of these shows in a response, or only one request depends on them. */
+/** Features that are not dropped by retrying: a response shows their lack, or only one kind of request needs them. */
 type Trait = 'ranges' | 'MD5 as ETag' | 'DeleteObjects' | 'bodies without Content-MD5';
 
 /** The features that a request leaves out, each with the reason. */
@@ -71,7 +71,10 @@ export class Support {
       if (reason !== undefined) omitted.set(feature, reason);
     }
     const named: Feature[] = [];
-    /** The feature that was given up last, on a vague error. If the request then succeeds, that feature was the cause. */
+    /**
+     * The feature that was dropped last because of an error that named none. If the request then succeeds, it was the
+     * cause.
+     */
     let suspect: Feature | undefined;
     for (;;) {
       try {
@@ -92,7 +95,7 @@ export class Support {
         const feature = byName ?? (isVague || isDenied ? candidates[0] : undefined);
         if (feature === undefined) throw error;
         if (byName !== undefined) named.push(byName);
-        // A denial may concern only this key, and a vague error only this object's tags.
+        // Do not remember this for the bucket after AccessDenied or for tags: the refusal may concern only this object.
         suspect = byName !== undefined || isDenied || feature === 'tags' ? undefined : feature;
         omitted.set(feature, `the server refuses it (${error.message})`);
       }

@@ -176,7 +176,7 @@ export class Transport {
           });
         const { statusCode: status = 0, statusMessage: statusText = '', headers } = incoming;
         const respond = (): HttpResponse => {
-          // The caller's listeners would come too late.
+          // Throw an error that has already occurred, because the caller's listeners would be attached too late for it.
           if (incoming.errored !== null) throw failure(incoming.errored);
           return { status, statusText, headers, body: incoming };
         };
@@ -192,7 +192,10 @@ export class Transport {
     });
   }
 
-  /** Only the agents know proxies, repair headers, and take the name for TLS from a custom `Host` header. */
+  /**
+   * True if large downloads may bypass Node's agent (see downloads.ts). Only the agent handles proxies, repairs
+   * headers, and takes the TLS server name from a custom `Host` header.
+   */
   #readsItself({ agent, proxy, repeatsFraming }: Link): boolean {
     const hasCustomHost = Object.keys(this.#options.customHeaders ?? {}).some((name) => /^host$/i.test(name));
     return agent !== undefined && proxy === undefined && !repeatsFraming && !hasCustomHost;
@@ -309,8 +312,8 @@ export class Transport {
 let turn: Promise<void> | undefined;
 
 /**
- * The responses of one turn of the event loop continue together. Each step of their callers then runs for all of them in a
- * row, while its code is in the CPU's caches.
+ * Delays the responses of one turn of the event loop so that they continue together. Each step of their callers then
+ * runs for all of them in a row, while its code is in the CPU's caches.
  */
 const endOfTurn = (): Promise<void> =>
   (turn ??= new Promise((resume) =>

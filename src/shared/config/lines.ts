@@ -9,7 +9,7 @@ import { COMMENT, settingNamed, subsystemNamed } from './table/index.js';
 import type { Setting, Subsystem } from './table/setting.js';
 import { normalizedValue, expectedValues } from './value-types.js';
 
-/** The time for an edit grows with the square of each. */
+/** Limits on an edit, whose duration grows quadratically with its size. */
 const LINES_MAX = 1000;
 const VALUES_MAX = 100;
 
@@ -128,8 +128,8 @@ function valuesIn(configTarget: ConfigTarget, text: string): Map<string, string>
 }
 
 /**
- * A mistyped key would become part of the preceding value, along with its own value, which may be a secret. Free text
- * such as a DN or a connection string may contain `NAME=`, so there only near misses of compound keys are refused.
+ * Throws for a mistyped key, which would otherwise become part of the preceding value, along with its own value,
+ * perhaps a secret. Free text such as a DN may contain `NAME=`, so there only near misses of keys with `_` are refused.
  */
 function refuseMistypedKey(configTarget: ConfigTarget, { type }: Setting, unquoted: string): void {
   if (type === 'sentence') return;

@@ -9,7 +9,9 @@ export interface Argon2Request {
   readonly salt: Uint8Array;
 }
 
-/** The thread is asynchronous: it would start on a second request, and a failure would reject both. */
+/**
+ * One request at a time. The thread would otherwise start on a second request at once, and a failure would reject both.
+ */
 const slots = new Slots(1);
 const pool = new ThreadPool(
   {
@@ -23,6 +25,6 @@ const pool = new ThreadPool(
 
 /** A key of 32 bytes, with the parameters of MinIO's admin API. */
 export function argon2Key(password: string, salt: Uint8Array): Promise<Uint8Array> {
-  // A view would take its whole buffer along.
+  // Copy the salt, because posting a view would send its whole underlying buffer to the thread.
   return slots.run(() => pool.pick().request({ password, salt: Uint8Array.from(salt) }));
 }

@@ -47,7 +47,7 @@ export class PayloadKeys {
 
 const byAccessKey = new Map<string, PayloadKeys>();
 
-/** Access keys share nothing, because a common salt would reveal that two of them have the same secret key. */
+/** Each access key has its own salt, because a common salt would reveal that two of them have the same secret key. */
 export function payloadKeysOf({ accessKey, secretKey }: Credentials): PayloadKeys {
   const known = byAccessKey.get(accessKey);
   const keys = known?.secretKey === secretKey ? known : new PayloadKeys(secretKey);

@@ -2,15 +2,16 @@
  * The arena: one shared memory that holds stripes from the socket to the drives, so that the SIMD kernel, the digest
  * threads and the drive threads work on the same bytes. `transfer-memory.ts` decides who gets how much of it.
  *
- * The memory is divided into slots, each of which is one large slab, two medium or seven small ones. Slabs are reused in LIFO
- * order and new slots are opened only when none is free, so pages that were never needed are never touched.
+ * A slab is the piece of the arena that one holder gets. The memory is divided into slots, each of which is one large
+ * slab, two medium or seven small ones. Slabs are reused in LIFO order and new slots are opened only when none is free,
+ * so pages that were never needed are never touched.
  */
 import { assert } from '../base/index.js';
 
-/** Bytes of the object in the largest stripe that gets a slab of the arena, and as much again for parity (m <= k). */
+/** The largest stripe in the arena: a block of 1 MiB, and at most as much again for its parity. */
 const LARGE_STRIPE_SIZE = 2 * 1024 * 1024;
 const PAGE_SIZE = 4096;
-/** Rounding up k shards and m shards, and a 32-byte hash for each of 16, take less than a page. */
+/** One more page holds the padding of the shards and a 32-byte hash for each of up to 16. */
 const SLOT_SIZE = LARGE_STRIPE_SIZE + PAGE_SIZE;
 
 /** Slabs of up to this many bytes are small: seven of them take the place of a large one. */

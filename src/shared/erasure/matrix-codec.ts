@@ -5,7 +5,9 @@ import { assert } from '../base/index.js';
 import { parityFits, type Codec, type Kernel } from './kernel.js';
 import { decodingMatrix, encodingMatrix, type Matrix } from './matrix.js';
 
-/** Few sets of present shards occur at a time, as they follow the missing drives. An inversion costs 10 to 50 us. */
+/**
+ * Limits the cached decoding matrices. Few are needed at a time, one per set of missing drives; each costs 10 to 50 us.
+ */
 const DECODING_MATRIX_COUNT_MAX = 128;
 
 export class MatrixCodec implements Codec {

@@ -114,7 +114,7 @@ class PackageCodec implements Codec {
       this.#shardCount,
     );
     assert(result === RESULT_OK, `the wasm package reconstructs (it returned ${result})`);
-    // Parity that is missing follows from the data, parity that is there comes out the same.
+    // Encode again to get the missing parity shards. Those that are present come out the same.
     if (shards.slice(this.dataShards).includes(undefined)) this.#encode(address, size);
   }
 

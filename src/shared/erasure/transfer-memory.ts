@@ -1,10 +1,10 @@
 /**
- * Divides the memory budget among transfers. Blocks that are moving use the *working memory*, in the arena. A transfer
- * whose client has stalled gives its slabs back when others need them, and *parks* its incomplete block in the rest of the
- * budget.
+ * Divides the memory budget among transfers. Blocks that are moving are in *slabs*, pieces of the arena, which together
+ * are the *working memory*. If a transfer's client stalls and others need memory, the transfer gives its slabs back and
+ * *parks* its incomplete block in the rest of the budget.
  *
- * Transfers belong to *shares*, such as the uploads to one erasure set. A share, and a transfer that works ahead, can grow
- * only in proportion to the memory that is still free. So whatever is slow, it leaves memory for the others.
+ * Transfers belong to *shares*, such as the uploads to one erasure set. A share, or a transfer that reads ahead, can
+ * grow only in proportion to the memory that is still free, so a slow one always leaves memory for the others.
  */
 import {
   freeMemory,
@@ -20,11 +20,13 @@ import { processArena } from './codec.js';
 
 /** A share grows until it has this many times the free memory. */
 const SHARE_FACTOR = 2;
-/** The part of the working memory that can be pinned. */
+/** The part of the working memory that can be pinned, that is, kept for as long as a client takes. */
 const PINNED_PART = 1 / 4;
 /** A client that takes longer for one block loses its slabs to any other transfer. */
 const STALL_MS = 200;
-/** While others of its share wait, a client must make progress in every step, after a grace period. */
+/**
+ * While other transfers of its share wait, a client must make progress in every step, after this many steps of grace.
+ */
 const GRACE_STEPS = 12;
 /** A step also lasts one turn of the event loop, so a busy server does not make its clients look slow. */
 const STEP_MS = 1;
@@ -221,7 +223,7 @@ export class TransferMemory {
   }
 }
 
-/** The blocks of old releases exceed the arena's slabs, and hung drives can keep it full. */
+/** A slab outside the arena: for the 10 MiB blocks of old releases, and while hung drives keep the arena full. */
 function pooledSlab(size: number): Slab {
   const bytes = sharedMemory.take(size);
   return slabOf(bytes, () => sharedMemory.give(bytes));

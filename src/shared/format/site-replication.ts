@@ -3,7 +3,9 @@
 /** In the system volume. */
 export const SITE_REPLICATION_PATH = 'config/site-replication/state.json';
 
-/** MinIO leaves a document without sites behind when a site is removed. One that cannot be parsed counts as in use. */
+/**
+ * True if the document lists sites; MinIO leaves an empty one behind after a removal. Also true if it cannot be parsed.
+ */
 export function listsSites(bytes: Uint8Array): boolean {
   try {
     const { srState } = JSON.parse(Buffer.from(bytes).toString()) as { srState: { peers?: object | null } };

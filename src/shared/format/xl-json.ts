@@ -32,7 +32,7 @@ export interface XlJson {
   readonly modTimeNs: bigint;
   readonly algorithm: string;
   readonly erasure: ErasureLayout;
-  /** Of the drive that has the file, from 1. */
+  /** The shard index of the drive that has the file, from 1. */
   readonly shardIndex: number;
   readonly release: string;
   readonly meta: ReadonlyMap<string, string>;
@@ -45,7 +45,7 @@ export interface XlJsonPart {
   /** Original size; -1 if the release did not record it. */
   readonly actualSize: number;
   readonly etag: string;
-  /** Of this drive's part file; undefined where it is in frames. */
+  /** The hash of this drive's part file; undefined if the hashes are in frames. */
   readonly fileHash: FileHash | undefined;
 }
 

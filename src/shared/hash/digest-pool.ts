@@ -36,7 +36,7 @@ export type DigestRequest =
 export interface DigestResponse {
   readonly stream: number;
   readonly values?: DigestValues;
-  /** Of the ranges that end in the chunk of an `update`. */
+  /** The hashes of the ranges that end in the chunk of an `update`. */
   readonly hashes?: readonly string[] | undefined;
 }
 
@@ -46,7 +46,7 @@ const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 /** The thread's only garbage is one message per chunk. */
 const YOUNG_HEAP_MB = 3;
 
-/** Starting a thread takes several times as long as an upload of 1 MiB, so one outlasts the pauses between uploads. */
+/** The first thread stays this long when idle. Starting a thread takes several times as long as an upload of 1 MiB. */
 const FIRST_IDLE_MS = 60_000;
 
 const pool = new ThreadPool(

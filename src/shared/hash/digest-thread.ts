@@ -26,7 +26,9 @@ const bodies = new Map<number, Body>();
 const scheduler = Md5Scheduler.create(sendAnswers);
 const ranges = new RangeReceiver();
 const answers: DigestResponse[] = [];
-/** False after a body that began alone, until one begins beside another. */
+/**
+ * True if the last body began while another was in progress, which predicts that the next will overlap with others too.
+ */
 let didOverlap = true;
 
 function answer(message: DigestResponse): void {

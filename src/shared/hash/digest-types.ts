@@ -16,7 +16,9 @@ export interface HashedRange {
 export interface RangeOwner {
   /** From now on a digest thread hashes the ranges. Without this call the owner hashes them itself. */
   delegate(): void;
-  /** The ranges that are new since the last call: in order, disjoint, not empty, and each before its first byte. */
+  /**
+   * The ranges that are new since the last call: in order, disjoint and not empty. Each is known before its first byte.
+   */
   takeRanges(): readonly HashedRange[];
   /** Receives the hex SHA-256 of each range, in order, and before the digest finishes. Never throws. */
   onHash(hex: string): void;

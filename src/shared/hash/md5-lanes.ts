@@ -50,7 +50,8 @@ export class Md5Lanes {
       if (byteCount > 0) this.#kernel.hash(lanes, byteCount);
       for (const stream of lanes) stream.advance(byteCount);
       budget -= byteCount;
-      // Streams with chunks of one size catch up, or they would stay out of step and each chunk would need its own call.
+      // If all chunks have the same size, let the streams that are behind catch up. Otherwise they would stay out of
+      // step, and each chunk would need its own call.
       lanes = chunkSizes.size === 1 ? lanes.filter(({ bytes }) => bytes.length > 0) : [];
     }
     for (const stream of active) {

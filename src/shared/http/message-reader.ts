@@ -142,7 +142,10 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     if (!this.#hasEnded && this.#failure === undefined) this.#fail(this.#interruption());
   };
 
-  /** The parser reports a body that the sender cut short as an error, so this is a fault of the runtime. */
+  /**
+   * Fails a body that ended with the wrong length. The parser itself reports a truncated body, so this is a runtime
+   * bug.
+   */
   #failForLength(): void {
     this.#detach();
     this.#fail(

@@ -2,7 +2,7 @@
 import type { OnReadOpts, Socket } from 'node:net';
 
 const SLAB_BYTES = 256 * 1024;
-/** The socket is paused at this many. TLS still delivers the records that it has received. */
+/** The socket is paused once this many buffers are full. TLS still delivers the records that it has received. */
 const FULL_SLABS_MAX = 2;
 
 export class ReadingSocket {
@@ -12,7 +12,7 @@ export class ReadingSocket {
   readonly #spare: Buffer[] = [];
   #filling: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
   #filledBytes = 0;
-  /** The consumed part of the oldest slab. */
+  /** How many bytes of the oldest buffer have been consumed. */
   #consumedBytes = 0;
   #hasEnded = false;
   #failure: Error | undefined;

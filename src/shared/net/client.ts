@@ -95,8 +95,9 @@ export function isForwarded({ headers, httpVersion }: Omit<RequestHead, 'socket'
 }
 
 /**
- * A browser on this machine also sends the requests of foreign pages, which `Origin` names. `Host` must be a loopback
- * name too, because a foreign page sends no `Origin` to its own host name, which its owner can resolve to 127.0.0.1.
+ * True unless the request may come from a foreign web page in a browser on this machine. Such a page names itself in
+ * `Origin`. `Host` must be a loopback name too: a page sends no `Origin` to its own host name, and its owner can make
+ * that name resolve to 127.0.0.1.
  */
 function isFromLocalPage(headers: IncomingHttpHeaders): boolean {
   const { host, origin, referer = '' } = headers;
@@ -108,7 +109,9 @@ function isFromLocalPage(headers: IncomingHttpHeaders): boolean {
 
 const isLoopbackUrl = (url: string): boolean => isLoopbackHost(URL.parse(url)?.hostname ?? '');
 
-/** Without the setting, the peer may be a client that forges headers or a proxy that hides an outside client. */
+/**
+ * If no trusted proxies are configured, the peer may be a client that forges headers or a proxy that hides a client.
+ */
 function withUnverifiedHeaders(direct: ClientInfo, headers: IncomingHttpHeaders): ClientInfo {
   const claimed = addressChains(headers).flat();
   return {

@@ -8,11 +8,13 @@ import type { Duplex } from 'node:stream';
 export interface ConnectionLimits {
   /** Beyond this many busy connections, requests that can be retried are refused. */
   readonly busyMax: number;
-  /** It exceeds `busyMax`, which leaves a new connection the time to show that it is a peer or a health probe. */
+  /**
+   * The most open connections. It exceeds `busyMax`, so that a new one has time to show that it is a peer or a probe.
+   */
   readonly openMax: number;
 }
 
-/** Further connections of health probes count as ordinary ones, or they could take all descriptors. */
+/** The most idle connections of health probes that are kept open. Without a limit they could take all descriptors. */
 const PROBES_MAX = 32;
 
 class Connections {

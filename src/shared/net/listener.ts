@@ -255,7 +255,8 @@ class HttpListener implements Listener, ConnectionServer {
   #hangUpIfDone(): void {
     if (this.#closing === undefined || this.#exchanges.size > 0) return;
     for (const socket of this.#upgraded) socket.destroy();
-    // Node.js does not take a connection for idle before its first request, and a peer can still upgrade it.
+    // Close the remaining connections after a quiet period. Node.js does not count a connection as idle before its
+    // first request, and a peer can still upgrade it.
     clearTimeout(this.#quietTimer);
     this.#quietTimer = setTimeout(() => this.#exchanges.size === 0 && this.#closeAll(), QUIET_CLOSE_MS).unref();
   }

@@ -17,7 +17,7 @@ export class ExactNames {
     for (const component of name.split('/').filter(Boolean)) {
       const path = join(directory, component);
       if (!existsSync(path)) {
-        // It is about to be created, which must not cost another listing.
+        // The caller is about to create this name. Add it to the cache now, which saves listing the directory again.
         this.#names.get(directory)?.add(component);
         return undefined;
       }

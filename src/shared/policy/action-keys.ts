@@ -35,9 +35,9 @@ export const UPLOAD_KEYS: ReadonlySet<string> = new Set([...NEW_OBJECT, REMAININ
 interface ActionKeys {
   /** The keys that exist, and that a statement may use with the action. */
   readonly keys?: readonly string[];
-  /** They exist too, but MinIO accepts them only in a statement for `s3:*`. */
+  /** Keys that exist too, but that MinIO accepts only in a statement for `s3:*`. */
   readonly unlisted?: readonly string[];
-  /** They do not exist, but MinIO accepts them in a statement for the action. */
+  /** Keys that do not exist for the action, but that MinIO accepts in a statement for it. */
   readonly absent?: readonly string[];
 }
 

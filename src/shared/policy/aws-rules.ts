@@ -97,12 +97,14 @@ export function namesResource(statement: Statement, request: AccessRequest, matc
     if (service === 'admin:') return namesOneOf(statement, 's3', [bucket, `${bucket}/`], matching);
     if (!isOfKey) return true;
   } else if (!actions.includes('*') && !actions.includes('*:*')) {
-    // A NotAction or a pattern such as `*Policy` on S3 resources is about S3.
+    // The statement matched through a NotAction or a pattern such as `*Policy`. With S3 resources, it is meant for S3
+    // only.
     return resources.some(
       (one) => (one.kind === 'any' && isEverything(one)) || (isOfKey && isNamed(one, 'kms', [bucket], matching)),
     );
   }
-  // Policies for MinIO write `arn:aws:s3:::*` for all resources. Leaving one out must not make an administrator.
+  // Policies for MinIO write `arn:aws:s3:::*` to mean all resources, so that grants server actions too. A NotResource
+  // must not: excluding one bucket would otherwise make the user an administrator.
   if (resources.some((one) => one.kind !== 'kms' && isEverything(one))) return true;
   if (notResources.some(({ kind }) => kind !== 'kms' || !isOfKey)) return false;
   return isOfKey ? namesOneOf(statement, 'kms', [bucket], matching) : resources.length === 0;

@@ -40,7 +40,7 @@ function ofStatement(statement: Statement, question: ReachQuestion): Reach {
   const byMinio = minio.namesAction(statement, action, budget);
   const byAws = rules === 'aws' ? aws.namesAction(statement, aws.needOf(action), budget) : byMinio;
   if (!(isDeny ? byMinio || byAws : byMinio && byAws)) return 'none';
-  // MinIO ignores the resources of such a statement, and a denial by either set of rules prevails.
+  // MinIO ignores the resources of such a statement. A denial by either MinIO's or AWS's rules prevails.
   const isUnbounded =
     byMinio &&
     (family === 'admin' || family === 'sts') &&
@@ -66,6 +66,6 @@ function ofResource({ kind, pattern }: Resource, { principals }: Statement, ques
         : 'none';
   if (principals === undefined && hasSlash) return whole;
   if (!matchesWildcard(wide, bucket)) return 'none';
-  // The two sets of rules disagree on a wildcard that matches the name only without a slash.
+  // MinIO's and AWS's rules disagree on a wildcard that matches the bucket's name only without a trailing slash.
   return principals !== undefined || wide === bucket ? whole : 'some';
 }

@@ -7,7 +7,7 @@ const STEPS_PER_DECISION = 30_000;
 /** A decision reads a policy once by MinIO's rules, and once for each action and name that AWS's rules involve. */
 const PASSES = 8;
 const STEPS_PER_PATTERN = 20;
-/** Of the allowance of one decision, during which no other request is served. */
+/** The most steps that one decision may take, because no other request is served meanwhile. */
 const ALLOWANCE_MAX = 10_000_000;
 const RESERVE_STEPS = 3_000_000;
 

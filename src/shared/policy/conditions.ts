@@ -57,7 +57,7 @@ function checkValues({ key }: Given, values: readonly string[], isPattern: boole
 
 type Comparison = (wanted: string, value: string, matching: Matching) => boolean;
 
-/** The values of the copy source are spellings of one value. */
+/** True for a key whose several values are only different spellings of one value. */
 const isOneValue = (key: string): boolean => key === 's3:x-amz-copy-source';
 
 const compared =
@@ -66,7 +66,7 @@ const compared =
     const wanted = texts(given).map(decode);
     checkValues(given, wanted, isPattern);
     return (values, matching) => {
-      // An exhausted budget ends the search, and voids its result.
+      // Stop searching once the budget is exhausted. The caller then discards the result.
       const fits = (value: string): boolean =>
         wanted.some((text) => matching.budget.steps < 0 || isSame(text, value, matching));
       return given.isForAll && !(isOneValue(given.key) && values.length > 0) ? values.every(fits) : values.some(fits);
@@ -142,7 +142,7 @@ const INTEGER_KEYS = [
   'svc:DurationSeconds',
 ];
 
-/** What the key takes, if no request can give it this value. */
+/** Describes the valid values of the key if no request can give it this value; otherwise undefined. */
 export function expectedInstead(key: string, value: string): string | undefined {
   if (key === 'aws:SourceIp' && isIP(value) === 0) return 'an IP address';
   if (key === 'aws:SecureTransport' && value !== 'true' && value !== 'false') return 'true or false';
@@ -227,7 +227,7 @@ export const EMPTY_IF_ABSENT: readonly string[] = [
   's3:versionid',
 ];
 
-/** AWS's rules for set operators and absent keys, from a test that follows MinIO's. */
+/** Wraps a test that follows MinIO's rules, so that it follows AWS's for set operators and absent keys. */
 function byAwsRules(test: Test, { operator, key, values: wanted, isForAll }: Given): Test {
   const isForAny = operator.startsWith('ForAnyValue:');
   const ifAbsent = isForAll || operator.endsWith('IfExists') || (!isForAny && operator.includes('Not'));

@@ -8,7 +8,7 @@ import * as minio from './minio-rules.js';
 import type { Policy, Statement } from './policy.js';
 import type { Rules } from './variables.js';
 
-/** Any user can ask for a proof, by creating an access key. */
+/** Limits the work of a proof, because any user can trigger one by creating an access key. */
 const STEPS_MAX = 3_000_000;
 const VARIABLES = /\$\{[^}]*\}/g;
 
@@ -100,7 +100,7 @@ class Proof {
   }
 
   #isOnServer(statement: Statement, action: string): boolean {
-    // Only a pattern for all KMS keys matches this name.
+    // For KMS actions, use a key name that only a pattern for all keys can match.
     const request = {
       action,
       bucket: action.startsWith('kms:') ? '\0' : '',

@@ -14,9 +14,11 @@ type Source = Condition['source'];
 const bucketArn = (pattern: string): string => resourceText({ kind: 's3', pattern });
 const isOfServer = (action: string): boolean => /^(?:admin|kms|sts):/.test(action);
 
-/** A statement can limit these to buckets. Without its resources, it would grant them for all. */
+/**
+ * Admin actions that a statement can limit to buckets. Moved to a statement without resources, they would cover all.
+ */
 const OF_SINGLE_BUCKETS = ['GetBucketQuota', 'SetBucketQuota', 'GetBucketTarget', 'SetBucketTarget'];
-/** Each also stands for a part of another operation, and cannot be granted for that part alone. */
+/** Each of these also authorizes a part of another operation, and cannot be granted for that part alone. */
 const WITH_TWO_USES = ['s3:PutObjectTagging', 's3:ListAllMyBuckets'];
 
 export class Correction {
@@ -25,9 +27,9 @@ export class Correction {
   #actions: readonly string[];
   #resources: readonly string[];
   #conditions: readonly Source[];
-  /** For statements of their own, without resources. */
+  /** Actions that go into separate statements without resources. */
   #serverActions: readonly string[] = [];
-  /** For a statement of its own, with the same resources. */
+  /** Actions that go into a separate statement with the same resources. */
   #moreActions: readonly string[] = [];
   /** Bucket actions and their resources, for a statement of their own. */
   #ofBuckets: readonly [actions: readonly string[], resources: readonly string[]] = [[], []];
@@ -83,7 +85,10 @@ export class Correction {
       this.giveUp();
   }
 
-  /** A wildcard also matches slashes: `*-prod` names every object whose key ends in `-prod`, in any bucket. */
+  /**
+   * Grants the actions on the buckets themselves. A pattern cannot simply be added, because a wildcard also matches
+   * slashes: `*-prod` would also name every object whose key ends in `-prod`, in any bucket.
+   */
   addBuckets(patterns: readonly string[], actions: readonly string[]): void {
     const hasObjects = (pattern: string): boolean => this.#resources.includes(bucketArn(`${pattern}/*`));
     const isHarmless = (pattern: string): boolean =>
@@ -110,7 +115,7 @@ export class Correction {
     if (this.#outcome !== 'none') this.#outcome = 'removed';
   }
 
-  /** No statement has the former meaning. */
+  /** Records that no rewritten statement would mean what the original meant on MinIO. */
   giveUp(): void {
     this.#outcome = 'none';
   }

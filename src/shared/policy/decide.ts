@@ -124,7 +124,8 @@ function byAws(evaluation: Evaluation): AccessResult {
       (statement) => aws.namesAction(statement, need, budget) && aws.namesResource(statement, request, matching),
     );
   const result = evaluateNeed(aws.needOf(request.action));
-  // Only a Deny or a NotAction can take the other actions away.
+  // AWS may require further actions for the request. Only a Deny or a NotAction can refuse those once this one is
+  // allowed.
   if (result.decision === 'denied' || !policies.some(({ statements }) => statements.some(excludes))) return result;
   return aws.otherNeedsOf(request).map(evaluateNeed).reduce(stricter, result);
 }
@@ -140,7 +141,7 @@ function combine(
   let result = UNMATCHED;
   for (const policy of policies) {
     for (const statement of policy.statements) {
-      // The budget then throws.
+      // The result does not matter, because the exhausted budget throws afterwards.
       if (budget.steps < 0) return UNMATCHED;
       const { isDeny, conditions } = statement;
       if ((result.decision === 'allowed' && !isDeny) || !isFor(statement, budget) || !names(statement)) continue;

@@ -8,7 +8,7 @@ export type Conditions = Readonly<Record<string, Readonly<Record<string, readonl
 type Term = readonly [operator: string, key: string, values: readonly unknown[]];
 
 const IF_EXISTS = 'NumericGreaterThanIfExists';
-/** Each IfExists doubles a statement. */
+/** Limits the statements that one statement becomes. Each IfExists condition doubles their number. */
 const ALTERNATIVES_MAX = 16;
 const KEYS_WITH_SETS = /:(?:groups|aud|scope|RequestObjectTagKeys)$/;
 const COPY_SOURCE = /^\/?(?![^/]*(?:\.\.|\.-|-\.)|(?:\d+\.){3}\d+\/)[a-z\d][\w.:-]{1,61}[a-z\d]\/./is;

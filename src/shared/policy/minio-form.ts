@@ -32,7 +32,7 @@ export function minioPolicy(document: unknown, isOfBucket: boolean): MinioPolicy
   const statements = [Statement].flat().flatMap((written, position) =>
     within(['Statement', position], () =>
       statementsOf(written, isOfBucket).filter((statement) => {
-        // MinIO keeps one of the statements that print alike, and prints a list with spaces between its items.
+        // MinIO drops statements as duplicates if they print alike, and it prints a list with spaces between its items.
         const [asPrinted, exact] = [textOf(statement, ' '), textOf(statement, '\0')];
         const earlier = printed.get(asPrinted);
         if (earlier !== undefined && earlier !== exact)
@@ -138,8 +138,9 @@ function principalsOf(principal: unknown = {}): string[] {
 }
 
 /**
- * MinIO refused `*` until April 2025, and has stored it as `**` since. It matches an ARN by its pattern alone. It reads
- * `*logs` as `logs`, so such a pattern gets whichever of its two readings grants less.
+ * The resources in a form that MinIO stores unchanged. MinIO refused `*` until April 2025, and has stored it as `**`
+ * since. It matches an ARN by its pattern alone. It reads `*logs` as `logs`, so such a pattern is rewritten to
+ * whichever of the two grants less.
  */
 function storedResources(resources: readonly string[], prefix: string, restricts: boolean): string[] {
   const patternOf = (text: string): string => (restricts && /[^*]/.test(text) ? text : text.slice(1) || '*');

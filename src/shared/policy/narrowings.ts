@@ -19,7 +19,7 @@ export interface Narrowing {
   readonly reason: string;
   /** The statements that replace it: none if it is to be removed; undefined if no statement has its former meaning. */
   readonly corrected?: readonly object[] | undefined;
-  /** All of that for a log line or a report, without a final period. */
+  /** The position, reason and correction as one text for a log line or a report, without a final period. */
   readonly text: string;
 }
 
@@ -29,7 +29,7 @@ export interface NarrowedPolicy {
   readonly narrowings: readonly Narrowing[];
 }
 
-/** Any user can store a small policy, so the work depends on the size. */
+/** Limits the analysis in proportion to a policy's size, because any user can store a small policy. */
 const STEPS = { min: 500_000, perCharacter: 100, max: 10_000_000 };
 const NAMED_MAX = 3;
 

@@ -20,19 +20,19 @@ export interface PolicyDocument {
   readonly Statement: readonly Members[];
 }
 
-/** Of the compact JSON. Bucket, session and access key policies have lower limits of their own. */
+/** The limit for the compact JSON. Bucket, session and access key policies have lower limits of their own. */
 const POLICY_LENGTH_MAX = 256 * 1024;
 /** Amazon's limit. */
 export const BUCKET_POLICY_BYTES_MAX = 20 * 1024;
 /** MinIO's limit for the policy of an access key. */
 export const KEY_POLICY_LENGTH_MAX = 4096;
-/** Of statements, actions, resources, condition keys and values together. */
+/** The limit for statements, actions, resources, condition keys and values together. */
 const ELEMENTS_MAX = 20_000;
-/** Validation compares each with every known action. */
+/** Actions with wildcards are limited, because validation compares each with every known action. */
 const WILDCARD_ACTIONS_MAX = 1000;
 /** The values of a condition are the deepest elements. */
 const DEPTH_MAX = 6;
-/** Of the JSON as it was sent, with its white space. */
+/** The limit for the JSON as it was sent, with its white space. */
 const INPUT_BYTES_MAX = 4 * POLICY_LENGTH_MAX;
 /** Go, in which MinIO and mc are written, matches field names in any case. */
 const ANY_CASE = { ignoreCase: true };
@@ -47,7 +47,7 @@ function isBounded(document: unknown): boolean {
     if (typeof value !== 'object' || value === null) return true;
     return (Array.isArray(value) ? value : Object.values(value)).every((member) => fits(member, depth + 1));
   };
-  // One level too many is left to the schema, whose error has the path.
+  // Allow one level too many here, so that the schema reports it with its path.
   return fits(document, -1);
 }
 

@@ -53,7 +53,10 @@ function narrowingWarning(log: Log, rules: Rules): PolicyListener {
   };
 }
 
-/** MinIO accepts such a statement, and applications store them, so it is not refused. Warns once for each bucket. */
+/**
+ * Warns once for each bucket whose policy has an Allow for a named principal. Such a statement is not refused, because
+ * MinIO accepts it and applications store it.
+ */
 function namedAllowWarning(log: Log): PolicyListener {
   const warned = new Set<string>();
   return (subject, document, kind) => {

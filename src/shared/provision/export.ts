@@ -65,7 +65,7 @@ function escaped(value: unknown): unknown {
   return Object.fromEntries(members.map(([name, member]) => [escapeReferences(name), escaped(member)]));
 }
 
-/** Only the root user knows its name. To other callers, it looks like a removed user whose keys were left behind. */
+/** The root user can be recognized only if it is the caller. To others, its keys look like those of a removed user. */
 const isRoot = ({ caller }: ServerIdentities, user: string): boolean => caller.kind === 'root' && caller.user === user;
 
 /** Leaves out unchanged built-in policies, expired keys, and references to entries that no longer exist. */

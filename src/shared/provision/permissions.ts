@@ -13,7 +13,7 @@ const ATTACHING: readonly Need[] = [
   { action: 'admin:AttachUserOrGroupPolicy' },
   { action: 'admin:UpdatePolicyAssociation' },
 ];
-/** These actions have a condition key whose value only the real request has. */
+/** Actions with a condition key whose value is known only in the real request, so that they cannot be predicted. */
 const WITH_OWN_KEYS = /:(?:CreateBucket|CreateServiceAccount|UpdateServiceAccount)$/;
 const OWN_KEYS = /:(?:LocationConstraint|DurationSeconds)"/i;
 
@@ -30,7 +30,7 @@ async function askServer({ admin }: Target, needs: readonly Need[]): Promise<Map
   return new Map(distinct.map((need, index) => [keyOf(need), allowed[index] === true]));
 }
 
-/** A client cannot evaluate conditions and variables, so they count for the caller. */
+/** The statement as favorable to the caller as possible, because a client cannot evaluate conditions and variables. */
 function atBest(statement: Json): Json | [] {
   const hasVariable = JSON.stringify([statement['Resource'], statement['NotResource']]).includes('${');
   if (statement['Effect'] !== 'Allow') return hasVariable || 'Condition' in statement ? [] : statement;
@@ -38,7 +38,7 @@ function atBest(statement: Json): Json | [] {
   return hasVariable ? { ...withoutField(plain, 'NotResource'), Resource: ['arn:aws:s3:::*'] } : plain;
 }
 
-/** MinIO's rules never allow less than those of mts. */
+/** Decides by MinIO's rules, which never allow less than those of mts. */
 function decider(layers: Layers): (need: Need) => Decision {
   const policies = layers.map((layer): Policy => parseStoredPolicy({ Statement: layer.flatMap(atBest) }));
   const known = new Map<string, Decision[]>();

@@ -47,7 +47,8 @@ export function safeWrites({ bucket, before, after }: PolicyUpdate, join = appen
     Version: '2012-10-17',
     Statement: join(...lists),
   });
-  // The server would not take back an invalid Allow that an older release stored.
+  // Drop an invalid Allow that an older release stored, because the server would reject it in the intermediate
+  // document.
   const isKept = (Statement: Json): boolean =>
     Statement['Effect'] !== 'Allow' || unlessStorageError(() => validatePolicy({ Statement }, bucket)) !== undefined;
   const added = notAmong(denialsOf(after), denialsOf(before));
@@ -103,7 +104,8 @@ export function fittingWrites(update: PolicyUpdate, isMinio: boolean, others: ()
     const writes = safeWrites(update, join);
     if (writes.every(([, policy]) => fits(policy, update, isMinio))) return writes;
   }
-  // One write is safe before changes that only grant, and after changes that only revoke.
+  // Without room for intermediate documents, write once: before the other changes if they only grant, or after them if
+  // they only revoke.
   const [own, rest] = [effectOf(update), others()];
   if (!own.grants) return [['deny', update.after]];
   if (!own.revokes || !rest.grants) return [['allow', update.after]];

@@ -118,7 +118,7 @@ export const STAGES = [
 export interface Need {
   readonly action: string;
   readonly bucket?: string;
-  /** The request is about an access key of the caller's own user, which only a Deny prevents. */
+  /** The request is about an access key of the caller's own user, so it is allowed unless a Deny applies. */
   readonly isOwn?: boolean;
 }
 

@@ -46,7 +46,7 @@ export async function withFiles(environment: Environment, secretsFolder = SECRET
   return { ...own, [CONFIG_FILE]: undefined, ...(await withSecrets(parseConfigFile(text, path), secretsFolder)) };
 }
 
-/** A variable that names a missing file, which shows that the default credentials were not intended. */
+/** A variable that names a missing file. It shows that the operator did not mean to use the default credentials. */
 export function missingFile(environment: Environment): string | undefined {
   return [CONFIG_FILE, ...SECRET_FILES.map(([name]) => name)].find((name) => !isEmpty(environment[name]));
 }

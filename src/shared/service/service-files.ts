@@ -10,7 +10,7 @@ export type ReadFile = (path: string) => Promise<Uint8Array>;
 
 export interface ServiceFile {
   readonly path: string;
-  /** With those of MINIO_CONFIG_ENV_FILE. Files with secrets are not read. */
+  /** The file's variables, with those of MINIO_CONFIG_ENV_FILE. Files with secrets are not read. */
   readonly variables: Environment;
   /** The unit file's command line after `server`. */
   readonly words: readonly string[];

@@ -1,4 +1,6 @@
-/** The YAML library spends kilobytes on each token and error. */
+/**
+ * Limits the size of a YAML document before it is parsed, because the library spends kilobytes on each token and error.
+ */
 import { Lexer, Parser } from 'yaml';
 import { SchemaError } from '../encoding/index.js';
 

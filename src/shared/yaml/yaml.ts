@@ -10,7 +10,9 @@ const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] }
 /** These errors usually come from text with a character that has a meaning in YAML. */
 const NEEDS_QUOTES = ['BAD_SCALAR_START', 'BLOCK_AS_IMPLICIT_KEY', 'TAG_RESOLVE_FAILED', 'UNEXPECTED_TOKEN'];
 
-/** Pasted text often has these, and the parser's error would be on another line. */
+/**
+ * Characters that pasted text often has. They are checked first, because the parser's error would name another line.
+ */
 const PASTED = [
   [/^ *```/, 'remove the Markdown fence'],
   [/^\s*\/\//, 'a comment must start with #'],

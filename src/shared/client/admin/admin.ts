@@ -101,7 +101,7 @@ const SCANNER_METRICS = 1;
 const OS_METRICS = 4;
 /** Polls repeat anyway, so a failed one is not retried. */
 const ONE_ATTEMPT = 1;
-/** As many IDs fit in the body of one request. */
+/** This many IDs fit into the body of one request. */
 const QUARANTINE_IDS_MAX = 2000;
 /** Release 0.5 empties the quarantine by age, and compares with its clock while it works: so much later is still safe. */
 const QUARANTINE_MARGIN_MS = 5000;
@@ -145,8 +145,8 @@ export class Admin {
   }
 
   /**
-   * `Policy` has all policies of the caller's user, without that of the access key or session. Only mts says whether the
-   * caller has the root user's unrestricted credentials.
+   * `Policy` has all policies of the caller's user, without that of the access key or session. `mts.isOwner`, which
+   * only mts sends, is true for the root user's unrestricted credentials.
    */
   ownAccount(): Promise<{ readonly Policy?: object | null; readonly mts?: { readonly isOwner: boolean } }> {
     return this.#json('GET', 'accountinfo', { query: { 'mts-owner': 'true' } });
@@ -368,7 +368,10 @@ export class Admin {
     return this.#json('GET', 'mts/losses', { query: { after, ...(kind === 'deleted' && { kind }) } });
   }
 
-  /** Names the versions, so that a loss found meanwhile stays on the list. Returns how many were acknowledged. */
+  /**
+   * Acknowledges exactly these versions, so that a loss found meanwhile stays on the list. Returns how many were
+   * listed.
+   */
   async acknowledgeLosses(lost: Confirmed<readonly LostVersion[]>): Promise<number> {
     let count = 0;
     for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {

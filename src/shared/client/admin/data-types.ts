@@ -36,7 +36,7 @@ export const LOSS_PAGE_SIZE = 100;
 
 export interface ParityUsage {
   readonly parity: number;
-  /** Their owners chose the storage class REDUCED_REDUNDANCY. */
+  /** True for versions with the storage class REDUCED_REDUNDANCY. */
   readonly isReduced: boolean;
   versions: number;
   bytes: number;
@@ -45,8 +45,8 @@ export interface ParityUsage {
 /** What is known about the versions of one erasure set. */
 export interface StoredParity {
   /**
-   * The lowest parity of the counted STANDARD versions, and of every setting since that count began. Without a count,
-   * versions can have less.
+   * The lowest parity among the counted STANDARD versions and all parity settings since that count began. If there is
+   * no count yet, stored versions can have a lower parity.
    */
   readonly lowest: number;
   /** Absent until the scanner has counted the set. */
@@ -80,7 +80,7 @@ export interface ResizePlan {
   /** Each of them prevents the start, and says what to do. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
-  /** Of the decommission that is running or has failed. */
+  /** The job of the decommission that is running or has failed. */
   readonly jobId?: string | undefined;
 }
 
@@ -90,10 +90,10 @@ export interface NodeArguments {
   readonly args: readonly string[];
 }
 
-/** A drive of the layout that a resize has emptied. It has neither `left` nor `problem` if no node has examined it. */
+/** A drive of the layout that a resize has emptied. `left` and `problem` are both absent if no node has examined it. */
 export interface OldDrive {
   readonly endpoint: string;
-  /** The files and directories that it holds beside the marker. */
+  /** The files and directories that the drive still holds, apart from the resize mark. */
   readonly left?: readonly string[];
   readonly problem?: string;
 }

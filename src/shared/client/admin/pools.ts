@@ -10,7 +10,7 @@ export interface PoolInfo {
   readonly cmdline: string;
   readonly lastUpdate: string;
   readonly decommissionInfo?: {
-    /** In the year 1 unless it is running or complete. */
+    /** Go's zero time (year 1) unless the decommission is running or complete. */
     readonly startTime: string;
     readonly startSize: number;
     readonly totalSize: number;

@@ -11,11 +11,11 @@ export interface ItemDifference {
 export interface FollowerStatus {
   readonly name: string;
   readonly online: boolean;
-  /** The changes that it lacks; null if that is unknown, as with a MinIO primary. */
+  /** The number of changes that the site lacks; null if that is unknown, as with a MinIO primary. */
   readonly lagChanges: number | null;
-  /** Since it last had all changes. */
+  /** The time since the site last had all changes. */
   readonly copiedSecondsAgo: number | null;
-  /** The accounts that were disabled there, and not yet on the primary. */
+  /** The accounts that were disabled on that site, and not yet on the primary. */
   readonly heldAccounts: number;
   readonly error?: string;
 }

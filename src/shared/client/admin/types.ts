@@ -138,9 +138,9 @@ export interface WireServer {
     readonly time?: string;
     readonly started?: string;
     readonly stopping?: boolean;
-    /** Other nodes' drives that it takes for offline or rebuilding. */
+    /** Other nodes' drives that this node considers offline or rebuilding. */
     readonly unusedDrives?: readonly string[];
-    /** Drives that its running uploads are written without. */
+    /** Drives that this node's running uploads are not writing to. */
     readonly skippedDrives?: readonly string[];
     /** A request worker did not report its uploads. */
     readonly unknownUploads?: boolean;
@@ -428,7 +428,7 @@ export interface TraceLine {
   readonly bytes?: number;
   readonly error?: string;
   readonly msg?: string;
-  /** Of an authenticated request. */
+  /** Set for an authenticated request. */
   readonly mts?: { readonly user: string };
   readonly http?: {
     readonly request: {

@@ -1,4 +1,6 @@
-/** A server enables a target whenever a change omits `enable`, which suits only a new one. */
+/**
+ * Keeps a disabled target disabled when its settings change. Servers enable a target whenever a change omits `enable`.
+ */
 import { MAIN_TARGET, settingNamed, subsystemNamed } from '../../config/index.js';
 import { responseBytes } from '../admin/response.js';
 import type { ServerInfo } from '../admin/types.js';
@@ -45,8 +47,9 @@ export async function keepingDisabled(
 }
 
 /**
- * MinIO shows most settings as they were at its start, and later changes only in its history. The changes are oldest
- * first, and include earlier ones if the caller may not ask for the time of the start.
+ * The changes that MinIO has stored but does not show: it shows most settings as they were at its start, and later
+ * changes only in its history. Oldest first. If the caller may not ask for the start time, earlier changes are
+ * included.
  */
 async function unshownChanges(
   calls: IdentityCalls,

@@ -1,4 +1,7 @@
-/** Fits an exported configuration to a server. MinIO takes a key that it does not know for a part of the value before it. */
+/**
+ * Removes the settings that a server does not know from an exported configuration. MinIO would read an unknown key as
+ * part of the preceding value.
+ */
 import { UsageError } from '../../base/index.js';
 import { settingNamed, subsystemNamed } from '../../config/index.js';
 

@@ -73,7 +73,7 @@ export async function awaitPeerPolicies(
   const deadlineMs = performance.now() + waitMs;
   let obstacle = await obstacleOf(calls, users).catch((error: unknown): Obstacle | undefined => {
     if (!isS3Error(error) || isRequired) return { users, reason: errorMessage(error) };
-    // Nothing else tells this caller whether the server has peers, so a refusal would also affect every single server.
+    // The caller may not ask whether the server has peers. Refusing for that would also affect standalone servers.
     if (error.code === 'AccessDenied')
       return void notify?.(
         `If this server has peer sites, they may have former policies of ${named(users)}. Checking that needs admin:SiteReplicationInfo.`,

@@ -1,6 +1,7 @@
 /**
- * A MinIO site sends a change of an identity to its peers once, and reports success even if that fails. A MinIO peer that
- * has missed a revocation keeps the grant, and its healing can restore it on all sites.
+ * A MinIO site sends a change of an identity to its peers once, and reports success even if that fails. A MinIO peer
+ * that has missed a revocation keeps the grant, and its healing can restore the grant on all sites. This file checks
+ * that all peers are reachable before and after such a change.
  */
 import { errorMessage, isRejectionStatus, UsageError } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
@@ -10,7 +11,9 @@ import { mayBeMinio, type PeerWait } from './peer-policies.js';
 
 /** MinIO retries a peer that does not respond for minutes, which must not delay a revocation. */
 const LIMIT_MS = 15_000;
-/** Every site that responds has an entry for a built-in policy, at a cost that does not grow with its identities. */
+/**
+ * The policy whose status shows which sites respond. Every site has it, and the cost does not grow with its identities.
+ */
 const PROBED_POLICY = 'consoleAdmin';
 
 export interface PeerReach {
@@ -25,7 +28,10 @@ export interface PeerReach {
 export interface Revocation extends PeerWait {
   /** False if the change takes no access away. Only MinIO is asked, and a failure counts as true. */
   readonly isRevoking?: () => Promise<boolean>;
-  /** Disabling an account is the one change that is made while a peer is offline: it can be compared and repeated. */
+  /**
+   * True for disabling an account, the only change that is made while a peer is offline, because it can be repeated
+   * later.
+   */
   readonly isDisabling?: boolean;
 }
 
@@ -33,8 +39,8 @@ export class PeerSites {
   constructor(private readonly calls: IdentityCalls) {}
 
   /**
-   * Makes a change that takes access away, and throws UsageError if a peer may miss it. It is refused beforehand where
-   * possible, because a repetition would find no difference on this site, and report success.
+   * Makes a change that takes access away, and throws UsageError if a peer may miss it. If possible it refuses before
+   * the change, because running the command again would find nothing to do on this site, and report success.
    */
   async revoking(change: () => Promise<void>, revocation: Revocation): Promise<void> {
     const { signal, notify, isRevoking, isDisabling } = revocation;
@@ -111,7 +117,8 @@ export class PeerSites {
       };
     } catch (error) {
       outer?.throwIfAborted();
-      // Nothing else tells this caller whether the server has peers, so a failure would also affect every single server.
+      // The caller may not ask whether the server has peers. Continue, or the change would fail on standalone servers
+      // too.
       if (peers.length === 0 && isS3Error(error) && isRejectionStatus(error.status)) {
         if (error.code === 'AccessDenied')
           notify?.(

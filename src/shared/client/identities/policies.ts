@@ -21,7 +21,7 @@ export interface PolicyChange {
   readonly policiesDetached?: readonly string[];
 }
 
-/** Exactly one of them. */
+/** Exactly one of `user` and `group` is set. */
 export interface PolicyHolder {
   readonly user?: string | undefined;
   readonly group?: string | undefined;
@@ -92,7 +92,7 @@ export class Policies {
     return { Version: '2012-10-17', Statement: infos.flatMap(({ Policy: { Statement = [] } }) => Statement) };
   }
 
-  /** Attaching such a policy takes access away. */
+  /** True if one of the policies has a Deny statement, so that attaching it takes access away. */
   async haveDenial(names: readonly string[]): Promise<boolean> {
     const { Statement = [] } = await this.merged(names);
     return Statement.some((statement) => !('Effect' in statement) || statement.Effect !== 'Allow');

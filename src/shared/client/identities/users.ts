@@ -38,7 +38,9 @@ export interface RetiredAccount {
 
 export interface RetiredAccounts {
   readonly accounts: readonly RetiredAccount[];
-  /** The names whose list is damaged or on an offline primary site, so that any of their secret keys may be retired. */
+  /**
+   * Names whose list of retired keys is damaged or on an offline primary site. Any of their secret keys may be retired.
+   */
   readonly unknown: readonly string[];
 }
 
@@ -46,8 +48,8 @@ export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
   /**
-   * For an existing user, changes only the secret key. Returns the user's status, unless the caller may not read it. MinIO
-   * needs a status, so there such a caller enables the user.
+   * Creates a user, or changes only the secret key of an existing one. Returns the user's status, unless the caller may
+   * not read it. MinIO requires a status in the request, so on MinIO such a caller also enables the user.
    */
   async add(accessKey: string, secretKey: string, wait: PeerWait = {}): Promise<AccountStatus | undefined> {
     const status = await this.info(accessKey).then(

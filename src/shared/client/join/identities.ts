@@ -1,4 +1,4 @@
-/** What a join does with identities. Those of the members prevail. */
+/** What a join of sites does with identities. Those of the existing members prevail over those of the joining site. */
 import { isDeepStrictEqual } from 'node:util';
 import { identitiesOf, type Identity } from '../verify/site-identities.js';
 import { JoinRefusal, type JoinPlan } from './plan.js';
@@ -32,7 +32,7 @@ export async function planIdentities(members: Sides['members'], joiner: Joiner, 
     const isBuiltIn = BUILT_IN.test(id) && joiner.history?.changedMs[id] === undefined;
     if (!isBuiltIn && !isDeepStrictEqual(identity.fields, own.get(id)?.fields))
       plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);
-    // Replacing a user or group removes what belongs to it.
+    // Keep an identity only if the user or group that it belongs to is kept, because replacing that owner removes it.
     else if (dependenciesOf(identity).every((one) => one.startsWith('policy ') || !theirs.has(one) || kept.has(one)))
       kept.add(id);
   }

@@ -1,6 +1,6 @@
 /**
  * Plans a join of sites, and has each joining site align itself with the members before replication starts. The command
- * shows the plan; the server that adds the sites makes it again, so that the rules hold for every client.
+ * shows the plan. The server that adds the sites computes it again, so that the rules also hold for other clients.
  */
 import { errorMessage, UsageError } from '../../base/index.js';
 import { isBelowAny } from '../../bucket/index.js';
@@ -25,7 +25,7 @@ export * from './identities.js';
 export * from './plan.js';
 export * from './sides.js';
 
-/** Of the buckets that only one side has, so that the plan of a large deployment takes seconds. */
+/** The most versions to count in buckets that only one side has, so that planning a large deployment takes seconds. */
 const COUNTED_VERSIONS_MAX = 50_000;
 
 export interface JoinOptions {
@@ -75,7 +75,7 @@ export class Join {
     return this.sides.joiners.filter((one) => !wasRemoved(this.sides, one)).map(({ name }) => name);
   }
 
-  /** Changes nothing. @param isComplete also counts the gains that decide nothing */
+  /** Changes nothing. @param isComplete also counts what each side gains, which is only shown and decides nothing */
   async plan({
     isComplete,
     limits,
@@ -190,7 +190,7 @@ async function countGains(from: InspectedSite, to: InspectedSite, site: string, 
   }
 }
 
-/** The members start to replicate the rules that each has had for itself. */
+/** Compares the members' lifecycle expiration rules, which were local to each site and will now be replicated. */
 async function compareExpiry(members: Sides['members'], plan: JoinPlan): Promise<void> {
   const { signal } = new AbortController();
   const settings = BUCKET_SETTINGS.filter(({ name }) => name === 'lifecycle expiration');

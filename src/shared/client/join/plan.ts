@@ -45,7 +45,7 @@ export class JoinPlan {
 
   /**
    * @param doubtful the joining sites that would be the members if the operator had mixed up the aliases
-   * @param confirmed the `limits` of the plan that the operator has seen; noting more throws JoinRefusal
+   * @param confirmed the `limits` of the plan that the operator has seen; recording more removals throws JoinRefusal
    */
   constructor(
     private readonly doubtful: readonly string[] = [],
@@ -63,7 +63,8 @@ export class JoinPlan {
 
   /**
    * The confirmed count of each removal, as the value of a query parameter.
-   * @param allowsMoreQuarantined a returning site's versions can be restored, and their number grows while the members delete
+   * @param allowsMoreQuarantined sets no limit for a returning site's quarantined versions. They can be restored, and
+   * their number grows while clients delete on the members.
    */
   limits(allowsMoreQuarantined: boolean): string {
     const countOf = ({ site, effect, count }: JoinChange): number =>

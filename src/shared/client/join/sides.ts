@@ -9,9 +9,11 @@ import { JoinRefusal } from './plan.js';
 
 /** What an mts site remembers of site replication. */
 export interface SiteHistory {
-  /** By deployment ID, or `*` for peers that an earlier release has not recorded: how this site parted from each. */
+  /**
+   * By peer's deployment ID (`*` for peers that an earlier release did not record): whether this site stayed or left.
+   */
   readonly peers: Readonly<Record<string, 'stayed' | 'left' | ''>>;
-  /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 reads or sends times in these two. */
+  /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 uses the times in this and in `removedMs`. */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
   /** By bucket: the time from which a deletion applies to it. Release 0.5 does not send it. */
@@ -124,7 +126,10 @@ function werePeers(one: InspectedSite, other: InspectedSite): boolean {
   return one !== other && (knows(one, other) || knows(other, one));
 }
 
-/** The order of the list decides only if the sites' own records confirm it, or if the later site is empty. */
+/**
+ * For two sites that have replicated before, throws JoinRefusal unless it is clear that `first` stayed in use. Being
+ * listed first is enough only if the sites' own records confirm it, or if `joiner` is empty.
+ */
 function requireClear(first: InspectedSite, joiner: InspectedSite): void {
   const [own, theirs] = [first.history?.peers[joiner.deploymentID], joiner.history?.peers[first.deploymentID]];
   const isContradicted = own === 'left' || theirs === 'stayed';

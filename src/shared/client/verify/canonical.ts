@@ -1,11 +1,11 @@
 /** Texts that are equal for documents with the same meaning, whichever server has formatted them. No I/O. */
 import type { XmlElement } from '../xml.js';
 
-/** They group conditions without changing their meaning. */
+/** Elements that group conditions without changing their meaning. */
 const WRAPPERS = ['Filter', 'And'];
 /** What servers write for an element that was not given. */
 const DEFAULTS = ['', '0', 'false'];
-/** Their text is chosen by a user, and is never a default. */
+/** Elements whose text a user chooses, so that `0` or `false` in them is not a default. */
 const FREE_TEXT = ['Key', 'Value', 'Prefix'];
 
 /** Without order, empty elements and the names in `ignored`. Empty if nothing remains. */

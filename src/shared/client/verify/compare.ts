@@ -60,7 +60,7 @@ async function* differences(
     if (typeof outcome !== 'object') return outcome;
     const { versionId = '', isDeleteMarker = false } = pair.own ?? pair.copy ?? {};
     const line: Difference = { ...outcome, key: pair.key, versionId, isDeleteMarker };
-    // Sending it again would undo a deletion.
+    // Plan no repair for a version that is being deleted, because sending it again would undo the deletion.
     const plan = line.reason === CAUSES.deleting.reason ? undefined : comparison.planRepair;
     return withRepair(line, comparison.repair, () => plan?.(line, pair));
   });
@@ -203,8 +203,9 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
 }
 
 /**
- * An original becomes a replica when it receives a change of its tags or lock. Default encryption applies to every
- * replica that arrives, so there an unencrypted version is an original whatever its status says.
+ * True if the target's copy is an unencrypted original rather than a replica. The status alone does not tell: an
+ * original also gets the status REPLICA when it receives a change of its tags or lock. But default encryption applies
+ * to every replica that arrives, so in such a bucket an unencrypted version is an original.
  */
 async function isUnencryptedOriginal(
   { target, isJoined }: Comparison,

@@ -21,7 +21,7 @@ import type {
   VerifyOptions,
 } from './types.js';
 
-/** They can change after a version was written. */
+/** The fields that can change after a version was written. */
 export const MUTABLE_FIELDS: readonly string[] = ['tags', 'retention', 'legalHold'];
 
 /** The repair would be unsafe. The message is the remedy. */
@@ -111,7 +111,8 @@ async function copyMarker(
 ): Promise<void> {
   if (!(modifiedMs > 0))
     throw new Error('the source does not show the time of the marker; delete the object on the target');
-  // The target lacks it also after it has removed it, and has sent that removal.
+  // Check that the source still has the marker. The target may lack it because it removed the marker, and that removal
+  // may have reached the source since.
   const source = s3Side(from.s3, from.bucket, { prefix: key, withBytes: false, signal });
   if ((await source.describe(key, versionId, false)) !== 'marker') throw new Error('the marker was removed meanwhile');
   await sendMarker({ ...to, key, protocol: 'replica', signal }, key, {

@@ -7,7 +7,7 @@ import type { S3 } from '../s3.js';
 export interface Identity {
   readonly kind: string;
   readonly name: string;
-  /** Site replication does not copy it. */
+  /** True for an identity that site replication does not copy. */
   readonly isLocal?: boolean;
   /** The values include secret keys, and are never shown. */
   readonly fields: Readonly<Record<string, string>>;
@@ -27,7 +27,7 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
       const policies = sorted(policy.split(',').map((one) => one.trim()));
       return policy === '' ? [] : { kind, name, fields: { policies } };
     });
-  // The others belong to temporary credentials.
+  // Only names that look like a DN are LDAP users. The other entries belong to temporary credentials.
   const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
   return [
     ...read('policies').map(([name, policy]) => ({

@@ -15,9 +15,9 @@ interface BucketAt {
 
 export interface BucketSetting {
   readonly name: string;
-  /** Site replication does not copy it from MinIO. */
+  /** True for a setting that site replication does not copy from MinIO. */
   readonly isLocal?: boolean;
-  /** An additional entry grants or denies access. */
+  /** True if an additional entry on one side matters too, because it grants or denies access. */
   readonly isExact?: boolean;
   readonly read: (at: BucketAt) => Promise<string[]>;
 }

@@ -45,7 +45,7 @@ export async function* compareSites(old: S3, next: S3, options: Options): Lines 
   yield { result: { ...result, notCompared } };
 }
 
-/** For a difference that has none of its own. */
+/** The default reason and remedy, for a difference that has none of its own. */
 function explanation(line: SiteDifference, old: string, next: string): { reason: string; remedy: string } {
   const { difference, name, bucket, isLoss, isNotReplicated } = line;
   if (difference === 'unreadable') return unreadable('');
@@ -66,9 +66,9 @@ function explanation(line: SiteDifference, old: string, next: string): { reason:
 }
 
 class SiteComparison {
-  /** While the sites replicate, what only the new one has may be a deletion or a revocation that it has missed. */
+  /** True if the sites may replicate. An item that only the new site has may then be a deletion that it has missed. */
   #isJoined = true;
-  /** Until the servers are known, a repair replaces nothing. */
+  /** True once the sites are known to replicate. Until then, a repair replaces nothing. */
   #isKnownJoined = false;
   /** The sites are joined, but do not replicate lifecycle expiration rules. */
   #isExpiryLocal = false;
@@ -86,7 +86,7 @@ class SiteComparison {
     yield* this.#guarded({ kind: 'buckets', name: '' }, this.#buckets());
   }
 
-  /** What cannot be read may be lost. */
+  /** Reports a failure to read as a difference, because what cannot be read may be lost. */
   async *#guarded(subject: Subject, lines: Lines): Lines {
     try {
       yield* lines;
@@ -163,7 +163,7 @@ class SiteComparison {
       if (!here.includes(name)) yield { kind: 'bucket', name, difference: 'extra', isLoss: this.#isJoined };
   }
 
-  /** ListBuckets omits those that the credentials may not use. */
+  /** Reports the buckets that ListBuckets omits because the credentials may not use them. */
   async *#deniedBuckets(listed: readonly string[]): Lines {
     const files = await readZip(await new Admin(this.old).exportBuckets(''));
     const reason = `the credentials of ${this.old.alias.name} may not list it`;

@@ -9,11 +9,11 @@ import type { BucketOnServer, Route } from './types.js';
 interface TagHistory {
   /** The time of the last dated change, or 0 if there was none. */
   readonly changedNs: bigint;
-  /** mts dates every change of a replicated version. MinIO dates its clients' changes only while it replicates. */
+  /** True if every change has a time. mts dates all changes of a replicated version; MinIO only while it replicates. */
   readonly isComplete: boolean;
 }
 
-/** Gives false also if the order is unknown. */
+/** True if the source's tags are known to be later than the target's; false also if the order is unknown. */
 export async function hasLaterTags(route: Route, key: string, versionId: string): Promise<boolean> {
   const read = (side: BucketOnServer): Promise<TagHistory> =>
     tagHistory(side, key, versionId, route).catch((cause: unknown) => {

@@ -40,7 +40,7 @@ export interface Difference {
   readonly key: string;
   readonly versionId: string;
   readonly isDeleteMarker: boolean;
-  /** For `different`: the names of the facts. */
+  /** For `different`: the names of the fields that differ. */
   readonly fields?: readonly string[];
   readonly reason?: string;
   /** What resolves it. */
@@ -57,7 +57,7 @@ export interface Totals {
   /** Versions and delete markers that were compared. */
   readonly versions: number;
   readonly differences: number;
-  /** Only on one side, as the rules allow. */
+  /** Versions that are only on one side because the replication rules do not cover them. */
   readonly outsideRules: number;
   /** SSE-C objects, of which only ID, time and size were compared. */
   readonly sealed: number;
@@ -87,9 +87,9 @@ export interface SiteDifference extends Pick<
   readonly kind: string;
   readonly name: string;
   readonly bucket?: string;
-  /** It prevents switching off the old deployment. */
+  /** True if the difference prevents switching off the old deployment. */
   readonly isLoss: boolean;
-  /** Site replication never copies it. */
+  /** True for an item that site replication never copies. */
   readonly isNotReplicated?: boolean;
 }
 

@@ -125,7 +125,7 @@ export function encodeTags(tags: Readonly<Record<string, string>>): string {
     .join('&');
 }
 
-/** The headers of a HEAD that inspects a copy. Without the first, a server may answer for its replication target. */
+/** The headers of a HEAD that inspects a copy. Without the first, a server may forward it to its replication target. */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
 
 type Shown = 'absent' | 'marker' | 'sealed';

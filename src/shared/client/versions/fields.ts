@@ -26,8 +26,8 @@ export const compareFieldsOfHead = (head: ObjectHead, tags: string): CompareFiel
   compareFieldsOf(describeHead(head, tags), head.etag, head.headers['x-amz-replication-status']?.toString());
 
 /**
- * The names of the facts in which a copy differs. A target may add a content type and encryption by default. It may lack a
- * retention that has ended, which only a replica can be given.
+ * The names of the fields in which a copy differs. It is no difference if the target has added a default content type
+ * or encryption, or lacks a retention that has ended, which only a replica can be given.
  */
 export function differingFields(original: CompareFields, copy: CompareFields): string[] {
   const isAllowed = (name: string): boolean =>
@@ -35,7 +35,7 @@ export function differingFields(original: CompareFields, copy: CompareFields): s
       ? !copy[name] && Number(original[name]?.split(' ')[1]) + 1 < Date.now() / 1000
       : ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
   return Object.keys({ ...original, ...copy }).filter((name) =>
-    // The lifecycle rules of each side choose the other classes.
+    // Other storage classes are tiers, which each side's own lifecycle rules choose.
     name === 'storageClass'
       ? original[name] === 'REDUCED_REDUNDANCY' && !copy[name]
       : name !== 'status' && !isAllowed(name) && normalized(name, original[name]) !== normalized(name, copy[name]),

@@ -91,7 +91,9 @@ export function acceptedBy(
   };
 }
 
-/** The destination must be known to lack the marker, because on MinIO the same request removes one that exists. */
+/**
+ * Send it only if the destination is known to lack the marker: on MinIO, the same request removes a marker that exists.
+ */
 export async function sendMarker(
   destination: Destination,
   key: string,
@@ -149,7 +151,7 @@ async function sendParts(
 ): Promise<string | undefined> {
   const { s3, bucket, key = object.key, signal } = destination;
   const later = { ...protocolHeaders(destination), 'x-amz-replication-status': undefined };
-  // The completion states the time, because an upload that began with an old one would look abandoned.
+  // Send the version's time only with the completion. An upload that began with an old time would look abandoned.
   const creation = { ...creationHeaders(destination, object), 'x-minio-source-mtime': undefined };
   const upload = await MultipartUpload.create({ s3, bucket, key, signal, layout: object }, creation, ownId);
   try {

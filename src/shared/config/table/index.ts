@@ -36,7 +36,7 @@ type NamesIn<S> = S extends Subsystem<infer Name, infer Key> ? `${Name}.${Key}` 
 /** `api.root_access` */
 export type SettingName = NamesIn<(typeof SUBSYSTEMS)[number]>;
 
-/** Every subsystem has it. */
+/** The `comment` setting, which every subsystem has. */
 export const COMMENT: Setting = idle('comment', 'sentence', '', 'free-text comment', { isFormer: true });
 
 const byName = new Map<string, Subsystem>(SUBSYSTEMS.map((subsystem) => [subsystem.name, subsystem]));

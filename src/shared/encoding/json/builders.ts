@@ -32,7 +32,9 @@ export function schemaBuilders(): SchemaBuilders {
   return { ...valibot(), ...strictBuilders };
 }
 
-/** An object with only these fields. An unknown field is reported before a missing one, since it is often that one. */
+/**
+ * An object with only these fields. An unknown field is reported before a missing one, as it is often its misspelling.
+ */
 function fields<Entries extends Valibot.ObjectEntries>(entries: Entries, options: NameOptions = {}): ObjectOf<Entries> {
   const v = valibot();
   const names = Object.keys(entries);
@@ -112,7 +114,8 @@ function converted<Input, Output>(schema: Schema<Input>, convert: (value: Input)
       return convert(dataset.value);
     } catch (error) {
       if (!(error instanceof StorageError || error instanceof UsageError)) throw error;
-      // A document may be checked in its XML form, which its author has not seen.
+      // Remove the mention of XML from the message: a document may be checked in its XML form, which its author never
+      // saw.
       addIssue({ message: error.message.replace(/^The XML [^.]*\. |\.$/g, '') });
       return NEVER;
     }

@@ -1,18 +1,18 @@
 /** Bounds what parsing a large JSON text costs, with one fast pass that builds nothing. */
 import { SchemaError } from './error.js';
 
-/** What one call of `parseJson` may get from a request. */
+/** The most values in a request's document that one call of `parseJson` may get. */
 const VALUES_MAX = 200_000;
 const FIELDS_MAX = 60_000;
 const PART_LENGTH_MAX = 4 * 1024 * 1024;
-/** The parser builds white space and escaped strings character by character. */
+/** Limits for white space and escapes, which the parser handles slowly, character by character. */
 const SPACES_MAX = 64 * 1024;
 const STRING_LENGTH_MAX = 2 * 1024 * 1024;
 /** An object is divided at the first field after this many characters. */
 const PART_LENGTH = 32 * 1024;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, NEWLINE, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x0a, 0x20];
-/** Of a bracket, `[` or `]`, that is turned into a brace. */
+/** Setting `BRACE_BIT` turns the codes of `[` and `]` into those of `{` and `}`, so one comparison covers both. */
 const [BRACE_BIT, OPEN, CLOSE] = [0x20, 0x7b, 0x7d];
 
 export interface JsonPart {
@@ -71,7 +71,7 @@ function* scan(text: string, partLength: number): Generator<JsonPart, void> {
   yield part(text.length, '');
 }
 
-/** A trailing comma must stay in its part, where it is a syntax error. */
+/** True if a field starts here. A split is made only before a field, so that a trailing comma stays a syntax error. */
 function isFieldAt(text: string, at: number): boolean {
   const field = /\s*"/y;
   field.lastIndex = at;

@@ -19,9 +19,12 @@ const TEXT_LENGTH_MAX = 16 * 1024;
 const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not validate against our published schema';
 /** The parser gets the text in slices of this length, so that a limit stops it before it has built much. */
 const SLICE_LENGTH = 16 * 1024;
-/** S3's documents have one for a namespace, and two on a grantee. */
+/** Far more than S3's documents have: one attribute for a namespace, and two on each grantee. */
 const ATTRIBUTES_MAX = 50_000;
-/** Characters that can cost the parser ten times as much as others. The limit allows 1,000 keys that have nothing else, with their indentation. */
+/**
+ * Characters that can cost the parser ten times as much as others, so their number is limited. The limit allows 1,000
+ * keys that consist only of them, with their indentation.
+ */
 const COSTLY = '&\r\n\t]-?';
 const COSTLY_MAX = 1_200_000;
 const LESS_THAN = 0x3c;
@@ -120,7 +123,7 @@ class TreeBuilder {
     if (current.children.length > 0 && piece.trim() === '') return;
     current.text += piece;
     if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
-    // The parser joins a string for each escape and line break, 32 bytes each. Converting it makes V8 store it flat.
+    // This makes V8 flatten the string. The parser builds it from one 32-byte piece for each escape and line break.
     Number(piece);
   }
 

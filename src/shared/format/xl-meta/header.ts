@@ -68,7 +68,7 @@ export function parseHeader(bytes: Buffer, start: number, end: number): XlVersio
   );
 }
 
-/** Encodes a header as 2025 does. */
+/** Encodes a header as MinIO's releases of 2025 do. */
 export function encodeHeader(header: XlVersionHeader): Uint8Array {
   writer.reset();
   writer.arrayLength(7);
@@ -89,7 +89,7 @@ export function encodeHeader(header: XlVersionHeader): Uint8Array {
 /** Converts a version 2 header to version 3; undefined if its length is unusual or `fillShards` fails. */
 export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (short.length !== SHORT_SIZE || short[0] !== 0x95) return undefined;
-  // From the pool: a buffer of its own for each of thousands of versions would be most of the time that parsing takes.
+  // Allocate from Node's pool: a separate buffer for each of thousands of versions would take most of the parsing time.
   const header = Buffer.allocUnsafe(USUAL_SIZE).fill(0, SHORT_SIZE);
   header.set(short);
   header[0] = 0x97;

@@ -162,8 +162,8 @@ export function legacyShardIndex(record: Uint8Array): number {
 }
 
 /**
- * The signature of a legacy record: over the record with what differs between drives, and the metadata, blanked. All
- * members keep their encoding, so it is right for the drives of one writer.
+ * The signature of a legacy record, computed without its metadata and the members that differ between drives. The other
+ * members keep their encoding, so it is equal on all drives that the same release wrote.
  */
 export function legacySignature(record: Uint8Array): Uint8Array {
   const reader = new MsgpackReader(record);

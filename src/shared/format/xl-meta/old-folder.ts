@@ -8,7 +8,7 @@ import { encodeVersion } from './encode-record.js';
 import { serializeXlMeta } from './file.js';
 import { INLINE_DATA_KEY } from './meta-sys.js';
 
-/** The time is unknown: each drive created the directory at a slightly different time, and clients saw none of them. */
+/** A fixed time, because the real one is unknown: each drive created the directory at a slightly different moment. */
 const UNKNOWN_TIME_NS = 1_000_000_000n;
 const EMPTY_MD5 = 'd41d8cd98f00b204e9800998ecf8427e';
 

@@ -11,18 +11,21 @@ import { INLINE_DATA_KEY } from './meta-sys.js';
 
 export const REVISION_KEY = 'x-minio-internal-mts-revision';
 
-/** Each is a state that an offline drive may still hold. A record that only mts has changed has one. */
+/**
+ * The most replaced digests to keep. Each is of a record that an offline drive may still hold. If only mts has changed
+ * the record, there is just one: that of the original.
+ */
 const REPLACED_MAX = 8;
 const SYNTAX = /^\d{1,15}( [0-9a-f]{1,16})+$/;
 
 export interface Revision {
   /** 0 if mts has never changed the record. */
   readonly number: number;
-  /** Of the record as it is. */
+  /** The digest of the record as it is now. */
   readonly digest: string;
-  /** True if the record is as this revision left it. False for a new version, and after a change without a number. */
+  /** True if mts made the last change. False for a new version, and after a change by MinIO, which raises no number. */
   readonly isNumbered: boolean;
-  /** The digests of records without a number of their own that came before, the latest first. */
+  /** The digests of earlier records that had no number of their own, the latest first. */
   readonly replaced: readonly string[];
 }
 

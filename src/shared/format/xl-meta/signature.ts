@@ -13,7 +13,7 @@ const VALUE_MASK = 0x8da4c8da66194257n;
 const knownNames = new Map<string, bigint>();
 const KNOWN_NAMES_MAX = 256;
 
-/** Of a record encoded without its metadata and shard index, and of the metadata maps left out. */
+/** Computes the signature from a record encoded without its metadata and shard index, and from the metadata maps. */
 export function signatureOf(
   encoding: Uint8Array,
   metaUser: ReadonlyMap<string, string> | undefined,

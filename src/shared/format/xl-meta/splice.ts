@@ -22,7 +22,7 @@ import { inlinePieces, type Piece } from './inline-data.js';
 import type { XlVersionEntry } from './types.js';
 
 interface VersionPiece extends Piece {
-  /** Of the encoded header, without the head of its bin. */
+  /** The offset of the encoded header, after the head of its bin. */
   readonly headerStart: number;
   readonly headerEnd: number;
 }
@@ -139,7 +139,7 @@ export class SpliceableMeta {
     return this.versions.find(({ headerStart }) => isAt(this.bytes, versionIdAt(headerStart), id));
   }
 
-  /** The sort fields are present in headers of both versions. */
+  /** Where a version belongs in sort order. It compares only fields that headers of versions 2 and 3 both have. */
   #positionOf({ header }: XlVersionEntry, kept: readonly VersionPiece[]): number {
     const at = kept.findIndex(({ headerStart }) => compareHeaders(header, headerAt(this.bytes, headerStart)) <= 0);
     return at === -1 ? kept.length : at;

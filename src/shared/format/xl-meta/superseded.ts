@@ -1,6 +1,7 @@
 /**
  * The internal metadata `x-minio-internal-mts-superseded` says that another pool may have a newer version of the key.
- * It is written before that version, so it proves nothing: readers must ask the other pools. MinIO ignores it.
+ * The mark is written before that version, whose write can still fail, so readers must ask the other pools. MinIO
+ * ignores it.
  */
 import { NULL_VERSION_ID, type Version } from '../model.js';
 import type { XlVersionEntry } from './types.js';

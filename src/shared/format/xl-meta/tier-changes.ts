@@ -3,7 +3,9 @@ import type { ObjectVersion } from '../model.js';
 import { findName, INLINE_DATA_KEY, isTransitioned, usesDataDir } from './meta-sys.js';
 import { tierLocation, type TierLocation } from './tiered.js';
 
-/** Only mts writes this. The value includes the remote name, so a copy of the metadata cannot apply to other data. */
+/**
+ * Only mts writes this. The value includes the remote name, so it is ignored if the version later refers to other data.
+ */
 const CHECKSUM_KEY = 'x-minio-internal-transition-crc32';
 const RESTORE_KEY = 'x-amz-restore';
 const DAYS_KEY = 'X-Amz-Restore-Expiry-Days';

@@ -37,7 +37,7 @@ export class DialedConnection {
 
   constructor(
     private readonly node: string,
-    /** Among the connections of one peer. */
+    /** Numbers the connections to one peer. */
     readonly number: number,
     options: ChannelOptions,
     private readonly events: DialedEvents,

@@ -63,7 +63,7 @@ export interface Peer {
   /** `host:port` as the cluster's endpoints name it. */
   readonly node: string;
   readonly state: PeerState;
-  /** Of the process at the other end, new each time it starts; undefined before the first connection. */
+  /** The ID of the peer's process, new each time it starts; undefined before the first connection. */
   readonly processId: string | undefined;
   /** How far the other clock is ahead of ours, by the midpoint of the best recent ping; undefined before the first. */
   readonly clockOffsetMs: number | undefined;
@@ -84,7 +84,10 @@ export interface Caller {
   /** `host:port` by which it names itself. */
   readonly node: string;
   readonly processId: string;
-  /** Lives as long as the connection: what belongs to it can be kept in a WeakMap, and ends when `closed` aborts. */
+  /**
+   * Aborts when the caller's connection ends. State that belongs to the connection can be kept in a WeakMap by
+   * `Caller`.
+   */
   readonly closed: AbortSignal;
 }
 

@@ -16,7 +16,7 @@ const ACTIONS: Readonly<Record<SettingName, readonly [read: string, write: strin
   policy: ofS3('BucketPolicy'),
 };
 
-/** The run reads the settings of a new bucket for the first time at its end, to verify them. */
+/** Includes reading the settings, even of a new bucket, because the run reads them back at its end to verify them. */
 export function bucketNeeds(
   bucket: string,
   wanted: Entries['buckets'],

@@ -20,7 +20,7 @@ interface BucketPlan {
 }
 
 const VERSIONED = { Status: 'Enabled' };
-/** Whether a change of one of these is possible and safe depends on the others. */
+/** Whether a change of one of these settings is possible and safe depends on the other two. */
 const RELATED: readonly SettingName[] = ['versioning', 'objectLock', 'lifecycle'];
 
 async function bucketExists(s3: S3, bucket: string): Promise<boolean> {
@@ -82,7 +82,8 @@ export async function planBucket(
   const write = (name: SettingName, document: Json = {}): Promise<void> =>
     BUCKET_SETTINGS[name].write(target, bucket, document);
   const names = changed.filter((name) => name !== 'policy');
-  // The old lifecycle rules must not run without the versioning that they had.
+  // If versioning is reduced, write the settings in reverse order, so that the old lifecycle rules never run without
+  // it.
   if (reducesVersioning(before, after)) names.reverse();
   const run = async (): Promise<void> => {
     if (!exists) await create(target.s3, bucket, wanted.objectLock !== undefined);
@@ -116,7 +117,9 @@ function conflictWithLock(name: SettingName, { objectLock = {}, versioning, life
   );
 }
 
-/** Another run may create the bucket at the same time. Once it has objects, its settings may need a confirmation. */
+/**
+ * Another run may create the bucket at the same time. If it already has objects, its settings may need a confirmation.
+ */
 async function create(s3: S3, bucket: string, withLock: boolean): Promise<void> {
   try {
     await s3.createBucket(bucket, { withLock });

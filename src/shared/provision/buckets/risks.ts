@@ -57,7 +57,10 @@ function covers(old: Deletion, next: Deletion): boolean {
   );
 }
 
-/** MinIO obeys only the first matching rule that keeps a number of versions, which so shields them from later rules. */
+/**
+ * True if the new rules may delete versions that an old rule protected. MinIO obeys only the first matching rule that
+ * keeps a number of versions, so that rule shields the versions from all later ones.
+ */
 function uncoversVersions(old: readonly Deletion[], next: readonly Deletion[]): boolean {
   const [before = [], after = []] = [old, next].map((all) =>
     all.filter(({ action, thresholds }) => action === 'noncurrent' && thresholds[1]),

@@ -340,7 +340,9 @@ const policy: Setting = {
     putBucketDocument(s3, bucket, 'policy', isEmpty(document) ? '' : JSON.stringify(document)),
 };
 
-/** They are written in this order, so that lifecycle rules never run without the protection that the file gives. */
+/**
+ * Settings are written in this order, so that lifecycle rules never run before versioning and object lock are in place.
+ */
 export const BUCKET_SETTINGS: Readonly<Record<SettingName, Setting>> = {
   versioning,
   objectLock,

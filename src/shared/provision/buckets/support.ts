@@ -117,7 +117,7 @@ export class Support {
     return this.#ask('info', () => this.target.admin.info());
   }
 
-  /** Reads something once, because a starting server tries many parts of a bucket's entry against the same state. */
+  /** Caches an answer, because a starting server tries many variants of a bucket's entry against the same state. */
   once<T>(question: string, read: () => Promise<T>): Promise<T> {
     return getOrInsert(this.#answers, question, read) as Promise<T>;
   }

@@ -28,7 +28,7 @@ interface Part {
   readonly metadata: JsonSchema;
 }
 
-/** A lazy schema chooses by the kind of its input. */
+/** A lazy schema chooses a branch by the kind of its input, so it is called with one sample of each kind. */
 const SAMPLES = [[], {}, { member: '' }, 'text'];
 const OPTIONAL = ['optional', 'exact_optional', 'nullish'];
 

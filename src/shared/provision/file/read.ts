@@ -21,7 +21,7 @@ import { resolveValue, YAML_LIMITS } from './values.js';
 export interface ProvisioningFile {
   readonly name: string;
   readonly declared: Declared;
-  /** For a part of a file: the mark of the whole file's holds. */
+  /** Set for a part of a file: the name of the policy that marks the whole file's holds (see identities/holds.ts). */
   readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
   readonly problem: (place: FieldPath, problem: string) => ChangeRefused;

@@ -12,7 +12,10 @@ const URL_TIMEOUT_MS = 30_000;
 
 export type Variables = Readonly<Record<string, string | undefined>>;
 
-/** A variable in the syntax of shells, Compose and Helm would become a password that anyone can read in the file. */
+/**
+ * Matches variables in the syntax of shells, Compose and Helm, such as `${PASSWORD}`. Nothing substitutes them here, so
+ * that literal text would become a password that anyone can read in the file.
+ */
 export const FOREIGN_VARIABLE = /\$\{\w+(?:\}|:?[-?])|^(?:\$[A-Z][A-Z\d]*|\$[A-Za-z\d]+_\w*|\$?\{\{.*\}\})$/;
 
 /** Makes text literal. */

@@ -49,11 +49,11 @@ async function resolveMembers(
     const name = additionalProperties ? await substituted(written, references, path) : written;
     const [, schema = additionalProperties || undefined] =
       Object.entries(properties).find(([known]) => known.toLowerCase() === name.toLowerCase()) ?? [];
-    // After an unquoted comma or a missing space, the name of this field is a part of the secret.
+    // Do not name the field in the error. After an unquoted comma or a missing space, its name is a part of the secret.
     if (schema === undefined && 'secretKey' in properties && (member === null || /[^\w-]/.test(name)))
       throw new SchemaError('a field is malformed; write "name: value", and quote text with special characters', path);
     if (resolved.has(name)) throw new SchemaError('duplicate field', [...path, written]);
-    // An unfinished `Prefix:` or `Condition:` would otherwise widen its rule.
+    // Refuse a field without a value. Ignoring an unfinished `Prefix:` or `Condition:` would widen its rule.
     if (schema !== undefined && member === null)
       throw new SchemaError(`has no value; ${adviceForEmpty(schema)}`, [...path, written]);
     resolved.set(name, schema ? await resolveValue(member, schema, references, [...path, written]) : member);
@@ -61,7 +61,10 @@ async function resolveMembers(
   return Object.fromEntries(resolved);
 }
 
-/** An omitted field keeps the server's value, so removing an emptied `policies` would not revoke anything. */
+/**
+ * How to fill an empty field. Omitting it is not advised: an omitted `policies` keeps the server's value, revoking
+ * nothing.
+ */
 const adviceForEmpty = ({ type, anyOf = [] }: JsonSchema): string => {
   if (type === 'array') return 'write [] for an empty list';
   return anyOf.length > 0 && anyOf.every((option) => option.type === 'object')

@@ -22,9 +22,9 @@ export interface CallerAccess {
   readonly transition: Transition;
   /** Undefined unless the caller is a user of an identity provider. */
   readonly external: ExternalPolicies | undefined;
-  /** A policy that is only possible counts with its Allow statements. */
+  /** The caller's permissions before the run. Of a policy that the caller only may have, the Allow statements count. */
   readonly before: Layers;
-  /** With the new documents and the old attachments. */
+  /** The permissions with the new policy documents and the old attachments. */
   readonly rewritten: Layers;
   readonly after: Layers;
 }
@@ -44,7 +44,7 @@ export const unlessRefused = <T>(request: Promise<T>): Promise<T | undefined> =>
 
 interface ReportedAccount {
   readonly isOwner: boolean;
-  /** Those of the caller's user. Undefined if the server reports none. */
+  /** The statements of the caller's user. Undefined if the server reports none. */
   readonly statements: readonly Json[] | undefined;
 }
 

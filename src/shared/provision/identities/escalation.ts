@@ -1,4 +1,6 @@
-/** An mts server gives nobody credentials that exceed those of a caller who may not attach policies. */
+/**
+ * Predicts an mts server's refusal: a caller who may not attach policies cannot create credentials that exceed its own.
+ */
 import { isWithin, parseStoredPolicy, type Permissions } from '../../policy/index.js';
 import { statementsOf } from '../documents.js';
 import { isEmpty } from '../types.js';

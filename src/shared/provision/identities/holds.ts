@@ -1,4 +1,7 @@
-/** A hold denies everything to a user whose permissions cannot be changed safely while they are in use. */
+/**
+ * A hold is a temporary policy that denies everything. It is attached to a user while their permissions change, if a
+ * state in between could grant too much.
+ */
 import { createHash } from 'node:crypto';
 import { nameSet, SECTION_NAMES, type Declared } from '../types.js';
 
@@ -8,8 +11,9 @@ export const HOLD_POLICY = 'mts-apply-in-progress';
 export const isHoldPolicy = (name: string): boolean => /^mts-apply-in-progress(?:-[\da-f]{16})?$/.test(name);
 
 /**
- * A file can also hold a user whom it does not declare, such as a former member of its group. That user gets a second
- * policy, by whose name a later run of the file recognizes its own hold. The name depends on no secret.
+ * The name of a policy that marks this file's holds. A file can hold a user whom it does not declare, such as a former
+ * member of one of its groups. That user also gets this policy, so that a later run of the same file recognizes the
+ * hold as its own. The name depends on no secret.
  */
 export function markOf(declared: Declared): string {
   const names = SECTION_NAMES.map((section) => nameSet(declared[section].keys()));

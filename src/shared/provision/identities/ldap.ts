@@ -1,6 +1,6 @@
 /**
- * MinIO with LDAP takes a name in a request for that of an LDAP user or group. It would give them the policies and the
- * access keys that a file declares for a built-in one.
+ * Refuses built-in users and groups on a MinIO with LDAP. MinIO would take their names for those of LDAP users or
+ * groups, and give these the policies and access keys that the file declares.
  */
 import { UsageError } from '../../base/index.js';
 import { isExternalGroup } from '../../policy/index.js';

@@ -16,7 +16,7 @@ import { isEmpty, withoutField, type Json } from '../types.js';
 import { isOwner, statementsIn as statements, unlessRefused, type CallerAccess } from './caller.js';
 import { readIdentities, sessionOf, type Caller, type IdentityState, type ServerIdentities } from './state.js';
 
-/** With these, a caller can get any other permission back. */
+/** With these actions, a caller can get any other permission back. */
 const ADMIN_ACTIONS = [
   'ExportIAM',
   'CreatePolicy',
@@ -89,7 +89,7 @@ export function checkIdentityLockout({ transition, external }: CallerAccess): vo
   if (!isAtomic) compare(statements(current, before), statements(wanted, stable), ' during the change');
 }
 
-/** The time will change, and the caller can use another program, so a condition on these may hold later. */
+/** The time will change, and the caller can use another program, so a condition on these keys may hold later. */
 const CHANGING_KEYS = /:(?:CurrentTime|EpochTime|UserAgent)$/i;
 /** Only the server knows the values of these. */
 const SERVER_KEYS = /:(?:SourceIp|groups)$/i;

@@ -9,7 +9,10 @@ export function narrows({ wanted }: Transition, before: readonly string[], after
   return without(before, after).length > 0 || without(after, before).some(isDenying);
 }
 
-/** The waits do not depend on a difference from the file, because an interrupted run may have made the change. */
+/**
+ * The steps that wait for the peers. They run even if the server matches the file, because an interrupted run may have
+ * made the change without waiting.
+ */
 export function peerSteps(iam: Identities, transition: Transition, declared: Declared, wait: PeerWait): Step[] {
   const { current, wanted } = transition;
   const step = (stage: Step['stage'], users: readonly string[], isRequired: boolean): Step[] =>
@@ -25,7 +28,7 @@ export function peerSteps(iam: Identities, transition: Transition, declared: Dec
   const ending = (status: string): string[] =>
     [...wanted.users].flatMap(([name, user]) => (user.status === status ? name : []));
   const enabled = ending('enabled').filter((name) => current.users.get(name)?.status === 'disabled');
-  // Any client may enable these users after the run, and would expose the policies that the peers have.
+  // Also wait for users who stay disabled. Any client may enable them later, with the outdated policies on the peers.
   const disabled = ending('disabled').filter((name) => declared.users.has(name) || isNarrowed(name));
   return [...step('peers', enabled, false), ...step('cleanup', disabled, disabled.some(isNarrowed))];
 }

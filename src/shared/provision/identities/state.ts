@@ -24,9 +24,9 @@ export interface Caller {
 
 export interface ServerIdentities extends IdentityState {
   readonly caller: Caller;
-  /** Policies can be attached to a name that no user or group has. One that is created gets them. */
+  /** The policies attached to each name. A name need not have a user or group yet; one that is created gets them. */
   readonly attached: Readonly<Record<'users' | 'groups' | 'external', ReadonlyMap<string, readonly string[]>>>;
-  /** The hold policies of an interrupted run, by the users who still have them. The other members leave them out. */
+  /** By user: the hold policies (see holds.ts) that an interrupted run left attached. Other fields leave them out. */
   readonly held: ReadonlyMap<string, readonly string[]>;
   readonly holdPolicies: readonly string[];
   /** A file does not manage the access keys and attachments of LDAP and OpenID users. */

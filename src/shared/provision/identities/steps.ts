@@ -23,7 +23,9 @@ const HOLD_DOCUMENT = JSON.stringify({
   })),
 });
 
-/** Nobody can use credentials with this secret, and the next run sees that they are unfinished. */
+/**
+ * A random secret key that nobody knows. The credentials are unusable, and the next run sees that they are unfinished.
+ */
 const unknownSecret = (): string => randomBytes(20).toString('hex');
 const UNKNOWN_SECRET = /^[\da-f]{40}$/;
 
@@ -76,7 +78,8 @@ function setPolicies(
   policies: readonly string[],
   isMinioSite: boolean,
 ): Promise<void> {
-  // MinIO deletes the record of an empty text, and its healing then restores the policies that a peer site still has.
+  // Send a comma for "no policies". For an empty text MinIO deletes the record, and its healing then restores the
+  // policies that a peer site still has.
   const none = isMinioSite ? ',' : '';
   return status === 'enabled'
     ? iam.policies.replace(policies, { [kind]: name })
@@ -102,7 +105,7 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const setsPolicies = !isHeld && attached.join() !== after.policies.join();
   const existing = attached.filter((policy) => current.policies.has(policy));
   if (beginsHold) add('hold', [toAttach(status)], () => attach([...existing, ...transition.holdPolicies(name)]));
-  // An interrupted run may have left `enableOnSites` before its second request.
+  // An interrupted run may have stopped between the two requests of `enableOnSites`.
   const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
   const enablesOnSites = isMinioSite && status !== after.status;
   if (enablesOnSites) checkKeysOnSites(transition, name, existing, after.policies);
@@ -131,7 +134,10 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
     );
 }
 
-/** Throws UsageError if `enableOnSites` would let an access key use on the peers what this run takes from its user. */
+/**
+ * Throws UsageError if enabling the user would let their access keys use, on the peers, permissions that this run
+ * revokes.
+ */
 function checkKeysOnSites(
   transition: Transition,
   user: string,
@@ -147,7 +153,10 @@ function checkKeysOnSites(
       );
 }
 
-/** The peers still have the user's former policies, so the secret key works only once they have the new ones. */
+/**
+ * Enables a user with an unknown secret key first, because the peers still have the user's former policies. The real
+ * secret key is set once they have the new ones.
+ */
 async function enableOnSites(
   iam: Identities,
   name: string,

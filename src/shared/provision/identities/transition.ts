@@ -8,12 +8,12 @@ import { IDENTITY_SECTIONS, type IdentitySection, type IdentityState, type Serve
 
 type Names = readonly string[];
 
-/** How a change reaches a user's permissions. */
+/** How a change affects a user's permissions. */
 interface Exposure {
   /** The policies of the user and of their groups. */
   readonly before: Names;
   readonly after: Names;
-  /** Those that are attached all the time. */
+  /** The policies that stay attached throughout the change. */
   readonly stable: Names;
   /** One request makes the whole change, so there is no state in between. */
   readonly isAtomic: boolean;
@@ -90,12 +90,15 @@ export class Transition {
     return [...changes, ...unused.map((name): Change => ({ action: 'remove', kind: 'policy', name, fields: [] }))];
   }
 
-  /** The policies with which this run holds a user. */
+  /** The policies that put a user on hold, that is, deny them everything during the change (see holds.ts). */
   holdPolicies(user: string): Names {
     return this.declared.users.has(user) ? [HOLD_POLICY] : [HOLD_POLICY, this.#mark];
   }
 
-  /** Any other file knows nothing about the user's unfinished change, so the end of the hold could grant too much. */
+  /**
+   * True if this run may end a hold that an interrupted run left. Only the same file may: another file knows nothing
+   * about the unfinished change, so ending the hold could grant too much.
+   */
   endsHold(user: string): boolean {
     const policies = this.current.held.get(user);
     return policies !== undefined && (this.declared.users.has(user) || policies.includes(this.#mark));
@@ -151,12 +154,12 @@ export class Transition {
 
     const isNew = !this.current.users.has(user);
     const own = this.changedFields('users', user);
-    // A new user's secret key matters only if policies already wait for the name.
+    // A new user's secret key matters only if policies are already attached to that name.
     const credentials = [isNew ? before.length > 0 : own.includes('secretKey'), this.#keyOwners.has(user)];
     const writes = [
       ...credentials,
       own.includes('policies') || (isNew && before.length > 0),
-      // `policySteps` makes any number of rewritten documents as safe as one.
+      // Count all rewritten policy documents as one write, because `policySteps` orders them safely.
       possible.some((policy) => isRewritten(policy) && (before.includes(policy) || !after.includes(policy))),
       ...without(groups, stableGroups),
       ...oldGroups.flatMap((group) => without(this.changedFields('groups', group), ['members'])),

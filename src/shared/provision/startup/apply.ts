@@ -7,7 +7,7 @@ import { subjectOf, type Declared, type Json, type Step } from '../types.js';
 import { copyOf, planStart } from './plan.js';
 import type { Skip, Start } from './types.js';
 
-/** Each run reads all identities again, so their number is limited. A later start continues. */
+/** Limits the runs of one start, because each reads all identities again. The next start continues. */
 const RUNS_MAX = 100;
 
 /** Returns why the server has rejected requests, by entry, such as `user app`. @param beforeStep throws to stop the run */
@@ -39,7 +39,8 @@ export async function applyAtStart(start: Start, log: Log, beforeStep: () => unk
     await applyPlan(start.target, file, { ...plan, steps }, () => undefined).catch((error: unknown) => {
       if (failure === undefined || start.isTemporary(error)) throw error;
     });
-    // A policy can be too large for a state in between, which it does not need once the other changes are made.
+    // Run again if a policy was skipped. It may have been too large only for an intermediate document, which is not
+    // needed once the other changes are made.
     return failure !== undefined || (steps.length > 0 && skipped.some(({ place }) => place.includes('policy', 2)));
   };
   while (await run(start, [...failed]));

@@ -15,7 +15,10 @@ type Accepts = (document: Json) => Promise<boolean>;
 /** Returns documents that have a part of the wanted one, the best first. */
 type Parts = (wanted: Json, current: Json, accepts: Accepts, bucket: string) => Promise<Json[]> | Json[];
 
-/** Less versioning needs a confirmation only beside the lifecycle rules that remain, so it is tried last. */
+/**
+ * Versioning is tried last, because whether reducing it needs a confirmation depends on the lifecycle rules that
+ * remain.
+ */
 const ORDER = [...SETTING_NAMES.filter((name) => name !== 'versioning'), 'versioning'] as const;
 const listed = (field: string, rules: readonly Json[]): Json => (rules.length > 0 ? { [field]: rules } : {});
 
@@ -43,7 +46,7 @@ const lifecycle: Parts = async (wanted, current, accepts) => {
   };
   const rules: Json[] = [];
   for (const rule of rulesOf(wanted)) rules.push(...(await partOf(rule)));
-  // Rules that keep a number of versions shield them from each other, so they can be safe alone but not together.
+  // A rule that keeps a number of versions shields them from other rules, so such rules cannot be judged one by one.
   const uncounted = rules.filter((rule) => !JSON.stringify(rule).includes('"NewerNoncurrentVersions"'));
   return [listed('Rules', rules), listed('Rules', uncounted)];
 };

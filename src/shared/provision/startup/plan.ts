@@ -69,7 +69,8 @@ function leaveOut(part: Part, [section, name, field]: FieldPath, current: Server
     const exists = (user: string): boolean => current.users.has(user) || part.users.has(user);
     rest = { ...entry, members: (entry[field] as string[]).filter(exists) };
   } else if (field === 'policies' && (section === 'users' || section === 'groups')) {
-    // The missing policy may be meant as a Deny, or as the replacement of one, so the list only takes access away.
+    // A policy in the list is missing. It may be meant as a Deny, or as the replacement of one, so apply only the
+    // changes that take access away.
     const [wanted, attached = []] = [entry[field] as string[], current.attached[section].get(name)];
     const policy = (one: string) =>
       (part.policies.get(one) ?? current.policies.get(one))?.['policy'] as Json | undefined;
@@ -78,7 +79,8 @@ function leaveOut(part: Part, [section, name, field]: FieldPath, current: Server
     const kept = without(attached, wanted).filter((one) => denialsOf(policy(one)).length > 0);
     rest = { ...entry, policies: nameSet([...added, ...kept]).filter((one) => policy(one) !== undefined) };
   } else if (field === 'user' && current.accessKeys.has(name))
-    // The other fields are meant for a key with the permissions of another user.
+    // The key belongs to another user than the file says, so the other fields are not meant for it. Only disabling is
+    // safe.
     rest = entry['status'] === 'disabled' ? { status: 'disabled' } : undefined;
   else if (field === undefined || section === 'policies' || (section !== 'buckets' && !current[section].has(name)))
     // A new account needs all of its fields: a key without its expiration, for example, would never expire.
@@ -88,7 +90,7 @@ function leaveOut(part: Part, [section, name, field]: FieldPath, current: Server
   return JSON.stringify(rest) !== JSON.stringify(entry);
 }
 
-/** A policy that keeps its old content is not attached to anybody new. */
+/** Keeps a policy whose update was skipped from being attached to anyone new, because it still has its old content. */
 function withholdPolicy(part: Part, policy: string, current: ServerIdentities): void {
   for (const section of ['users', 'groups'] as const)
     for (const [name, { policies }] of (part as Declared)[section])

@@ -22,7 +22,9 @@ import { FREED_BYTES_MIN, RecordReader, RecordWriter, type SealKey } from './rec
 
 /** V8 would start a full collection after about twice as many bytes of dead buffers. */
 const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
-/** Handed to the kernel, or waiting for it: what a ping may have to wait behind, besides the kernel's own buffer. */
+/**
+ * The most bytes that are being written to the socket. A ping may have to wait behind these and the kernel's buffer.
+ */
 const WRITING_BYTES_MAX = 1024 * 1024;
 
 export interface ChannelOptions {
@@ -204,7 +206,7 @@ export class Channel {
     if (this.#isClosed) return;
     try {
       this.#reader.push(bytes);
-      // All that is needed of it was copied out.
+      // The buffer can be freed, because everything that is needed has been copied out of it.
       if (bytes.length >= FREED_BYTES_MIN) freeMemory(bytes);
       // Node.js 24.24 and later deliver views of larger buffers, which only a collection frees.
       collectAfter(bytes.length, BYTES_PER_COLLECTION);

@@ -111,7 +111,8 @@ export class Outbox {
     this.#line = this.#line.filter((line) => {
       if (line.message.id !== id) return true;
       this.#count(line.message, -line.leftBytes);
-      // What was taken already may still wait to be written: that memory is left to the collector.
+      // Release the memory only if nothing was sent yet. A begun message may still be in a socket write, so its memory
+      // is left to the garbage collector.
       if (!line.isBegun) line.message.release?.();
       return false;
     });
@@ -165,7 +166,7 @@ export class Outbox {
     const taken = count === this.#short.length ? this.#short : this.#short.slice(0, count);
     this.#short = this.#short.slice(count);
     this.#shortBytes -= bytes;
-    // One piece to seal and to write, not hundreds.
+    // Join the small pieces, so that there is one to seal and to write instead of hundreds.
     pieces.push(taken.length === 1 ? (taken[0] ?? new Uint8Array(0)) : Buffer.concat(taken, bytes));
     return bytes;
   }
