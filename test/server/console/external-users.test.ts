@@ -94,7 +94,7 @@ it('an OpenID login ends with a session cookie, and exposes no token to the page
   await page.context().close();
 });
 
-it('an OpenID user without a policy is told why the login failed', async () => {
+it('an OpenID user without a policy sees why the login failed', async () => {
   const page = await openConsole(browser, server.url);
   await signIn(page, 'eve');
   expect(await page.getByRole('alert').textContent()).toContain('This identity has no policy');

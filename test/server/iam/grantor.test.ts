@@ -71,7 +71,7 @@ it('does not treat a policy with the aws:username variable as granting the same 
 });
 
 it(
-  'never judges a generated policy to be a subset of another if it allows a request that the other denies',
+  'never treats a generated policy as a subset of another if it allows a request that the other denies',
   () => {
     const isValid = (statement: object, bucket?: string): boolean => {
       try {

@@ -95,7 +95,7 @@ export function testKeptEncryption(program?: string): void {
     expect(await algorithmsIn(bucket, 'in/')).toEqual([undefined, 'AES256', 'aws:kms']);
   });
 
-  it('a flag or the default of the target bucket names another encryption', async () => {
+  it("a copy gets the encryption that a flag or the target bucket's default names, instead of the source's", async () => {
     const { bucket, mts } = await scene();
     expect(await mts('cp -r --enc-kms a/$/flag=key a/$/in/ a/$/flag/')).toMatchObject({ code: 0 });
     expect(await algorithmsIn(bucket, 'flag/')).toEqual(['aws:kms', 'aws:kms', 'aws:kms']);
@@ -104,12 +104,15 @@ export function testKeptEncryption(program?: string): void {
     expect(await algorithmsIn(`${bucket}-to`, '')).toEqual(['AES256', 'AES256', 'AES256']);
   });
 
-  it.each(['-r', '-r -a'])('a default with the same key does not replace the context in cp %s', async (flags) => {
-    const { bucket, mts } = await scene();
-    expect(await mts('encrypt set sse-kms key a/$-to')).toMatchObject({ code: 0 });
-    expect(await mts(`cp ${flags} a/$/in/ a/$-to/`)).toMatchObject({ code: 0 });
-    expect((await encryptionsIn(`${bucket}-to`, ''))[2]).toEqual((await encryptionsIn(bucket, 'in/'))[2]);
-  });
+  it.each(['-r', '-r -a'])(
+    "cp %s keeps the source's encryption context if the target bucket's default has the same key",
+    async (flags) => {
+      const { bucket, mts } = await scene();
+      expect(await mts('encrypt set sse-kms key a/$-to')).toMatchObject({ code: 0 });
+      expect(await mts(`cp ${flags} a/$/in/ a/$-to/`)).toMatchObject({ code: 0 });
+      expect((await encryptionsIn(`${bucket}-to`, ''))[2]).toEqual((await encryptionsIn(bucket, 'in/'))[2]);
+    },
+  );
 
   it('a user who may not read the default of the bucket keeps the encryption too', async () => {
     const { bucket } = await scene();

@@ -8,7 +8,7 @@ import { parseXlMetaIndex } from '../../../src/shared/format/index.js';
 import { bytesOf, change, keysOf, putOf, putWithParts, walkAll } from './drive-samples.js';
 
 export function describeWalks(current: () => Drive): void {
-  describe('walks', () => {
+  describe('walks over the keys of a bucket', () => {
     const keys = [
       'a',
       'a-b',

@@ -76,7 +76,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     return memory;
   };
 
-  it.each(vectors)('computes the parity of %i+%i that real servers compute', (k, m, data, parity) => {
+  it.each(vectors)('computes the same parity as MinIO for %i data and %i parity shards', (k, m, data, parity) => {
     withBody((body) => {
       const shards = data.split(' ').map((text) => location(body, Buffer.from(text, 'hex')));
       const targets = Array.from({ length: m }, () => body.allocate(shards[0]?.length ?? 0));
@@ -87,33 +87,36 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it.each(shapes)('codes shards of any length at %i+%i, and rebuilds any that are missing', (k, m) => {
-    fc.assert(
-      fc.property(
-        lengths,
-        fc.integer(),
-        fc.shuffledSubarray([...Array(k + m).keys()], { maxLength: m }),
-        (length, seed, missing) => {
-          withBody((body) => {
-            const codec = body.codec(k, m);
-            const data = Array.from({ length: k }, (_, i) => location(body, noise(length, seed + i)));
-            const parity = Array.from({ length: m }, () => location(body, noise(length, seed - 1)));
-            codec.encode(data, parity);
-            const expected = Array.from({ length: m }, () => new Uint8Array(length));
-            body.expected.codec(k, m).encode(data, expected);
-            expect(parity.map(hex)).toEqual(expected.map(hex));
+  it.each(shapes)(
+    'encodes shards of any length with %i data and %i parity shards, and rebuilds any that are missing',
+    (k, m) => {
+      fc.assert(
+        fc.property(
+          lengths,
+          fc.integer(),
+          fc.shuffledSubarray([...Array(k + m).keys()], { maxLength: m }),
+          (length, seed, missing) => {
+            withBody((body) => {
+              const codec = body.codec(k, m);
+              const data = Array.from({ length: k }, (_, i) => location(body, noise(length, seed + i)));
+              const parity = Array.from({ length: m }, () => location(body, noise(length, seed - 1)));
+              codec.encode(data, parity);
+              const expected = Array.from({ length: m }, () => new Uint8Array(length));
+              body.expected.codec(k, m).encode(data, expected);
+              expect(parity.map(hex)).toEqual(expected.map(hex));
 
-            const all = [...data, ...parity];
-            const kept = all.map((shard, index) => (missing.includes(index) ? undefined : shard));
-            const rebuilt = missing.map(() => location(body, noise(length, seed - 2)));
-            codec.reconstruct(kept, missing, rebuilt);
-            expect(rebuilt.map(hex)).toEqual(missing.map((index) => hex(all[index]!)));
-          });
-        },
-      ),
-      { numRuns: 3 },
-    );
-  });
+              const all = [...data, ...parity];
+              const kept = all.map((shard, index) => (missing.includes(index) ? undefined : shard));
+              const rebuilt = missing.map(() => location(body, noise(length, seed - 2)));
+              codec.reconstruct(kept, missing, rebuilt);
+              expect(rebuilt.map(hex)).toEqual(missing.map((index) => hex(all[index]!)));
+            });
+          },
+        ),
+        { numRuns: 3 },
+      );
+    },
+  );
 
   it.each([0, 1, 15, 16, 17, 4097])('does not change the bytes around targets of %i bytes', (length) => {
     withBody((body) => {

@@ -86,7 +86,7 @@ export function describeLocks(
       await store.delete(bucket, 'key', { versionId, mayBypass: true });
     });
 
-    it('hides a locked version behind a marker or a newer one, and replaces it by neither', async () => {
+    it('lets a delete marker or a newer version hide a locked version, but not replace it', async () => {
       const { versionId } = await put('key', { lock: { legalHold: 'ON' } });
       await store.delete(bucket, 'key', {});
       await put('key');
@@ -165,7 +165,7 @@ export function describeLocks(
       await refusal(store.delete(bucket, 'before', { versionId }), 'object-locked');
     });
 
-    it('loses neither the lock of a bucket nor its versions', async () => {
+    it("refuses changes that would lose a bucket's object lock or its versions", async () => {
       await put('key');
       await refusal(store.deleteBucket(bucket, { force: true }), 'bucket-locked');
       await refusal(store.deleteBucket(bucket, { force: false }), 'bucket-not-empty');

@@ -210,8 +210,8 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
       });
     });
 
-    describe('a put', () => {
-      it('is finalized after its last byte, and stores the metadata that this adds', async () => {
+    describe('a PUT', () => {
+      it('calls its finalizer after the last byte, and stores the metadata that the finalizer adds', async () => {
         const bytes = content(200_000);
         const info = await put('key', bytes, {
           metaUser: new Map([['x-amz-meta-a', '1']]),
