@@ -31,7 +31,9 @@ export interface ExamineOptions {
 const ORDER: readonly Severity[] = ['critical', 'unknown', 'warning'];
 /** The Date header has whole seconds. */
 const DATE_RESOLUTION_MS = 1000;
-/** While it starts, mts holds admin requests and then rejects them. */
+/**
+ * The time limit for `info` from a starting server: mts holds admin requests while it starts, and then rejects them.
+ */
 const STARTING_INFO_MS = 2000;
 
 /** The findings, most severe first. Throws if the server is unreachable or rejects the credentials. */
@@ -107,7 +109,9 @@ class Examination {
     return { findings, isStarting };
   }
 
-  /** No other check can run yet. MinIO already reports the state of its nodes. */
+  /**
+   * The findings for a server that is still starting. No other check can run yet, but MinIO reports its nodes' state.
+   */
   async #starting(): Promise<Finding[]> {
     const soon = new AbortController();
     const timer = setTimeout(() => soon.abort(), STARTING_INFO_MS);

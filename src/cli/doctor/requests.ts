@@ -82,7 +82,7 @@ export async function probe({ alias, transport }: S3, signal: AbortSignal): Prom
   };
 }
 
-/** A release that lacks the call lacks the feature. */
+/** Resolves to null if the server lacks the call: such a release also lacks the feature. */
 export function orNone<T>(response: Promise<T>): Promise<T | null> {
   return response.catch((error: unknown) => {
     if (isUnknownAdminCall(error)) return null;

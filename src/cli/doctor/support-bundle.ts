@@ -12,19 +12,19 @@ import { examine } from './examine.js';
 const REDACTED = '*REDACTED*';
 const TIMEOUT_MS = 30_000;
 const LOG_LINES = 1000;
-/** The log is a stream without an end. The stored lines arrive at once. */
+/** How long the log is read. It is an endless stream, but the stored lines arrive at once. */
 const LOG_WAIT_MS = 2000;
-/** Numbers, durations, ranges and choices. */
+/** The types of settings that cannot hold a secret: numbers, durations, ranges and choices. */
 const PLAIN_TYPE = /^(number|count|duration|parity)$|\.\.|\|/;
 /** Values of such settings are searched for in the other files. A URL may have a token in its path. */
 const SECRET_NAME = /pass|secret|token|key|credential|seed|dsn|connection|license|jwt|url|endpoint/i;
-/** Shorter values would match ordinary text. */
+/** Shorter secrets are not searched for, because they would match ordinary text. */
 const SECRET_LENGTH_MIN = 6;
 
 /** The origin, then the path and query. Servers rewrite URLs, so the value of a setting does not always match. */
 const URL_WITH_PATH = /(:\/\/[^\s/?#"']+)[/?#][^\s"']+/g;
 
-/** A user name can be a token. */
+/** The credentials in a URL. The user name is included, because it can be a token. */
 const URL_CREDENTIALS = /:\/\/[^\s/?#"]+@/g;
 
 export interface SupportBundle {
@@ -72,10 +72,10 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
     () => new Set<string>(),
   );
   const clean = (text: string, name = ''): string => {
-    // URLs come first: once a known value has replaced the start of one, the rest is no longer recognizable.
+    // Redact URLs first: once a known secret at the start of a URL is replaced, the rest is no longer recognizable.
     const withoutUrls = sanitize(text, { name, isJsonValue: true })
       .replace(URL_CREDENTIALS, `://${REDACTED}@`)
-      // The URLs of the nodes name their drives.
+      // The nodes' own URLs keep their paths, which name their drives.
       .replace(URL_WITH_PATH, (url, origin: string) => (nodes.has(origin) ? url : `${origin}/${REDACTED}`));
     return known.reduce((rest, secret) => rest.replaceAll(secret, REDACTED), withoutUrls);
   };

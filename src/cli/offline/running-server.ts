@@ -15,7 +15,10 @@ export async function refuseRunningServer(paths: readonly string[]): Promise<voi
     );
 }
 
-/** A repeated conversion only adds to its target, so what a server revokes or deletes meanwhile would stay there. */
+/**
+ * Refuses a source that a server can still change. A repeated conversion only adds to its target, so whatever the
+ * server revokes or deletes meanwhile would stay on the target.
+ */
 export async function refuseChangingSource(sources: readonly string[]): Promise<void> {
   for (const { path, pid, isMinio, isReadOnly } of await (await loadServer()).findServers(expandLocations(sources)))
     // mts serves an FS drive read-only.

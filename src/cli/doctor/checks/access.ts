@@ -77,7 +77,7 @@ export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<F
   });
 }
 
-/** `anonymous set` removes only statements of the kind that it writes. */
+/** The command that ends public access. `anonymous set` suffices only if it wrote all public statements itself. */
 function closingCommand(policy: BucketPolicy | undefined, alias: string, bucket: string): string {
   const prefixes = accessRules(policy, bucket, '').map(({ resource }) =>
     resource.slice(bucket.length + 1).replace(/\*$/, ''),

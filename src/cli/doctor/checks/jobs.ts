@@ -3,9 +3,9 @@ import type { JobDetails, JobsClient } from '../../../shared/client/index.js';
 import { shell, type Finding } from '../finding.js';
 import { checkEach } from '../requests.js';
 
-/** Long enough for a large object. */
+/** A job without progress for this long counts as stalled. The time is long enough to process a large object. */
 const STALLED_MS = 15 * 60_000;
-/** Ended jobs are kept much longer. */
+/** How long a failed job is reported. The server keeps ended jobs much longer. */
 const FAILURE_REPORTED_MS = 24 * 3_600_000;
 
 export async function checkJobs(jobs: JobsClient, alias: string, signal: AbortSignal): Promise<Finding[]> {

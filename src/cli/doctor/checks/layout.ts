@@ -1,4 +1,4 @@
-/** Checks of redundancy: what one disk or node would take with it. */
+/** Checks of redundancy: which erasure sets would lose their quorum if one disk or node failed. */
 import { groupBy } from '../../../shared/base/index.js';
 import type { WireDrive } from '../../../shared/client/index.js';
 import type { ClusterState, SetView } from '../../operations/index.js';

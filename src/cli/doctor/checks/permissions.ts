@@ -8,7 +8,7 @@ interface OpenDrive {
   /** A directory, or a URL in a cluster. */
   readonly endpoint: string;
   readonly count: number;
-  /** Some of the directories. */
+  /** Some of the directories that other users can read. */
   readonly names: readonly string[];
 }
 

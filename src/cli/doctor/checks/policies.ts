@@ -6,7 +6,7 @@ import { mtsReport } from '../requests.js';
 
 interface Report {
   readonly policies: readonly NarrowedPolicy[];
-  /** The number of those that the requester may not read. */
+  /** The number of affected policies that the requester may not read. */
   readonly hidden: number;
 }
 

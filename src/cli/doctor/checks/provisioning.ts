@@ -7,7 +7,7 @@ import { mtsReport } from '../requests.js';
 interface Report {
   readonly file: string;
   readonly differences: readonly Difference[];
-  /** The number of those that the requester may not read. */
+  /** The number of differences that the requester may not read. */
   readonly hidden: number;
 }
 

@@ -22,12 +22,12 @@ function findingOf(check: Check, problem: Problem, alias: string): Finding {
 export const checkState = (state: ClusterState, alias: string): Finding[] =>
   evaluateChecks({ state, alias, ...EACH_SUBJECT }).map((problem) => findingOf(problem.check, problem, alias));
 
-/** For the clocks that doctor measures itself. */
+/** Findings for the clock offsets that doctor measures itself. */
 export const checkClocks = (offsets: readonly ClockOffset[]): Finding[] =>
   skewProblems(offsets, EACH_SUBJECT).map((problem) => findingOf('clock', problem, ''));
 
 /**
- * For the certificate of the alias's endpoint, which may be a proxy.
+ * Checks the certificate of the alias's endpoint, which may be a proxy.
  *
  * @param expiresMs undefined if the connection failed because the certificate has expired
  */

@@ -141,7 +141,7 @@ function variableUses(environment: Environment): FeatureUse[] {
   });
 }
 
-/** While these are stored, only the root user is served. */
+/** While one of these subsystems is configured, mts serves only the root user. */
 const AUTHORIZATION_PLUGINS = ['policy_plugin', 'policy_opa'];
 
 function settingUses(stored: StoredSettings): FeatureUse[] {

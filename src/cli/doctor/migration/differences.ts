@@ -109,7 +109,7 @@ const providers = (deployment: Deployment): readonly string[] => [...openId(depl
 
 const ATTACHING = 'AttachUserOrGroupPolicy UpdatePolicyAssociation';
 const SIDE_PATHS = 'ImportBucketMetadata ExportBucketMetadata InspectData ReplicationDiff SiteReplicationAdd';
-/** Actions that MinIO decides with the headers of an upload or copy. */
+/** Actions for which MinIO also applies conditions on the headers of an upload or copy. */
 const BESIDE_UPLOADS = ['s3:GetObject', 's3:PutObjectRetention', 's3:PutObjectLegalHold', 's3:ReplicateObject'];
 const isOfUpload = (key: string): boolean =>
   UPLOAD_KEYS.has(keyName(key)) || (key.startsWith('s3:x-amz-') && key !== 's3:x-amz-content-sha256');

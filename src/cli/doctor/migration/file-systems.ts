@@ -14,7 +14,7 @@ interface NodePartitions {
   readonly partitions?: readonly Partition[];
 }
 
-/** These have no block device number, like the file systems that MinIO omits. */
+/** File systems that have no block device number, and so look like those that MinIO omits. */
 const MULTI_DEVICE = ['btrfs', 'zfs'];
 
 /** Returns the type by drive. */
@@ -43,8 +43,8 @@ async function partitionsOf({ s3 }: Admin, signal: AbortSignal): Promise<readonl
 }
 
 /**
- * MinIO omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be a symbolic link. The nearest mount point
- * therefore counts only if its kind of device and its size fit the drive.
+ * The type of the mount that holds a drive. MinIO omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be
+ * a symbolic link. So the nearest mount point counts only if its kind of device and its size fit the drive.
  */
 export function partitionType(drive: WireDrive, partitions: readonly Partition[]): string {
   const { path = '', major = 0, totalspace = 0, used_inodes = 0, free_inodes = 0 } = drive;
@@ -59,5 +59,5 @@ export function partitionType(drive: WireDrive, partitions: readonly Partition[]
   return fits ? nearest.fs_type : UNKNOWN_FILE_SYSTEM.name;
 }
 
-/** Some file systems derive their totals from the free space, which changes between two reports. */
+/** Allows 1%, because some file systems derive their totals from the free space, which changes between two reports. */
 const isNear = (a: number, b = 0): boolean => Math.abs(a - b) <= b / 100;

@@ -22,7 +22,7 @@ export interface Inventory {
   /** Type by name, in lower case: `s3`, `minio`, `azure`, `gcs`. */
   readonly tiers: ReadonlyMap<string, string> | undefined;
   readonly policies: ReadonlyMap<string, unknown> | undefined;
-  /** Of the access keys that have a policy of their own. */
+  /** The policies of the access keys that have one of their own. */
   readonly keyPolicies?: ReadonlyMap<string, unknown> | undefined;
   readonly users: number | undefined;
   readonly groups: number | undefined;
@@ -34,7 +34,7 @@ export interface Inventory {
 
 export interface Gap {
   readonly feature: string;
-  /** The bucket, if only its part is missing. */
+  /** The bucket, if only that bucket's settings could not be read. */
   readonly usedBy?: readonly string[];
   readonly reason: string;
 }

@@ -10,7 +10,7 @@ import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/fo
 /** A larger directory is searched key by key, so that no request keeps the server busy for long. */
 const DIRECTORY_KEYS_MAX = 50_000;
 const WILDCARD = /[*?[\]\\]/g;
-/** `**` does not work below a name with a wildcard character. */
+/** Patterns that replace `**`, which does not work below a name with a wildcard character. */
 const FIXED_DEPTHS = ['*', '*/*', '*/*/*', '*/*/*/*'];
 const FORMAT_FILE = '.minio.sys/format.json';
 
@@ -24,7 +24,9 @@ export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptio
     yield* found.filter(({ key }) => key.startsWith(options.prefix));
 }
 
-/** Each matches metadata files below listed objects. One pattern covers a directory that has nothing but objects. */
+/**
+ * Yields glob patterns for metadata files below listed objects. One pattern covers a directory that has only objects.
+ */
 async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<string, void> {
   const { prefix, signal } = options;
   const keys = new Set<string>();
@@ -42,7 +44,7 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
     }
     for (const directory of directories) yield* searchPatterns(s3, bucket, { ...options, prefix: directory });
   }
-  // The prefix itself may lead into an object.
+  // An empty listing may mean that the prefix lies below an object, as `a/b` does if `a` is one.
   if (isEmpty && prefix.includes('/')) yield* patternsBelow(prefix.slice(0, prefix.lastIndexOf('/')));
   else if (keys.size > 0) yield `${prefix}**/*/*/xl.meta`;
 }

@@ -1,4 +1,4 @@
-/** Sends a version from drives without a server through the replication module's transfer. The server encrypts it again. */
+/** Sends a version from the drives of a stopped server to another server, which encrypts it again if required. */
 import { customerKeyHeaders, TransferRefusal, type Destination, type S3 } from '../../../shared/client/index.js';
 import { encryptionKind } from '../../../engine/content/index.js';
 import { findName, type ChecksumRecord, type ObjectVersion } from '../../../shared/format/index.js';

@@ -26,7 +26,7 @@ import {
   type SettingNote,
 } from './target.js';
 
-/** Of a batch of several versions, whose inline shards are in memory until its commit. */
+/** The most bytes in a batch of several versions, whose inline shards stay in memory until its commit. */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 export function drivesTarget(source: SourceStore, target: Store): ConvertTarget {

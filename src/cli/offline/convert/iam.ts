@@ -27,7 +27,7 @@ export function rootCredential(environment: Readonly<Record<string, string | und
 interface IamOutcome {
   /** The files that could not be copied. */
   readonly notes: readonly SettingNote[];
-  /** Those of them that differ on the target, which may therefore grant what the source has revoked. */
+  /** The uncopied files that exist on the target with other content. They may grant what the source has revoked. */
   readonly failures: readonly ConvertFailure[];
 }
 

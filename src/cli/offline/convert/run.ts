@@ -44,7 +44,7 @@ export interface ConvertListener {
   onDifference(difference: ConvertDifference): void;
 }
 
-/** Small keys share syncs and messages to the drives. Large ones gain nothing from that, and each holds buffers. */
+/** Small keys are copied concurrently, to share syncs and messages to the drives. Large ones gain nothing from that. */
 const KEYS_AT_ONCE = 32;
 const LARGE_KEYS_AT_ONCE = 4;
 const LARGE_BYTES = 1024 * 1024;

@@ -35,7 +35,8 @@ export async function prepareBucket(s3: S3, bucket: string, settings: BucketSett
     const present = isNew ? '' : await s3.versioningOf(bucket);
     // Versions can be created only while versioning is enabled.
     if (present !== 'Enabled') await s3.setVersioning(bucket, 'Enabled');
-    // A suspended source wins over an enabled target, which an interrupted run may have enabled.
+    // Suspend afterwards if the source is suspended, even if the target is enabled: an interrupted run may have done
+    // that.
     endsSuspended = present === 'Suspended' || settings.versioning === 'suspended';
     if (present === 'Suspended' && settings.versioning === 'enabled')
       notes.push({ bucket, document: VERSIONING, reason: ALREADY_CONFIGURED });

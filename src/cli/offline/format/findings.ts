@@ -9,7 +9,7 @@ export type DriveCondition =
   | 'foreign'
   /** Another directory has the same drive ID. */
   | 'doubled'
-  /** Its own id is empty: a release of 2025 was started on a drive of 2017. */
+  /** The drive's ID in format.json is empty, which happens when a MinIO of 2025 is started on a drive of 2017. */
   | 'nameless'
   | 'unformatted'
   /** The directory does not exist. */
@@ -53,9 +53,11 @@ interface PoolFinding {
 export interface FormatReport {
   /** In the order of the arguments. */
   readonly drives: readonly DriveFinding[];
-  /** Id of the reference deployment; empty where its format has none, or no drive could be read. */
+  /**
+   * The ID of the reference deployment, the one that most drives name; empty if it has none or no drive is readable.
+   */
   readonly deploymentId: string;
-  /** Of the reference deployment. */
+  /** The pools of the reference deployment. */
   readonly pools: readonly PoolFinding[];
   readonly missing: readonly MissingDrive[];
   /** True where all drives agree and none is missing. */

@@ -71,7 +71,9 @@ async function isBeingHealed(path: string): Promise<boolean> {
   }
 }
 
-/** Drives of one deployment have this in common. Formats without an id are told apart by their tables. */
+/**
+ * A key that all drives of one deployment share. Formats without a deployment ID are told apart by their drive tables.
+ */
 export function deploymentKey(format: FormatJson): string {
   return format.deploymentId === '' ? `no id ${tableKey(format)}` : format.deploymentId;
 }
@@ -109,21 +111,24 @@ export async function eachOnce(observations: readonly FormatObservation[]): Prom
     const id = one.format?.driveId;
     const twin = id ? distinct.find(({ format }) => format?.driveId === id) : undefined;
     if (twin === undefined || !(await isSameDirectory(one, twin))) distinct.push(one);
-    // A server names the drive as the layout does.
+    // Prefer the server's observation, which names the drive as the layout does.
     else
       distinct[distinct.indexOf(twin)] = { ...(one.server ? one : twin), isHealing: one.isHealing || twin.isHealing };
   }
   return distinct;
 }
 
-/** False for two paths that were seen in the same way: a server would take them for two drives. */
+/**
+ * True if two observations from different sources are of one directory. Two paths from the same source never are,
+ * because a server would take them for two drives.
+ */
 async function isSameDirectory(one: FormatObservation, other: FormatObservation): Promise<boolean> {
   const [a, b] = await Promise.all([resolved(one), resolved(other)]);
   if (a.host === b.host && one.server === other.server) return false;
   return a.path === b.path && a.addresses.some((address) => b.addresses.includes(address));
 }
 
-/** This machine has the empty address. */
+/** Resolves the host of an observation to its addresses. This machine gets the empty address. */
 async function resolved(observation: FormatObservation): Promise<{ host: string; path: string; addresses: string[] }> {
   const [, named = '', typed = ''] = /^(\[.*?\]|[^:]*):(.*)$/s.exec(locationKey(observation.path)) ?? [];
   const host = (named || (observation.server ?? '')).replace(/^\[|\]$/g, '');

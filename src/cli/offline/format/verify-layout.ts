@@ -45,7 +45,7 @@ export interface VerifyReport {
   /** The arguments are valid drives, but only some of their pool, such as those of one node. */
   readonly isPartial: boolean;
   readonly pools: readonly VerifiedPool[];
-  /** Why it would not; empty where it would. */
+  /** Why the server would not start; empty if it would. */
   readonly reason: string;
   readonly hint: string;
 }
@@ -132,7 +132,7 @@ async function verifyPool(pool: PoolLayout, { seen }: VerifyOptions, guards: Pla
     const deploymentId = plan.kind === 'start' ? plan.format.deploymentId : '';
     return { ...shape, isNew: plan.kind === 'format-new', deploymentId, drives: drivesOf(plan, named.drives) };
   } catch (error) {
-    // The quorum is not missing if every drive that was checked is valid.
+    // Do not report a missing quorum if every drive that could be checked is valid.
     const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer] : []));
     const [first] = formats;
     const areValid =

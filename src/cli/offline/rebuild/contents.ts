@@ -36,13 +36,13 @@ export async function checkContents(
         peer.format !== undefined && (peer.format.driveId === '' || ids.includes(peer.format.driveId));
       const witnesses = seen.flatMap((location) => witnessesAt(location, location.observations.filter(isMate), open));
       const hasSource = peers.some((peer) => isMate(peer) && !peer.isHealing);
-      // Every set has all buckets, so the other sets can speak for one that has no complete drive.
+      // Every erasure set has all buckets, so if this set has no complete drive, compare with the drives of other sets.
       const sources = hasSource ? witnesses : localSources(seen, open);
       const { shared, extra } = await compareBuckets(open(path), sources);
       const companions = drives
         .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
         .map((other) => open(other.path));
-      // Healing would remove a bucket that the other sets lack, so all buckets must be known to be theirs.
+      // A whole set may be restored only if the other sets have all its buckets, because healing would remove the rest.
       const mayBeWholeSet = !hasSource && extra.length === 0 && (shared.length > 0 || format.sets.length === 1);
       const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(mayBeWholeSet && { companions }) };
       await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });
@@ -74,7 +74,10 @@ const localSources = (seen: readonly InspectedLocation[], open: Open): Witness[]
     .flatMap(({ readCopies, observations }) => (readCopies === undefined ? observations : []))
     .flatMap(({ path, format, isHealing }) => (format === undefined || isHealing ? [] : witnessOf(open(path))));
 
-/** The drive's buckets that the witnesses have, and those that they lack. Both are empty unless a witness can be listed. */
+/**
+ * Splits the drive's buckets into those that other drives (the witnesses) have and those that they lack. Both lists are
+ * empty if no witness can be listed.
+ */
 async function compareBuckets(
   drive: Drive,
   witnesses: readonly Witness[],

@@ -22,7 +22,7 @@ interface Known {
 export interface Option {
   readonly slot: FreeSlot;
   readonly because: string;
-  /** Only the operator says so. */
+  /** True if nothing but the operator's choice indicates this slot. */
   readonly isUnverified?: boolean;
 }
 

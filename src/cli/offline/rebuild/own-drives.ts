@@ -24,7 +24,7 @@ interface OwnDrives {
   readonly paths: readonly string[];
   /** Their URLs in the layout. */
   readonly names: readonly string[];
-  /** The formatted drives, under their URLs. No peer sees them, but their identities are in use. */
+  /** This machine's formatted drives, under their URLs. No peer reports them, but their slots are taken. */
   readonly formatted: readonly FormatObservation[];
 }
 
@@ -144,7 +144,7 @@ async function refuseUnmounted(
   const disks = await Promise.all(
     ofNode.map(async ({ observation: { path, format } }) => {
       const device = await deviceOf(path);
-      // The unnormalized path leads to the parent of a link's destination.
+      // `path/..` is not normalized, so that for a symbolic link it is the parent of the link's destination.
       return { path, device, isFormatted: format !== undefined, isMount: device !== (await deviceOf(`${path}/..`)) };
     }),
   );

@@ -104,7 +104,7 @@ export function claimsOf({ peers, peerEvidence }: RebuildRequest, tables: readon
 
 /**
  * Maps the layout's locations to slots. The layout's order is trusted if the peers that it names are in the matching
- * slots. Releases since 2018 format drives in the given order; those of 2017 sort them first.
+ * slots. MinIO releases since 2018 format drives in the given order; those of 2017 sort them first.
  */
 export function slotsByLocation(
   { layout, peers }: RebuildRequest,
@@ -139,7 +139,7 @@ export function slotsByLocation(
   return locations;
 }
 
-/** A release of 2025 was started on drives of 2017, and erased every id. */
+/** True if a MinIO of 2025 was started on these drives of 2017, which erases every drive ID. */
 export function hasErasedIds(format: FormatJson): boolean {
   return format.generation === 'xl 3' && format.deploymentId === '' && format.driveId === '';
 }

@@ -40,7 +40,8 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
       observation.format?.driveId === slot.driveId &&
       observation.bytes !== undefined &&
       Buffer.compare(observation.bytes, bytes) === 0;
-    // MinIO rebuilds a drive only while half of its set is not marked, so the drives with data must then be the sources.
+    // MinIO heals a drive only while half of its set has no healing tracker. If too few peers qualify, a drive that
+    // still has its data gets no tracker, so that it counts as a source.
     const mates = table.sets[slot.set] ?? [];
     const sources = peers.filter(({ format, isHealing }) => !isHealing && mates.includes(format?.driveId ?? ''));
     const isSource = hasData === true && sources.length < halfOf(mates.length);

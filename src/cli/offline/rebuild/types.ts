@@ -15,7 +15,7 @@ export interface LostDrive {
   readonly wanted?: DriveSlot | undefined;
   /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
   readonly evidence?: readonly (SlotEvidence | undefined)[];
-  /** It has lost only its identity, not its contents. */
+  /** True if the drive has lost only its format.json, not its objects. */
   readonly hasData?: boolean;
   /** The drive's URL or path in the layout. */
   readonly layoutName?: string | undefined;
@@ -39,9 +39,9 @@ export interface RebuiltDrive extends DriveSlot {
   readonly replaces: Uint8Array | undefined;
   /** How the slot is known, as a clause. */
   readonly because: string;
-  /** It is marked for a rebuild, with the healing tracker that MinIO and mts look for. */
+  /** True if the drive gets a healing tracker, which makes MinIO and mts rebuild its contents. */
   readonly hasTracker: boolean;
-  /** It has this identity already: nothing to do. */
+  /** True if the drive has this identity already, so there is nothing to do. */
   readonly isDone: boolean;
 }
 

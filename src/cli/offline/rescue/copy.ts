@@ -33,7 +33,7 @@ export interface CopyJob {
 
 /** The destination of a copy. */
 export interface CopySink {
-  /** How often a large version is read. */
+  /** How many times a large version is read, for the progress display. */
   readonly passCount: number;
   /**
    * Stores the whole version and returns its location and whether it already existed. Rejects with read-quorum or
@@ -214,7 +214,10 @@ async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<C
   }
 }
 
-/** Copying it would overwrite the other deployment's object in the target. */
+/**
+ * Refuses a key that another deployment's drives also have, because copying it would overwrite that object in the
+ * target.
+ */
 async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
   const latest = latestOf(key);
   if (latest?.salvaged.version.kind === 'delete-marker') return [];

@@ -106,7 +106,10 @@ async function isThere(path: string, { read, modTime }: CopyJob): Promise<boolea
   }
 }
 
-/** A crash can leave a file with the right size and time, but without its data. The ETag spares failing drives a read. */
+/**
+ * Checks the file's content, because a crash can leave the right size and time without the data. It compares with the
+ * ETag if possible, so that failing drives need not be read again.
+ */
 async function hasContent(path: string, { read, signal }: CopyJob): Promise<boolean> {
   const check = new EtagCheck(read.content?.encryption === undefined ? etagOf(read.version) : '', read);
   if (check.isKnown) {

@@ -193,7 +193,7 @@ function setOf(
         : table.sets[set]?.indexOf(member.observation.format?.driveId ?? '');
     const found = identified(
       member,
-      // Nearly all records hold the shard index, so that interpretation gets twice the weight.
+      // A record holds either the shard index or, rarely, the slot itself, so the first reading gets twice the weight.
       mostFrequent([...member.samples.values()].flatMap(({ slot, slotInPlace }) => [slot, slot, slotInPlace])),
       formatSlot === -1 ? undefined : formatSlot,
     );
@@ -257,7 +257,7 @@ function joinRemarks(one: string, other: string): string {
   return [one, other].filter((text) => text !== '').join('; ');
 }
 
-/** Fewer keys could hash to the same sets by chance. */
+/** The fewest keys from which the order of sets is derived. Fewer could hash to the same sets by chance. */
 const CRC_KEYS_MIN = 16;
 
 /** Before 2021, the CRC of the key selected the set, so the objects alone determine the order of the sets. */

@@ -29,7 +29,7 @@ export interface Sample {
   readonly isLegacy: boolean;
 }
 
-/** By fingerprint: equal on all drives of the set that have the version, and on no others. */
+/** Samples by a fingerprint of the version, which is equal on all drives of its set and found on no others. */
 export type Samples = ReadonlyMap<string, Sample>;
 
 /** Enough to outvote objects that were copied to the wrong drive; a second of reading. */

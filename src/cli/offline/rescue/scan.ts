@@ -11,7 +11,7 @@ export interface Counts {
   degraded: number;
   lost: number;
   leftover: number;
-  /** Of the whole and degraded ones, those whose data is on a tier: the drives have their records alone. */
+  /** How many of the whole and degraded versions have their data on a tier, and only their metadata on the drives. */
   tiered: number;
   /** Bytes of objects that can be read, and of those that cannot. */
   readableBytes: number;

@@ -6,7 +6,7 @@ import { mapParallel, UsageError } from '../../../shared/base/index.js';
 import { spaceReport, type SpaceReport } from '../../../shared/space/index.js';
 import { expandLocations, lookAt } from '../format/observation.js';
 
-/** Each takes a thread. */
+/** Limits the drives that are counted at once, because each takes a thread. */
 const DRIVES_AT_ONCE = 8;
 
 /** Throws a UsageError for a path that is not a drive with erasure coding. A drive that is named twice counts once. */

@@ -7,7 +7,10 @@ function ifUnsupported(error: unknown): undefined {
   throw error;
 }
 
-/** Creates a bucket that can hold the versions and locks of its source. A default retention would add locks. */
+/**
+ * Creates a bucket that can hold the versions and locks of its source. The default retention is not copied, because it
+ * would lock copies of unlocked versions.
+ */
 export async function createForVersions(source: S3, target: S3, name: string, region: string): Promise<void> {
   const { getObjectLock } = await import('../object-lock/stored.js');
   const withLock = (await getObjectLock(source, name).catch(ifUnsupported)) !== undefined;
@@ -31,7 +34,7 @@ export async function createLike(source: S3, target: S3, bucket: string, region:
     if (lock !== undefined && lock !== 'none') await putObjectLock(target, bucket, lock);
     if (policy !== undefined) await putBucketPolicy(target, bucket, JSON.stringify(policy));
   } catch (error) {
-    // The next run would skip an existing bucket. This fails if the bucket is no longer empty.
+    // Remove the half-configured bucket, which the next run would otherwise skip. This fails if it is no longer empty.
     await target.deleteBucket(bucket).catch(() => undefined);
     throw error;
   }

@@ -5,7 +5,7 @@ import type { ClusterState } from '../../../shared/health/status/cluster-views.j
 
 export interface CapacitySample {
   readonly atMs: number;
-  /** Both without parity. */
+  /** The used and free space, both without parity. */
   readonly usedBytes: number;
   readonly freeBytes: number;
 }
@@ -18,7 +18,10 @@ export interface Capacity extends CapacitySample {
 }
 
 const HISTORY_MS = 3_600_000;
-/** Over a shorter time, one large upload would predict that the drives are full within hours. */
+/**
+ * The shortest history from which growth is computed. Over less, one large upload would predict full drives within
+ * hours.
+ */
 const GROWTH_FROM_MS = 900_000;
 
 export class CapacityMeter {
@@ -57,7 +60,7 @@ export class CapacityMeter {
         ),
       ),
     };
-    // A drive that leaves or returns would look like growth.
+    // The history restarts if the set of drives changes, because a drive that leaves or returns would look like growth.
     const drives = measured.flatMap((set) => [set.shards, ...set.drives.map(({ endpoint }) => endpoint)]).join();
     const comparable = drives === this.#drives ? this.#history : [];
     this.#drives = drives;

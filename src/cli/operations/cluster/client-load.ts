@@ -9,7 +9,7 @@ export interface ClientLoad {
   readonly requestsPerSecond: number;
   /** Received and sent. */
   readonly bytesPerSecond: number;
-  /** The most frequent one. */
+  /** The client's most frequent operation. */
   readonly operation: string;
 }
 

@@ -169,7 +169,8 @@ export class DashboardFeed {
       if (hasBuckets) this.#usageAtMs = startedMs;
       const atMs = this.#now();
       const cluster = clusterState({ info, storage, background, nowMs: atMs });
-      // A scan cycle has ended or the buckets have changed, so the next poll reads them.
+      // If the counts have changed, a scan cycle has ended or buckets were changed. Read the usage again at the next
+      // poll.
       const { objects, buckets } = this.#value.cluster ?? cluster;
       if (objects !== cluster.objects || buckets !== cluster.buckets) this.#usageAtMs = -Infinity;
       const servers = info.servers ?? [];
@@ -260,7 +261,10 @@ export class DashboardFeed {
   }
 }
 
-/** The errors that `mts doctor` gets from a healthy server. Any client can send its user agent, so no others are hidden. */
+/**
+ * True for the failed requests that `mts doctor` sends to a healthy server. Only these two are hidden, because any
+ * client can send doctor's user agent.
+ */
 function isDoctorProbe({ funcname, path, http }: TraceLine): boolean {
   if (http?.request.headers?.['User-Agent']?.[0] !== DOCTOR_USER_AGENT) return false;
   const status = http.response.statuscode;

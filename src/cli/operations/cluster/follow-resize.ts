@@ -36,7 +36,9 @@ export async function* followResize(
 ): AsyncGenerator<ResizeEvent, void> {
   const ask = (starts: boolean): Promise<ResizeStatus> => client.resize(drives, { starts, allowsLowerTolerance });
   let hasMoved = false;
-  /** The server's pools when the new drives were reserved. A plan counts objects, so only these are polled. */
+  /**
+   * The server's pools when the new drives were reserved. Only the pools are polled, because a new plan counts objects.
+   */
   let reservedAt: string | undefined;
   let settledMs: number | undefined;
   for (; ; await pause()) {

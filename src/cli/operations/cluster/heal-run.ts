@@ -35,7 +35,10 @@ export async function runHeal(
   return { path, token, items: follow(admin, { path, token, settings }, options.signal) };
 }
 
-/** A server would heal no set and report success. A user who may only heal cannot list the sets, and is not refused. */
+/**
+ * Refuses a pool or set that does not exist, for which a server would heal nothing and report success. The check is
+ * skipped for a user who may heal but not list the sets.
+ */
 async function refuseUnknownSet(admin: Admin, { pool, set }: HealSettings, signal?: AbortSignal): Promise<void> {
   if (pool === undefined) return;
   const counts = (await admin.info(signal).catch(() => undefined))?.backend?.totalSets ?? [];
@@ -99,7 +102,7 @@ function covers(running: Partial<HealSettings>, wanted: HealSettings): boolean {
   );
 }
 
-/** mts has decided that with a quorum if it skips the bucket. MinIO gives only the states of the drives. */
+/** True if the bucket does not exist. mts then reports it as skipped; MinIO only shows it as missing on every drive. */
 function isAbsentBucket({ type, before, mts }: HealResultItem): boolean {
   const drives = before.drives ?? [];
   const isOnNoDrive = drives.length > 0 && drives.every(({ state }) => state === 'missing');

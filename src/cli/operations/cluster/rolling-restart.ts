@@ -17,7 +17,7 @@ export interface RestartOptions {
 }
 
 const POLL_MS = 500;
-/** The nodes wait three seconds for each other's reports. */
+/** The time limit for `info`, in which the nodes wait up to three seconds for each other's reports. */
 const INFO_MS = 15_000;
 
 /** Each node's decision, in the order of the restart. Throws a UsageError if the cluster cannot be restarted this way. */

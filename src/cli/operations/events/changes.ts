@@ -12,7 +12,7 @@ export class Changes {
   #takenBusy = new Set<string>();
   #hasGap = false;
 
-  /** `onFirst` is called when there is something to take again. */
+  /** `onFirst` is called when a name arrives while none was waiting. */
   constructor(private readonly onFirst: () => void) {}
 
   add(name: string, nowMs: number): void {

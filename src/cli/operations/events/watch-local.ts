@@ -61,7 +61,10 @@ export class FolderWatch {
     }
   }
 
-  /** The comparison reports a directory that cannot be read. */
+  /**
+   * Stops watching a directory. Only a shortage of watches is reported here; the mirror reports an unreadable
+   * directory.
+   */
   #failed(name: string, error: Error): void {
     this.#dropFolder(name);
     if (this.#isShort || !isShortage(error)) return;
@@ -84,7 +87,7 @@ export class FolderWatch {
     if (!this.#isUpdating) void this.#update();
   }
 
-  /** Reports a directory only once it is watched, so that the comparison finds what was created in it before. */
+  /** Reports a new directory only once it is watched, so that no file that is created in it can be missed. */
   async #update(): Promise<void> {
     this.#isUpdating = true;
     for (const name of this.#renamed) {

@@ -116,7 +116,7 @@ export class WatchedServer implements WatchedSource {
       });
   }
 
-  /** A listing fails if the bucket is gone. */
+  /** Nothing to check for a bucket: if it is gone, the listing fails. */
   confirm(): Promise<void> {
     return Promise.resolve();
   }

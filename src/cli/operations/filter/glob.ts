@@ -74,7 +74,7 @@ export function compileGlob(pattern: string): RegExp {
   for (const { 0: token, index } of pattern.slice(isAnchored ? 1 : 0).matchAll(TOKEN)) {
     if (token.startsWith('*')) {
       if (token.length > 2) throw new SyntaxError('it has more than two stars in a row');
-      // The first occurrence of the text between two stars is as good as any. Trying all takes exponential time.
+      // Match the text between two stars atomically, at its first occurrence. Backtracking would take exponential time.
       if (star !== undefined && star.token.length <= token.length)
         pieces.push(`(?=(?<g${index}>${pieces.splice(star.at).join('')}))\\k<g${index}>`);
       star = { token, at: pieces.length };

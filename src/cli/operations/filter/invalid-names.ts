@@ -1,4 +1,4 @@
-/** A local name that is not UTF-8 has the same text in a walk and in a list of names. */
+/** Turns a local name that is not UTF-8 into text, in the same way for a directory walk and for a list of names. */
 
 /** Writes each byte outside ASCII as U+FFFD and two hex digits, so that different names stay different. */
 export const escapeBytes = (name: Buffer): string =>

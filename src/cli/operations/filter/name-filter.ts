@@ -37,7 +37,7 @@ export interface NamePatterns {
   readonly keepsLinks?: boolean | undefined;
 }
 
-/** A name is not removed, because an exclude pattern misses it here, but would match it in rsync, rclone and tar. */
+/** The refusal to remove a name that an exclude pattern misses here, but would match in rsync, rclone and tar. */
 export class AmbiguousExclusion extends UsageError {
   constructor(readonly pattern: string) {
     const rule = unescaped(pattern)
@@ -63,7 +63,7 @@ export class NameFilter implements Selection {
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
-  /** @param onSpared is given if every selected name is removed. Then `selects` throws like `requireRemovable`. */
+  /** @param onSpared given if the command removes every selected name; `selects` then throws like `requireRemovable` */
   constructor(
     private readonly patterns: NamePatterns,
     private readonly onSpared?: (name: string, reason: AmbiguousExclusion) => void,

@@ -82,7 +82,8 @@ async function readLines(
     text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
     if (format === 'text') throw invalid('it is not UTF-8 text');
-    // `find` prints names as they are. The walk reports those that are invalid, and the others are still selected.
+    // Accept names that are not UTF-8, as `find` prints them. The walk reports those, and the other names are still
+    // used.
     text = Buffer.from(bytes)
       .toString('latin1')
       .replace(format === 'nul' ? /[^/\0]+/g : /[^/\n]+/g, (element) => {

@@ -14,10 +14,10 @@ const includes = (rules: readonly Rule[], name: string): boolean =>
 
 export class FilterRules implements Selection {
   #files: Rule[] = [];
-  /** They decide whether a directory is entered. */
+  /** The rules that decide whether a directory is entered. */
   #directories: Rule[] = [];
   #count = 0;
-  /** Names arrive in order, so the next one is usually in or near this directory. */
+  /** Caches the last directory that was entered. Names arrive in order, so the next one is usually in or near it. */
   #lastEntered = '';
 
   /** Adds `+ PATTERN` or `- PATTERN`; `!` clears the list. Throws SyntaxError. */

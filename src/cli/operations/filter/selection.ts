@@ -34,7 +34,8 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
   refuseAmbiguousFilters(input.given, input.paths);
   for (const flag of PATTERN_FLAGS)
     for (const pattern of flags[flag] ?? []) {
-      // This pattern matches folder objects. In rclone and rsync, it would also protect their contents from a removal.
+      // `*/` matches folder objects, and is allowed unless it excludes from a removal: rclone and rsync users would
+      // expect it to protect the folders' contents too.
       if (pattern === '*/' && (flag === 'include' || !removes(input))) continue;
       const meant = respelledPatterns(pattern, input.paths) ?? [];
       if (meant.every((each) => flags[flag]?.includes(each))) continue;

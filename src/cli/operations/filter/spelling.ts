@@ -53,7 +53,7 @@ export function refuseAmbiguousFilters(flags: readonly GivenFlag[], paths: reado
 /** The pattern without a leading argument, which names do not contain; undefined if it has none. */
 function belowArgument(pattern: string, paths: readonly string[]): string | undefined {
   const [first = ''] = pattern.replace(/^\.?\//, '').split('/');
-  // A tree may contain a directory of its own name.
+  // The pattern is meant as written if the tree has a subdirectory of its own name, as in `data/data`.
   if (paths.some((path) => existsSync(resolve(path, first)))) return undefined;
   const roots = paths.flatMap((path) =>
     existsSync(path) ? [path, normalize(path), resolve(path)] : /\/./.test(path) ? [path] : [],
@@ -72,7 +72,7 @@ export function respelledPatterns(pattern: string, paths: readonly string[]): st
   return plain === pattern ? undefined : [plain];
 }
 
-/** The same for the pattern of a rule. */
+/** Like `respelledPatterns`, for the pattern of a filter rule. */
 export function respelledRule(pattern: string, paths: readonly string[]): string | undefined {
   const below = /^\.?\//.test(pattern) ? belowArgument(pattern, paths) : undefined;
   return below === undefined ? (pattern.startsWith('./') ? pattern.slice(1) : undefined) : `/${below}`;

@@ -13,7 +13,7 @@ const HOW_TO_WRITE =
  * `2006-01-02 15:04:05 UTC`; without a zone it is local time. Throws UsageError.
  */
 export function parseRewind(given: string, nowMs: number): Date {
-  // A listing omits the fraction of a second, so its time must include the version that it is shown for.
+  // A listing omits fractions of a second. A time copied from it means the end of that second, to include its version.
   return new Date(parsePast(given, nowMs).getTime() + (/\d \d\d:\d\d:\d\d(?!\.)/.test(given) ? 999 : 0));
 }
 

@@ -25,7 +25,7 @@ interface History {
   readonly key: string;
   /** The number of versions and delete markers that the key has now. */
   readonly count: number;
-  /** One of them is from that time or before. */
+  /** True if one of those versions is from the requested time or before. */
   readonly hasOlder: boolean;
 }
 

@@ -51,7 +51,9 @@ const NAME_BYTES_MAX = 255;
 
 type Found = Omit<CopyItem, 'target'> & { readonly state: string };
 
-/** The name of a further backup of `name`. It follows from the entry's state, so a retry replaces only its own copy. */
+/**
+ * The name for another backup of `name`. It is derived from the entry's state, so a retry replaces only its own copy.
+ */
 function datedName(name: string, { modifiedMs = 0, state }: Found): string {
   const time = new Date(modifiedMs).toISOString().replace(/[-:]|\.\d+/g, '');
   const path = withoutLinkSuffix(name);

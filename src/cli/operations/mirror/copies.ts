@@ -20,7 +20,7 @@ type Copy = CopyItem & { readonly step: Step };
 interface Copied {
   /** Undefined if the run has stopped. */
   readonly listing: CompleteListing | undefined;
-  /** The names whose copies wait until the extras in their way are removed. */
+  /** The names whose copies wait until the target-only entries (extras) in their way are removed. */
   readonly displacing: readonly string[];
   /** Makes those copies, and resolves to false if the run has stopped. */
   readonly copyDisplacing: () => Promise<boolean>;
@@ -39,18 +39,20 @@ export async function copySteps(
   const [displacing, hidden] = [[] as Copy[], new HiddenKeys(signal)];
   const state: { listing?: CompleteListing; isStopped?: boolean } = {};
 
-  /** Returns the copy that a step needs now, or else records its outcome. An extra gets its outcome when it is removed. */
+  /**
+   * Returns the copy that a step needs now, or else records its outcome. A removal gets its outcome when it is made.
+   */
   function follow(step: Step): Copy | undefined {
     const { name, decision, facts, update, source: from, target: to } = step;
     const isPossible =
       facts.excludedBy === 'nothing' && decision !== 'refused' && facts.isValidName && !facts.isObstructed;
     if (isPossible && from && !from.obstacle && !to?.obstacle) tree.use(name);
     if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.add(name);
-    // The tree stores the attributes of a local directory, unless its folder object has them.
+    // The attributes of a local directory are stored at the end of the run, unless its folder object has them already.
     if (decision === 'ignored' || (decision === 'update' && isFolder(from) && source.kind === 'local')) {
       if (to?.etag && facts.hasSameProperties) tree.skip(name);
     } else if (decision === 'remove') {
-      // With --copy-links, a broken link may stand for a directory that is not mounted.
+      // With --copy-links, a broken link may stand for a directory that is not mounted, so hold back removals below it.
       for (const path of brokenLinks.size > 0 ? pathsTo(name) : []) if (brokenLinks.has(path)) outcomes.holdBack(path);
     } else if (decision === 'equal' || (decision === 'kept' && !(update instanceof Error)))
       outcomes.record({ kind: decision });
@@ -75,7 +77,8 @@ export async function copySteps(
     const isNew = step.decision === 'create' || step.decision === 'displace';
     return {
       ...copyItemFor(mirror, step.source as MirrorEntry),
-      // A rollback changes no version, so it adds one with the earlier properties.
+      // A rollback never changes a version in place. It copies instead, which adds a version with the earlier
+      // properties.
       ...(typeof update === 'function' && !isRollback && { update, sizeBytes: 0 }),
       ages: isRollback ? undefined : agesOf(options),
       place: { tree, name },
@@ -110,12 +113,12 @@ export async function copySteps(
   }
 
   async function prepare({ step, update, target: location }: Copy): Promise<void> {
-    // If the extras in its way have stayed, a directory refuses the copy, but MinIO would accept it.
+    // Check that the entries in the way are gone. A local directory would refuse the copy, but MinIO would accept it.
     if (step.decision === 'displace' && transfer.dryRun === undefined) await hidden.refuse(location);
     if (backup === undefined) return;
-    // A new mode or time of a file is no reason to keep its content twice.
+    // No backup if the target is only completed, or only its mode or time changes: no content is lost.
     if (step.decision === 'complete' || (update !== undefined && source.kind === 'local')) return;
-    // A link in the path must be found before the backup reads through it.
+    // Refuse a symbolic link in the path before the backup could read through it.
     if (transfer.dryRun === undefined) await tree.prepare(step.name);
     await backup.keep(step.name, 'copy');
   }
@@ -143,7 +146,7 @@ async function hasChanged(item: CopyItem, root: Location, error: unknown, signal
   if (item.versionId !== undefined) return false;
   if (error instanceof SourceChanged || isS3Error(error, 'NoSuchKey')) return true;
   if (root.kind === 'remote' || !isErrno(error, 'ENOENT', 'ENOTDIR', 'EISDIR')) return false;
-  // The name may exist again by now, as a lock file does, or as a directory.
+  // Trust the error if it names the source, because the name may exist again by now, as a lock file often does.
   const wasMissing =
     (error as NodeJS.ErrnoException).path === pathOf(item.source) ||
     !(await exists(item.source, signal).catch((cause: unknown) => !isErrno(cause, 'ENOTDIR')));

@@ -15,7 +15,10 @@ export interface ListedFacts {
   readonly isImplied: boolean;
   /** The target can have an entry of this name. */
   readonly isValidName: boolean;
-  /** `initial` and `growing` are this watch's copies of the same file, from before and after the watch began. */
+  /**
+   * Where the target's file came from: `initial` if this watch copied it from a file that existed before the watch,
+   * `growing` if it copied a file that was written during the watch.
+   */
   readonly origin: 'other' | 'initial' | 'growing';
   /** `never` is `--no-overwrite`, and `older` is `--update`. */
   readonly overwrite: 'no' | 'never' | 'older' | 'yes';
@@ -36,7 +39,7 @@ export interface CostlyFacts {
   readonly isTargetNewer: boolean;
   readonly hasSameContent: boolean;
   readonly hasSameProperties: boolean;
-  /** The target is the beginning of the source. */
+  /** The target's content is the beginning of the source's, as after a copy of a file that was still being written. */
   readonly isFragment: boolean;
 }
 
@@ -49,9 +52,11 @@ export type Decision =
   | ('equal' | 'kept' | 'conflict')
   /** The obstacle of that side is reported, or the reason why the name cannot be written. */
   | ('source-obstacle' | 'target-obstacle' | 'refused')
-  /** `complete` replaces a fragment, which gets no backup. `update` changes only properties. */
+  /**
+   * `complete` replaces a target that is the source's beginning, without a backup. `update` changes only properties.
+   */
   | ('create' | 'replace' | 'complete' | 'update' | 'remove')
-  /** The entry is created after the extras in its way have been removed. */
+  /** The entry is created after the target-only entries in its way have been removed. */
   | 'displace';
 
 type Condition = { readonly [Name in keyof Facts]?: Facts[Name] | readonly Facts[Name][] };
@@ -62,7 +67,7 @@ const LISTED: readonly Kind[] = ['file', 'folder', 'special', 'unreadable'];
 const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ excludedBy: 'filter' }, 'ignored'],
   [{ excludedBy: 'size', origin: 'other' }, 'ignored'],
-  // A file that outgrows --max-size during a watch must not leave its beginning behind.
+  // If a file outgrows --max-size during a watch, its partial copy is still handled, so that it does not stay behind.
   [{ excludedBy: 'size', isFragment: false }, 'ignored'],
 
   [{ source: 'covered' }, 'ignored'],
@@ -99,7 +104,7 @@ const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ hasSameContent: true }, 'update'],
   [{ origin: 'growing', keepsBackups: true, isFragment: true }, 'complete'],
   [{ overwrite: ['yes', 'older'] }, 'replace'],
-  // A pause of the writer looks like its end, so a watch replaces what may have been incomplete.
+  // A watch cannot tell a writer's pause from its end, so it replaces its own copies, which may be incomplete.
   [{ origin: 'growing' }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],
   [{ overwrite: 'never' }, 'kept'],

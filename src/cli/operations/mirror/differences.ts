@@ -68,7 +68,8 @@ export async function* compareFolders(
       [listed.source, listed.target].some((each) => each?.obstacle instanceof OtherFileSystem) ||
       (!(entry.obstacle && name.endsWith('/')) &&
         filter?.selects(name, entry.obstacle ? undefined : entry.sizeBytes) === false);
-    // A pipe or a broken link is no counterpart, and a name that is not UTF-8 certainly differs if only one side has it.
+    // A pipe or a broken link counts as absent. A name that is not UTF-8 does not: on one side only, it is a
+    // difference.
     const [from, to] = [listed.source, listed.target].map((each) =>
       each?.obstacle instanceof NoFile ? undefined : each,
     );

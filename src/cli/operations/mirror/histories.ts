@@ -90,8 +90,8 @@ export async function areAlike(
 }
 
 /**
- * Finds the copy of each original by its ID. With `content`, for a target that assigns its own IDs, the others are found by
- * content and order, up to the first that has no copy. The target may have more versions in between.
+ * Finds the copy of each version by its ID. For a target that assigns its own IDs, `content` is given, and versions are
+ * matched by content and order, up to the first without a copy. The target may have more versions in between.
  */
 export async function matchVersions(
   history: History,

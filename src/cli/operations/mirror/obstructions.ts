@@ -45,7 +45,9 @@ export class Obstructions {
     return () => (target.kind === 'local' ? this.#inDirectory(path, above) : this.#onMinio(name, pair, above));
   }
 
-  /** What has the path of `name` in a local target. The listing shows a link under another name than a file. */
+  /**
+   * What is at the path of `name` in a local target. A link there is listed under another name, with the link suffix.
+   */
   async occupantOf(name: string): Promise<BigIntStats | undefined> {
     return this.target.kind === 'local' ? lookAt(pathOf(childLocation(this.target, name))) : undefined;
   }
@@ -67,7 +69,7 @@ export class Obstructions {
       if (stats !== undefined && stats.isDirectory() !== needsDirectory)
         return extra(path, needsDirectory ? 'is not a directory' : 'is a directory, but the source has a file');
     }
-    // On Linux, only an existing name can have another spelling, so a new one costs no listing.
+    // On Linux, only a name that exists can be another spelling of a file, so a new name needs no directory listing.
     const other = stats !== undefined || process.platform !== 'linux' ? this.#spellings.conflictIn(name) : undefined;
     return other === undefined
       ? undefined

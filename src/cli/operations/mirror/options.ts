@@ -52,7 +52,7 @@ export class MirrorFilter {
     this.#buckets = mirror.options.excludeBuckets.map(compilePattern);
   }
 
-  /** The source's entry decides, and the target's only if there is none. */
+  /** Why a pair is excluded. The source's entry is tested, and the target's only if the source has none. */
   excludedBy({ source: from, target: to }: Pair): Facts['excludedBy'] {
     const { options } = this.mirror;
     const [entry, side] = from === undefined ? [to as MirrorEntry, 'target' as const] : [from, 'source' as const];

@@ -22,7 +22,7 @@ export type Outcome =
   | { readonly kind: 'equal' | 'kept' | 'copied' }
   | { readonly kind: 'removed'; readonly location: Location; readonly isCounted: boolean }
   | { readonly kind: 'special'; readonly location: Location; readonly reason: Error }
-  // A name whose copy was planned has an `item`. One without was to be removed, and is back in the source.
+  // If a copy was planned, there is an `item`. Otherwise the name was to be removed, but is back in the source.
   | { readonly kind: 'changed'; readonly location: Location; readonly item?: CopyItem }
   // The rest are failures. A conflict is a target that differs, in a run that was told neither to overwrite nor to keep it.
   | (Failure<'conflict', 'size' | 'content'> & { readonly location: Location })
@@ -32,7 +32,9 @@ export type Outcome =
 
 interface Settings {
   readonly isIgnoringErrors?: boolean | undefined;
-  /** A watch meets a lasting state in every comparison. Only a new outcome is counted and reported. */
+  /**
+   * A watch finds the same lasting problem in every comparison. Only an outcome that is new is counted and reported.
+   */
   readonly isNew?: ((outcome: Outcome) => boolean) | undefined;
 }
 
@@ -85,7 +87,10 @@ export class Outcomes {
     }
   }
 
-  /** Records a name that could not be listed or made equal. An extra may be its only copy, as after a rename. */
+  /**
+   * Records a name that could not be listed or made equal, which holds back removals: after a rename, an entry that
+   * only the target has may be the only copy of that name's data.
+   */
   holdBack(name: string): void {
     this.firstFailure ??= name;
     if (this.settings.isIgnoringErrors === true) this.#failed.add(pathsTo(name).at(-1) ?? '');

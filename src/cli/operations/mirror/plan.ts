@@ -32,7 +32,10 @@ export interface Step extends Pair {
   readonly update: Update;
 }
 
-/** Only `planMirror` creates one, after both listings have ended, so a listing that fails removes nothing. */
+/**
+ * Proof that both listings have ended. Only `planMirror` creates one and removals require it, so a listing that fails
+ * removes nothing.
+ */
 class CompleteListing {
   readonly #extras: Spool<MirrorEntry>;
 
@@ -103,7 +106,7 @@ async function examine(
   scope: PlanScope | undefined,
 ): Promise<Step> {
   const [name, obstacle] = [nameOf(listed), listed.target?.obstacle];
-  // An unreadable directory of the target may hold extras, even if the source has nothing to copy into it.
+  // Report an unreadable directory of the target even if nothing is copied into it: it may hold entries to remove.
   const isUnreadable = obstacle !== undefined && !(obstacle instanceof NoFile) && listed.target?.name === name;
   const hidesExtras = options.isRemoving && isUnreadable && isFolder(listed.source);
   const pair = hidesExtras ? { ...listed, source: undefined } : listed;

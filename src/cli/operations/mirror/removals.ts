@@ -44,7 +44,10 @@ export interface Parts {
 /** A refusal or a failure of the whole removal is recorded as one failure of the target, and nothing more is removed. */
 export class Removals {
   #listing: CompleteListing | undefined;
-  /** The last entry that had to stay. The folder objects above it hold its permissions, so they stay too. */
+  /**
+   * The last entry that had to stay. The folder objects above it stay too, because they hold its directories'
+   * permissions.
+   */
   #keptName = '';
   readonly #filter: NameFilter;
 
@@ -88,7 +91,7 @@ export class Removals {
         const selected = all.map(({ name }) => name).filter(selects);
         for (let at = 0; at < selected.length; at += LIST_KEYS_MAX) {
           const permitted = selected.slice(at, at + LIST_KEYS_MAX).filter(outcomes.permitRemovals());
-          // The lookups may find a name that cannot be listed.
+          // Filter again, because the lookups in the source may have failed for a name, which holds back more removals.
           const names = (await this.#confirmed(permitted)).filter(outcomes.permitRemovals());
           await tree.removing(names, () => this.#removeBatch(names));
         }
@@ -118,7 +121,9 @@ export class Removals {
     );
   }
 
-  /** The names that the source still lacks. One that it has got since the listing is left to the next run. */
+  /**
+   * The names that the source still lacks. A name that has appeared there since the listing is left to the next run.
+   */
   async #confirmed(names: readonly string[]): Promise<string[]> {
     const [{ source, target, options }, { outcomes }] = [this.mirror, this.parts];
     const kept = new Set<string>();
@@ -207,7 +212,9 @@ export class Removals {
   }
 }
 
-/** Returns the test for the extras that have a path which one of these names needs, as another type or in another case. */
+/**
+ * Returns a test for the extras that block one of these names: with the same path as another type, or in another case.
+ */
 export function blocking(names: readonly string[]): (extra: string) => boolean {
   const prefixesOf = (name: string): string[] =>
     [...name.matchAll(/\/|[^/]$/g)].map(({ index }) => name.slice(0, index + 1));
@@ -217,9 +224,9 @@ export function blocking(names: readonly string[]): (extra: string) => boolean {
     needed.size > 0 && prefixesOf(extra).some((prefix) => (needed.get(folded(prefix)) ?? prefix) !== prefix);
 }
 
-/** An unmounted source looks empty, even if it has directories or excluded files. */
+/** Refuses removals if the source has no selected file, because an unmounted source looks like that. */
 async function refuseEmpty({ source, target, options }: Mirror): Promise<void> {
-  // A list may name only files that were deleted.
+  // Ignore a --files-from list here: it may rightly name only files that were deleted.
   const counted = options.rules instanceof NameList ? { ...options, rules: undefined } : options;
   const filter = new NameFilter(counted);
   const settings = await new MirrorFilter({ source, target, options: counted }).sourceSettings();
@@ -236,7 +243,7 @@ async function refuseEmpty({ source, target, options }: Mirror): Promise<void> {
   );
 }
 
-/** True if the source has the path of an extra under its other name, with or without the suffix of a link. */
+/** True if the source has an extra's path under its other name: `a` for `a.rclonelink`, or the reverse. */
 async function hasTwin(source: Location, target: Location, name: string, options: MirrorOptions): Promise<boolean> {
   if (name.endsWith('/')) return false;
   const twin = hasLinkSuffix(name) ? withoutLinkSuffix(name) : name + LINK_SUFFIX;
@@ -278,7 +285,7 @@ async function isThere(folder: Location, name: string, options: MirrorOptions): 
     const found = await versionAt(location, versions, rewindMs);
     if (versions.length > 0 || !(await hasObject())) return found instanceof Error ? found : found !== undefined;
   } else if (!(await hasObject())) return false;
-  // The last request rules out an object that was deleted again before this listing.
+  // List once more, in case the object was deleted between the first listing and the HEAD.
   else if ((await isObject(location, signal)) || !(await hasObject())) return true;
   return new Error('It exists, but the server does not list it, as MinIO does below a key that has versions.');
 }

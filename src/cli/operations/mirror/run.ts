@@ -60,7 +60,7 @@ export async function runMirror(
     if (listing && dryRun === undefined && !outcomes.hasFailedCopy) await removeTemporaries(listing.temporaries);
     if (listing === undefined || (!extras.isEmpty && watch?.postpones() === true)) return outcomes;
     await removals.approve(listing);
-    // Only the extras that are in the way of a copy are removed before all copies have ended.
+    // Entries that only the target has are removed after all copies, unless they are in the way of a copy.
     const isBlocking = blocking(displacing);
     if (displacing.length > 0) await removals.remove(isBlocking);
     if (displacing.length === 0 || (await copyDisplacing())) await removals.remove((name) => !isBlocking(name));

@@ -36,7 +36,7 @@ export class ContentComparison {
     if (this.known.has(this.#cached(name), source.state, target.state)) return true;
     if (this.known.has(this.#cached(name), source.state, differing(target))) return false;
     const isEqual = await this.#compare(source, target, haveSameContent);
-    // Without --overwrite, a difference remains, and must not be read again by every run.
+    // Cache a difference too: without --overwrite it remains, and every run would read both entries again.
     if (isEqual === true || (isEqual === false && isSettled(target.state)))
       this.remember(name, source.state, isEqual ? target.state : differing(target));
     return isEqual === true;
@@ -68,7 +68,10 @@ export class ContentComparison {
     if (isSettled(sourceState)) this.known.add(this.#cached(name), sourceState, targetState);
   }
 
-  /** What was equal under one SSE-C key cannot be read with another. */
+  /**
+   * The name in the cache. It depends on the SSE-C key, because a copy that was equal under one key is unreadable with
+   * another.
+   */
   #cached(name: string): string {
     const { target } = this;
     if (target.kind === 'local') return name;
@@ -97,7 +100,7 @@ export class ContentComparison {
     }
   }
 
-  /** A file whose state does not matter may grow. */
+  /** Opens an entry. A file with an empty `state` may grow while it is read. */
   async #open(folder: Location, entry: MirrorEntry): Promise<Opened> {
     const location = childLocation(folder, entry.name);
     if (location.kind === 'remote')

@@ -41,7 +41,9 @@ import type { KnownPairs } from './known-pairs.js';
 import { copyItemFor, isFolder, type MirrorEntry } from './listing.js';
 import type { Mirror } from './options.js';
 
-/** What makes the target equal: a function that changes it, or a new copy. An error if nothing does; undefined if it is. */
+/**
+ * How to make the target equal: a function that changes it, or a new copy. An Error if impossible; undefined if equal.
+ */
 export type Update = (() => Promise<void>) | 'copy' | Error | undefined;
 
 /** The names of the headers in which two descriptions differ, and `tags`. */
@@ -116,12 +118,12 @@ export class PropertyComparison {
   /** A copy that an earlier run left without its lock or encryption is not equal, whether or not it may be changed. */
   async #ofProtection(from: MirrorEntry, to: MirrorEntry, original: ObjectSource, copy: ObjectSource): Promise<Update> {
     const { target, options } = this.mirror;
-    // A rollback keeps no lock.
+    // A rollback does not copy locks, so only missing encryption counts.
     if (options.isRollback) return (await missingProtection(original, copy)) === 'encryption' ? 'copy' : undefined;
     const name = locationName(childLocation(target, to.name));
     const pair = [to.name, `protection ${from.state} ${from.modifiedMs}`, `${to.state} ${to.modifiedMs}`] as const;
     const hidden = await checkLockVisible(original, name, this.context);
-    // A lock can be added without a change that a listing shows.
+    // The cache is not used if the source can have locks, because adding a lock changes nothing that a listing shows.
     if (hidden !== undefined || ((await locksOf(original)) !== 'visible' && this.known.has(...pair))) return hidden;
     const missing = await missingProtection(original, copy);
     if (missing === undefined) return void this.known.add(...pair);
@@ -153,7 +155,7 @@ export class PropertyComparison {
     if (isCached && !setsAttributes && isSettled(to.state)) known.add(...pair);
     if (!setsAttributes && (metadata === undefined || (stored && differingMetadata(metadata, stored).length === 0)))
       return undefined;
-    // Another name of the file may belong to an earlier backup.
+    // Copy instead of changing a file with other hard links, one of which may belong to an earlier backup.
     if (setsAttributes && stats.nlink > 1) return 'copy';
     return async () => {
       if (metadata !== undefined) await setMetadataFile(path, metadata, attributes);
@@ -171,14 +173,15 @@ export class PropertyComparison {
   ): Promise<Update> {
     const { context, known } = this;
     const options = this.mirror.options.transfer;
-    // The state of a file covers its attributes, but no listing shows a change of tags or of a lock.
+    // Cache the result by the file's state, which covers its attributes. No listing shows a change of tags or of a
+    // lock.
     const pair = [to.name, `attributes ${from.state}`, `${to.state} ${to.modifiedMs}`] as const;
     if (known.has(...pair)) return undefined;
     const all = { metadata: {}, isPreserving: true };
     const current = await describeSource(copy, all);
     const own = await metadataFileOf(source, { ...options, writesMetadataFiles: true });
     let wanted = current;
-    // The time that --update has stored is no difference.
+    // The time header that --update has stored does not count as a difference.
     const time = options.keepsNewer && current.headers[TIME_HEADER] && { [TIME_HEADER]: current.headers[TIME_HEADER] };
     if (own !== undefined)
       wanted = { ...current, headers: { ...time, ...own.headers, ...options.metadata }, tags: own.tags };
@@ -216,7 +219,7 @@ export class PropertyComparison {
         throw new Unprotected(locationName(target), LOCK_PROPERTY, `the server refuses it (${error.message})`);
       });
       if (!differs) return;
-      // A server that does not store a header must not get a new version from every run.
+      // Remember the headers that the server did not store, or every run would write a new version to add them.
       const result = await describeSource(await ObjectSource.current(version, 'HEAD', context), all);
       for (const name of differingMetadata(wanted, result)) {
         known.add(...attempt(result));

@@ -15,7 +15,7 @@ export interface Pair {
   readonly nextInTarget?: string | undefined;
 }
 
-/** The other entry may be an obstacle above that name. */
+/** The pair's name: the longer of the two, because the other entry may be an unreadable directory above it. */
 export const nameOf = ({ source, target }: Pair): string =>
   ((source?.name.length ?? 0) < (target?.name.length ?? 0) ? target : source)?.name ?? '';
 

@@ -99,7 +99,7 @@ async function mirrorBucket(mirror: BucketMirror): Promise<void> {
   const known = await KnownPairs.open(options.memoryDir, source, target);
   const copier = new HistoryCopier(mirror, known);
   const filter = new NameFilter(options);
-  // It copies the folder objects of the prefix itself and of the directories that a filter selects only in part.
+  // The TreeCopy copies the folder objects of the prefix itself and of directories that a filter selects only in part.
   const tree = new TreeCopy(
     source,
     target,
@@ -145,7 +145,7 @@ class HistoryCopier {
     private readonly mirror: BucketMirror,
     known: KnownPairs,
   ) {
-    // A version that cannot be compared must not be taken for a missing one.
+    // Compare strictly: a version that cannot be read must not be taken for a missing one.
     this.#content = new ContentComparison(mirror.source, mirror.target, known, mirror.context, true);
     this.#properties = new PropertyComparison(mirror, known, mirror.context);
   }
@@ -271,7 +271,10 @@ class HistoryCopier {
   }
 }
 
-/** On MinIO, the request removes a marker that another run has just added, so every request is followed by a check. */
+/**
+ * Adds a delete marker. On MinIO the same request removes a marker that another run has just added, so every request is
+ * followed by a check.
+ */
 async function addMarker(
   { s3, bucket, key }: RemoteLocation,
   origin: VersionOrigin,
@@ -294,7 +297,7 @@ async function addMarker(
         `The delete marker ${versionId} keeps disappearing from the target.`,
         'Run one mirror at a time.',
       );
-    // Two runs that retry in step would undo each other again.
+    // Wait a random time, because two runs that retry in step would remove each other's marker again.
     if (count > 0) await sleep(Math.random() * 20 * 2 ** count, undefined, { signal });
     if (count === 0 || !(await isThere())) await sendMarker({ s3, bucket, protocol: 'copy', signal }, key, origin);
   }

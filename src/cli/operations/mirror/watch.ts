@@ -56,7 +56,7 @@ class Watch {
   #earliestMs = 0;
   /** The duration of the last complete comparison that copied nothing. */
   #durationMs = 0;
-  /** Both count from the last complete comparison without a failure. */
+  /** These two counts restart at each complete comparison without a failure. */
   #failureCount = 0;
   #removedCount = 0;
   /** A name has failed since the last complete comparison began. */
@@ -162,7 +162,7 @@ class Watch {
     const { source, target, options } = this.mirror;
     const isDryRun = options.transfer.dryRun !== undefined;
     const { itemCount, sizeBytes, doneCount } = totals;
-    // The totals cover the whole watch, and a reported change has those of its comparison.
+    // `totals` covers the whole watch. Subtract its starting values to report only this comparison.
     const planned = (): Planned => ({
       itemCount: totals.itemCount - itemCount,
       sizeBytes: totals.sizeBytes - sizeBytes,
@@ -176,7 +176,7 @@ class Watch {
     };
     const isNew = (outcome: Outcome): boolean => {
       const { kind } = outcome;
-      // These may pass, so the comparison is repeated soon.
+      // These failures may be temporary, so the comparison is repeated soon.
       hasFailed ||= kind === 'not-copied' || kind === 'not-removed';
       hasFailed ||= kind === 'unreadable' && !(outcome.reason instanceof InvalidName);
       if (kind === 'equal' || kind === 'kept') return this.#isFirstComparison;
@@ -185,14 +185,14 @@ class Watch {
     };
     const filtered: MirrorListener = {
       ...listener,
-      // Another event follows such a change.
+      // A file that changed during its copy needs no report: its change causes another event.
       onChanged: () => {},
       onStart: (item) => {
         if (!isDryRun || isNews(item.target, `${item.sizeBytes} ${item.modifiedMs}`)) listener.onStart(item, planned());
       },
       onDone: ({ place }, { source: { state }, targetState }) => {
         const name = place?.name ?? '';
-        // A pause of the writer looks like its end, so any file that was written during the watch may continue.
+        // A writer's pause looks like its end, so any file that was written during the watch may still grow.
         const origin = this.#isFirstComparison && !this.#changes.isBusy(name) ? 'initial' : 'growing';
         if (source.kind === 'local') known.add(name, ownCopy(origin, state), targetState);
       },
@@ -208,7 +208,8 @@ class Watch {
       isNew,
       removedCount: this.#removedCount,
       postpones: () => {
-        // After a rename, the new name may be among the pending changes, or may have failed.
+        // Postpone removals while other changes are pending or have failed: a removed name may have been renamed to
+        // one.
         const isComplete = names === undefined || (!hadFailedName && this.#changes.waitMs === Infinity);
         if (!isComplete) this.#changes.addGap();
         return !isComplete;
@@ -228,6 +229,6 @@ class Watch {
 
 const ORIGINS = ['growing', 'initial'] as const;
 
-/** Stands for every state of one file in the cache of pairs. */
+/** A cache entry that marks a target as this watch's copy of a file. It names only the inode, so it survives writes. */
 const ownCopy = (origin: (typeof ORIGINS)[number], state: string): string =>
   `${origin === 'growing' ? 'copy' : 'first copy'} of inode ${inodeOf(state)}`;

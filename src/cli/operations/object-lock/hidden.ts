@@ -8,7 +8,9 @@ type Visibility = 'none' | 'visible' | 'hidden' | 'unknown';
 
 const known = new WeakMap<S3, Map<string, Promise<Visibility>>>();
 
-/** Whether the bucket of an object can have locks, and whether this user sees them. The first object stands for all. */
+/**
+ * Whether a bucket can have locks, and whether this user sees them. The result for its first object is used for all.
+ */
 export function lockVisibility(object: LockedObject): Promise<Visibility> {
   const ofServer = known.get(object.s3) ?? new Map<string, Promise<Visibility>>();
   known.set(object.s3, ofServer);

@@ -1,7 +1,7 @@
 /**
- * A file in a local `--backup-dir` keeps its modification time, but like an object it has the age of its backup. A
- * directory marks such a place, and a file in that directory records when each backup was made. A file without a record,
- * as in the backups of 0.5.0, counts from its change time, which is never before its arrival.
+ * The age of a file in a local `--backup-dir` counts from its backup, as that of an object does, although the file
+ * keeps its modification time. A hidden directory (the mark) identifies a backup directory, and a file in it records
+ * when each backup was made. A file without a record, as in the backups of 0.5.0, counts from its change time.
  */
 import { hash } from 'node:crypto';
 import { appendFile, constants, lstat, readFile, rm } from 'node:fs/promises';
@@ -16,7 +16,10 @@ import { walkTree } from '../transfer/walk.js';
 const MARK = `${METADATA_DIRECTORY}/.mts-backup/`;
 const RECORDS = `${MARK}times`;
 
-/** A hash does not reveal the names in a private directory. Whole seconds survive `tar`. */
+/**
+ * The ID of a record. It is a hash, to hide the names in a private directory, and uses whole seconds, which survive
+ * `tar`.
+ */
 const idOf = (name: string, modifiedMs: number): string =>
   hash('sha256', `${Math.floor(modifiedMs / 1000)} ${name}`, 'base64url').slice(0, 22);
 
@@ -50,8 +53,8 @@ export class BackupTimes {
   }
 
   /**
-   * Records the age of a backup at its new path, if its whole backup directory goes there. Otherwise it would count from
-   * its preserved modification time, and be pruned early. A copy of only the contents of that directory is a restore.
+   * Records a backup's age at its new path if its whole backup directory is copied or moved. It would otherwise count
+   * from its preserved modification time, and be pruned early. Copying only the directory's contents is a restore.
    */
   async carry({ source, target, place }: CopyItem, isMove: boolean): Promise<void> {
     if (source.kind !== 'local' || target.kind !== 'local' || place === undefined) return;
@@ -77,8 +80,8 @@ export class BackupTimes {
   }
 
   /**
-   * Removes the marks of the visited backup directories that have no files left and none on their way. The other marks
-   * get content, because the empty ones of 0.5.0 would be removed along with empty directories.
+   * Removes the mark of each visited backup directory that has no files and no recent record. Any other mark gets a
+   * records file, because the empty marks of 0.5.0 would be removed along with empty directories.
    */
   async tidy(beforeMs: number, signal: AbortSignal): Promise<void> {
     for (const root of this.#roots) {

@@ -46,7 +46,7 @@ const SEPARATE_MAX = 100;
 const CONCURRENCY = 4;
 const NOTHING: Tally = { bytes: 0, objects: 0, accuracy: 'exact' };
 
-/** A substring would keep its whole listing page in memory. */
+/** Copies a string, because a substring would keep its whole listing page in memory. */
 const detached = (text: string): string => Buffer.from(text).toString();
 
 export class FolderCount {
@@ -137,7 +137,10 @@ export class FolderCount {
     }
   }
 
-  /** Adds an object to each folder from `top` down. Past the limit no folder is added, so those present miss nothing. */
+  /**
+   * Adds an object to each folder from `top` down. Beyond KNOWN_MAX no new folder is tracked, so each tally is
+   * complete.
+   */
   #add(path: string, sizeBytes: number, top: string, found: Set<string>): void {
     for (let end = top.length; end > 0; end = path.indexOf('/', end) + 1) {
       const name = path.slice(0, end);

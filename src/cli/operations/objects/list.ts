@@ -2,7 +2,8 @@
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
  * directory or prefix, so views need not know where an entry came from.
  */
-// `fs.promises` loads on first use, which a listing of S3 saves.
+// Node.js loads `fs.promises` on first use. Using it only for local paths keeps it out of the start-up of `mts ls
+// ALIAS`.
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from '../../../shared/platform/index.js';
 import { isErrno } from '../../../shared/base/index.js';

@@ -5,7 +5,7 @@ import { FIRST_WRITE_HEADER } from '../transfer/file-attributes.js';
 import type { RemoteLocation } from '../transfer/location.js';
 import { historiesInOrder } from './key-order.js';
 
-/** The version of that time may be missing from the listing. It says nothing about other keys. */
+/** The key's version at that time may have been deleted since. The error concerns only this key. */
 export class MissingHistory extends Error {
   override readonly name = 'MissingHistory';
 

@@ -26,7 +26,7 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
   const isMeant = namedKeys(location, isRecursive);
   let isThere = false;
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // The key itself comes first.
+    // A key is listed before all longer keys that start with it, so its versions end here.
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;

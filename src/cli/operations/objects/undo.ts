@@ -29,7 +29,7 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
   for await (const versions of groupByKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {
-      // The key itself comes first.
+      // A key is listed before all longer keys that start with it, so its versions end here.
       if (isRecursive) continue;
       return;
     }
@@ -54,7 +54,10 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
 
 const isUpload = ({ isDeleteMarker }: Listed): boolean => isDeleteMarker !== true;
 
-/** True if the first `count` versions are certainly the newest. A listing does not order equal times across kinds. */
+/**
+ * True if the first `count` versions are certainly the newest. A listing does not order an object and a delete marker
+ * that have the same time.
+ */
 function isOrderCertain(versions: readonly Listed[], count: number): boolean {
   const [removed, kept] = [versions.slice(0, count), versions.slice(count)];
   const timeOf = ({ modifiedAt }: Listed): number => modifiedAt?.getTime() ?? NaN;

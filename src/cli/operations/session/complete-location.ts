@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { list } from '../objects/list.js';
 import type { Session } from './session.js';
 
-/** More than anybody reads. */
+/** The most completions that are offered. */
 const OFFERED_MAX = 200;
 
 /** @param scope `aliases`: aliases only, without a slash; `files`: local files only */

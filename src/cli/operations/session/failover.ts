@@ -77,7 +77,7 @@ export async function findOtherNode(
   }
 }
 
-/** Returns the reason why the node cannot stand in. Its address may have been given to another cluster since. */
+/** Returns why the node cannot replace the alias's node, if so. Its address may have been given to another cluster. */
 async function verify(session: Session, node: Alias, deploymentId: string, signal: AbortSignal): Promise<unknown> {
   const { Admin } = await loadAdmin();
   const transport = session.newTransport(node);

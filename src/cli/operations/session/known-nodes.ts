@@ -12,7 +12,7 @@ export interface KnownNodes {
   readonly nodes: readonly string[];
 }
 
-/** All of them are probed at once. */
+/** Limits the stored nodes, because all of them are probed at once. */
 export const NODES_MAX = 64;
 const ORIGIN = /^https?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?$/i;
 

@@ -98,7 +98,10 @@ async function isThisMachine(host: string): Promise<boolean> {
   return addresses.some((address) => systemHosts.isOwnAddress(address));
 }
 
-/** Drives without URLs do not show the scheme, and the certificate may be in a directory that the file does not name. */
+/**
+ * The URL of a single node. Its scheme must be inferred: drive paths show none, and the certificate may be in a
+ * directory that the file does not name.
+ */
 async function singleNode(host: string, port: string, hasCertificate: boolean, file: ServiceFile): Promise<string> {
   const isWildcard = ['', '0.0.0.0', '[::]'].includes(host);
   const plain = parseUrl(`http://${isWildcard ? '127.0.0.1' : host}:${port}`, file);

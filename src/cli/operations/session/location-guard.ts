@@ -28,8 +28,8 @@ export function refuseUnsafeTarget(location: Location, use: LocationUse, isDange
 }
 
 /**
- * mc writes aliases for public servers into every new configuration. A user who has never set up `play` and has a
- * directory of that name would otherwise upload to a server that everybody can read.
+ * Refuses one of mc's preset aliases if a local directory has the same name. A user who has never set up `play` and has
+ * a directory `play` would otherwise upload to a public server.
  */
 export function refuseAmbiguousPreset({ text, alias: name, s3: { alias } }: RemoteLocation): void {
   if (name === 'local' || !isPreset(alias) || statSync(name, { throwIfNoEntry: false })?.isDirectory() !== true) return;
@@ -65,7 +65,10 @@ export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (na
 
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
-/** A rotation script appends each entry of a listing to its prefix, and `/` is the entry of the prefix's folder object. */
+/**
+ * Explains a trailing `//`. A script that appends each listed name to its prefix produces it for the prefix's own
+ * folder object, which is listed as `/`.
+ */
 const folderObjectHint = (text: string): string =>
   ' If the last slash is the entry `/` of a listing, skip that entry. To remove only the folder object that it stands ' +
   `for, run \`mts rm '${text.slice(0, -1).replaceAll("'", "'\\''")}'\`.`;

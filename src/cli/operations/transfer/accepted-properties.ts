@@ -22,11 +22,11 @@ import type { Evidence } from './transfer.js';
 
 export const LOCK_PROPERTY = 'retention or legal hold';
 
-/** The headers of SSE-C begin like it. */
+/** The prefix of all encryption headers, including those of SSE-C. */
 const ENCRYPTION_HEADER = 'x-amz-server-side-encryption';
 const MOVE_REMEDY = 'The source is kept. To do without that, use `mts cp` and then `mts rm`.';
 
-/** `loss` is thrown once the copy is stored. */
+/** The properties that a copy should have. `loss` is an error to throw once the copy is stored. */
 export type Wanted = VersionDescription & { readonly checksum?: string | undefined; readonly loss?: Error | undefined };
 
 /** A description without each property that a bucket may refuse. */
@@ -68,7 +68,7 @@ export async function writeAccepted(
   const copy = locationName(target);
   const failureFor = (property: string, reason: string): Error | undefined => {
     const isProtection = property === LOCK_PROPERTY || property === 'encryption';
-    // The content determines a checksum, and the server's default key encrypts as well as another.
+    // A move may lose a checksum, which the content determines, and a KMS key, since the default key encrypts too.
     const isFailure = isMove ? !['checksum', 'KMS key'].includes(property) : isProtection && ifUnprotected !== 'warn';
     return isFailure ? new Unprotected(copy, property, reason, isMove ? MOVE_REMEDY : undefined) : undefined;
   };

@@ -7,7 +7,10 @@ import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 const BLOCK_BYTES = 1024 * 1024;
 /** Threads retain shared memory of this size and are sent only offsets into it. */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
-/** With only one, the digest lanes would idle while a block is written, and the disk while it is hashed. */
+/**
+ * Blocks that are handled at once. With one, hashing would idle while a block is written, and the disk while it is
+ * hashed.
+ */
 const HANDLING_MAX = 3;
 const WASM_PAGE_BYTES = 64 * 1024;
 
@@ -16,8 +19,8 @@ const spare: Uint8Array[] = [];
 
 function takeBlock(): Uint8Array {
   if (spare.length === 0) {
-    // Once glibc has freed an allocation this large, it stops returning smaller ones to the kernel. Otherwise each
-    // chunk from the HTTP parser costs a page fault per 4 KiB.
+    // Free one large allocation. After that, glibc stops returning smaller ones to the kernel; otherwise each chunk
+    // from the HTTP parser would cost a page fault per 4 KiB.
     freeMemory(Buffer.allocUnsafeSlow(MEMORY_BYTES / 2));
     // WebAssembly memory is page-aligned, as direct I/O requires.
     const pages = MEMORY_BYTES / WASM_PAGE_BYTES;

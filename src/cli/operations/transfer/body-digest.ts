@@ -1,16 +1,19 @@
 /**
- * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so large
- * bodies are hashed together in SIMD lanes: in the digest threads, or on this thread if they are only written to files.
- * For those, a thread would cost more than it saves.
+ * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so
+ * several large bodies are hashed together in SIMD lanes. That happens in digest threads, except for bodies that are
+ * only written to files, for which a thread would cost more than it saves.
  */
 import { assert } from '../../../shared/base/index.js';
 import { combineCrcs, createDigest, type CrcName, type Digest, type DigestName } from '../../../shared/hash/index.js';
 import { Blocks } from './blocks.js';
 import { partSize, type ByteRange } from './parts.js';
 
-/** A thread takes longer to start than this takes to hash. */
+/** Smaller bodies are hashed on this thread, because starting a thread takes longer. */
 const THREADED_BYTES_MIN = 8 * 1024 * 1024;
-/** Smaller ranges would rarely share the lanes. A larger one is alone, and gains from a second core. */
+/**
+ * The sizes that are hashed together in SIMD lanes on this thread. Smaller ranges would rarely overlap in time, and a
+ * larger one usually runs alone, so it gains more from a second core.
+ */
 const IN_STEP_BYTES = { min: 2 * 1024 * 1024, max: 128 * 1024 * 1024 };
 
 /** A range of a source, with the digest of the bytes that were read there. */

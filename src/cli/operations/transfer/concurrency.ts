@@ -3,7 +3,9 @@
  * more. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
  */
 
-/** Also the least. Handling many responses in one turn of the event loop saves CPU time. */
+/**
+ * The initial limit, and the lowest unless the server throttles. Handling many responses in one turn saves CPU time.
+ */
 const START = 32;
 /** With SMALL_BYTES_MAX, bounds the memory of small objects. */
 const MAX = 128;
@@ -32,7 +34,7 @@ export class Concurrency {
     this.#round = { count: 0, totalMs: 0, wasThrottled: false };
     if (round.wasThrottled) return;
     const wanted = Math.round((2 * this.#limit * this.#shortestMs * round.count) / round.totalMs) || 0;
-    // Approach a limit of the server slowly.
+    // After the server has throttled, raise the limit only by one per round.
     this.#limit = Math.min(Math.max(wanted, START), this.#isThrottled ? this.#limit + 1 : MAX, MAX);
   }
 }

@@ -86,7 +86,8 @@ export async function copyItem(
     const path = pathOf(target);
     if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
     const local = await openTarget(path, place === undefined && !isLink(target));
-    // The file may be the link's twin, which this or an earlier run has moved here.
+    // Do not replace a file: this or an earlier run may have moved the object `a` here, and `a.rclonelink` has the same
+    // path.
     if (options.isMove && isLink(target) && local.kind === 'file' && local.present !== undefined)
       throw new UsageError(
         `\`${path}\` is a file, which a move does not replace with a link.`,
@@ -114,7 +115,8 @@ export async function copyItem(
     }
   };
   try {
-    // A given description belongs to the planned state of the source only.
+    // Do not repeat after output has begun, or with a given description, which fits only the planned state of the
+    // source.
     return await repeating(attempt, () => held.stream?.hasOutput !== true && options.description === undefined);
   } finally {
     await held.stream?.close();
@@ -143,11 +145,11 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
   if (source.kind === 'local') {
     const path = pathOf(source);
     if (isLink(source)) return EntrySource.ofLink(path);
-    // A file that has changed before is being written, as a log is.
+    // On a repeated attempt the file may grow: it changed during the first one, so it is being written, like a log.
     return isFolderName(source) ? EntrySource.ofDirectory(path) : FileSource.open(path, isRepeated);
   }
   const location = { s3: source.s3, bucket: source.bucket, key: source.key, versionId };
-  // A directory needs nothing from its object, and may be a bucket.
+  // Send no request for a directory, which needs nothing from its folder object. The source may even be a bucket.
   if (target.kind === 'local' && isFolderName(target)) return new ObjectSource(location, item, context);
   const keepsParts = target.kind === 'remote' && /-(?!1$)\d+$/.test(etag);
   const isOneRequest = ((sizeBytes ?? 0) <= context.partSizeBytes && !keepsParts) || context.isMultipartDisabled;
@@ -158,7 +160,10 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
   return planned;
 }
 
-/** A file that became a link leaves two objects for one path, unless the backup removes the old one. */
+/**
+ * Refuses to restore a link that is also stored as a file. Both objects exist if a file became a link and the backup
+ * did not remove the old object.
+ */
 async function refuseTwin(link: Location, signal: AbortSignal): Promise<void> {
   if (link.kind === 'local') return;
   const file = remoteAt(link, link.bucket, withoutLinkSuffix(link.key));

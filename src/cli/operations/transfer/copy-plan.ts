@@ -122,7 +122,7 @@ const nameBelow = (root: Location, entry: Location): string =>
     : entry.text.slice(join(resolve(root.text), '/').length);
 
 function selectByAge(item: CopyItem, ages: AgeLimits | undefined): CopyItem | undefined {
-  // What cannot be read may be of any age.
+  // An unreadable entry has no known age, so it is kept and reported.
   if (ages === undefined || (item.refusal !== undefined && item.modifiedMs === undefined)) return item;
   if (item.modifiedMs === undefined) return { ...item, refusal: unknownAge(item) };
   return passesAge(item.modifiedMs, ages) ? { ...item, ages } : undefined;
@@ -318,7 +318,7 @@ async function* planPrefix(
       continue;
     }
     count += 1;
-    // A bucket has no object that the source's own folder object could become.
+    // Skip the source's own folder object if the target is the root of a bucket, which cannot have one.
     if (item.sizeBytes !== 0 || item.target.kind === 'local' || item.target.key !== '' || !key.endsWith('/'))
       yield item;
   }

@@ -51,7 +51,8 @@ export class CopyRun {
           ? ''
           : source.text.slice(join(sourceName(root), '/').length),
     );
-    // After an interruption, the directories of the other files still need their attributes.
+    // A list of files would not do after an interruption: the directories of the copied files still need their
+    // attributes.
     if (this.#hasOpenDirectories) return undefined;
     // A list cannot name the contents of an unreadable directory, or a key that begins like a path.
     return names.some((name) => /^\.?(?:\/|$)|\/$|\\/.test(name)) ? undefined : names;

@@ -6,7 +6,7 @@ import { chmod, chown, utimes } from './quick-files.js';
 
 /** Where mc keeps file attributes. */
 export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
-/** MinIO and mts keep no versions of a folder object, so one that replaces another has the time of the first here. */
+/** MinIO and mts keep no versions of a folder object. When one is replaced, this header keeps the time of the first. */
 export const FIRST_WRITE_HEADER = 'x-amz-meta-mts-first-write';
 /** Where rclone keeps the modification time, and `--update` does too. */
 export const TIME_HEADER = 'x-amz-meta-mtime';
@@ -27,7 +27,7 @@ export interface FileAttributes {
 /** Whole microseconds, because more digits could round up to the next second. */
 const toMs = (ns: bigint): number => Number(ns / 1000n) / 1000;
 
-/** A link has all permissions, which a file that stands for it must not get. */
+/** Undefined for a symbolic link, whose mode 777 must not be given to a file that is created from it. */
 const permissionsOf = (mode: number): number | undefined => (mode >> 12 === 0o12 ? undefined : mode & 0o7777);
 
 export const attributesOf = ({ uid, gid, mode, atimeNs, mtimeNs }: BigIntStats): FileAttributes => ({
@@ -112,7 +112,7 @@ export function hasAttributes(found: FileAttributes, wanted: FileAttributes): bo
   return isSameTime && (['uid', 'gid', 'mode'] as const).every((name) => (wanted[name] ?? found[name]) === found[name]);
 }
 
-/** Permissions that were meant for one owner or group are not given to another. */
+/** The mode to set. If the owner or group could not be set, the bits that were meant for them are removed. */
 function modeFor({ uid, gid }: FileAttributes, wanted: FileAttributes): number | undefined {
   let { mode } = wanted;
   if (mode === undefined) return undefined;

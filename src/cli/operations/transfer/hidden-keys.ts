@@ -20,7 +20,7 @@ export const hiding = (file: Location): UsageError =>
     'Move or remove those objects, or exclude the file.',
   );
 
-/** Asks once about each bucket and directory. A user who may not ask gets no refusal. */
+/** Checks each bucket and directory once. If the user may not make the check, nothing is refused. */
 export class HiddenKeys {
   readonly #answers = new Map<string, Promise<boolean>>();
 

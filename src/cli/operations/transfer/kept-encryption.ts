@@ -23,7 +23,7 @@ export function defaultEncryption({ s3, bucket }: RemoteLocation): Promise<Versi
 export const isSameServer = ({ location }: ObjectSource, target: RemoteLocation): boolean =>
   new URL(location.s3.alias.url).origin === new URL(target.s3.alias.url).origin;
 
-/** Amazon S3 reports SSE-S3 for every object and bucket for which nobody has chosen an encryption. */
+/** Drops SSE-S3 on Amazon S3, which reports it for every object and bucket even if nobody has chosen it. */
 export const chosen = (s3: S3, encryption: VersionEncryption | undefined): VersionEncryption | undefined =>
   s3.product === 'amazon' && encryption?.kind === 'SSE-S3' ? undefined : encryption;
 
@@ -50,7 +50,7 @@ export async function keptEncryption(
   if (!isSameServer(source, target) && !((await isMinioOrMts(from, signal)) && (await isMinioOrMts(s3, signal))))
     return undefined;
   const byDefault = chosen(s3, await defaultEncryption(target));
-  // A default with the same KMS key names no other encryption, but would drop the context.
+  // Request the encryption explicitly if the bucket's default has the same KMS key, or the context would be lost.
   const keepsContext =
     own.kmsContext !== undefined && byDefault?.kind === own.kind && keyName(byDefault) === keyName(own);
   return byDefault === undefined || keepsContext ? own : undefined;

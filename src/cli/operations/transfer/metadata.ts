@@ -80,7 +80,7 @@ async function tagsOf(source: ObjectSource, options: PropertyOptions): Promise<s
   const { s3, bucket, versionId } = source.location;
   const head = await source.head();
   const isCounted = Number(head.headers['x-amz-tagging-count'] ?? 0) > 0;
-  // A service whose HEAD does not count tags would cost a request for every object.
+  // If HEAD counts no tags, ask only when tags must be kept, because that costs a request for every object.
   const isAsked = options.isPreserving === true || options.writesMetadataFiles === true || options.isMove === true;
   if (!isCounted && (!isAsked || s3.support.lacks(bucket, 'tags'))) return '';
   return tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {

@@ -1,6 +1,6 @@
 /**
- * The second half of a move. The source is removed only with the evidence of its copy, and only if that is a different
- * file or object, is durable, and has all that the source has now.
+ * The second half of a move. The source is removed only after its copy was verified, and only if that copy is a
+ * different file or object, is durable, and has everything that the source has now.
  */
 import { lstatSync, statSync, unlinkSync } from 'node:fs';
 import { lstat, stat } from 'node:fs/promises';
@@ -44,7 +44,7 @@ export async function refuseMoveOntoItself(item: CopyItem, opened: Source | unde
   }
 }
 
-/** The source of the evidence must still be open. */
+/** Removes the source of a verified copy. `evidence.source` must still be open. */
 export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
   const { source, target } = item;
   if (target.kind === 'local') await syncParentDirectory(target);
@@ -94,7 +94,7 @@ async function removeObject(
   } catch (error) {
     if (isS3Error(error, 'NoSuchKey')) return;
     if (!isS3Error(error) || error.status !== 412) throw error;
-    // If the response to the DELETE was lost, its repetition finds the delete marker.
+    // A 412 can also mean success: if the first response was lost, the repeated DELETE finds its own delete marker.
     if (await exists(source, signal)) throw changed(name);
   }
 }

@@ -7,7 +7,7 @@ import { lstatOf, stat } from './quick-files.js';
 
 interface Dated {
   readonly timeMs: number;
-  /** The time is that of an upload, of which HEAD has only whole seconds. */
+  /** True for an upload time, which HEAD reports only in whole seconds. */
   readonly isRounded: boolean;
   readonly sizeBytes: number | undefined;
 }

@@ -146,7 +146,7 @@ export class RangeReader {
     pass.isComplete = true;
   }
 
-  /** Returns an error that no request retries. The source has had its own retries. */
+  /** Wraps a read error so that the upload request does not retry it. The source has had its own retries. */
   #fail(error: unknown): Error {
     this.failure ??= toError(error);
     return new Error(`\`${this.source.name}\` could not be read.`);

@@ -77,7 +77,10 @@ interface Victim extends SeenItem {
 const hasAge = ({ beforeMs, afterMs }: RemovalOptions): boolean => beforeMs !== undefined || afterMs !== undefined;
 const isSelective = (options: RemovalOptions): boolean => hasAge(options) || options.filter !== undefined;
 
-/** True if the removal selects among objects. A version ID other than `null` already identifies one state. */
+/**
+ * True if an object must still be in its listed state when it is deleted, because it was selected by that state, as by
+ * its age. A version ID other than `null` already identifies one state.
+ */
 const isVerified = (options: RemovalOptions, versionId: string | undefined): boolean =>
   (versionId === undefined || versionId === 'null') &&
   (options.isNonCurrent ||
@@ -164,7 +167,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     : rewindMs === undefined
       ? walkObjects(s3, bucket, key, signal)
       : walkObjectsAt(s3, bucket, key, rewindMs, signal);
-  /** The names that keep a version, and therefore the markers that hide it. */
+  /** The keys that keep a version. Their delete markers stay too, or that version would become visible. */
   let surviving = new Set<string>();
   /** The selected folder objects above the current key. They hold attributes, so they go only with all their contents. */
   let folders: Victim[] = [];
@@ -173,7 +176,10 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     folders = folders.filter((each) => next.startsWith(each.key));
   };
   const nameOf = (each: string): string => locationName(remoteAt(location, bucket, each));
-  /** Markers go after the versions of their key. Those of `openKey`, whose listing continues, stay in the batch. */
+  /**
+   * Removes a batch, each key's delete markers after its versions. The markers of `openKey`, which is still being
+   * listed, wait for the next batch.
+   */
   async function* flush(openKey = ''): AsyncGenerator<RemovalResult> {
     const range = { startAfter, hasVersions: withVersions };
     for await (const result of removeBatch(
@@ -192,7 +198,7 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     [batch, startAfter, listedCount] = [markers.filter((each) => each.key === openKey), previousKey, 0];
   }
   for await (const entry of walk) {
-    // However few are selected, a batch spans one page, so that it is recent and can be listed again.
+    // A batch covers at most one listing page, however few keys are selected, so that one request can list it again.
     if (listedCount === LIST_KEYS_MAX) yield* flush(entry.key);
     if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
     if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];
@@ -310,7 +316,7 @@ async function* removeLocal(location: LocalLocation, options: RemovalOptions): A
     modifiedMs: number,
   ): Promise<RemovalResult | undefined> => {
     const passes = async (timeMs: number): Promise<boolean> => passesAge(await times.of(file, timeMs), options);
-    // The walk may have seen the file long ago.
+    // Check the age again, because the walk may have seen the file long ago.
     if (
       hasAge(options) &&
       !((await passes(modifiedMs)) && (file === path || (await passes((await stat(file)).mtimeMs))))

@@ -31,7 +31,7 @@ export interface TransferListener {
   onFailed(item: CopyItem, error: unknown): void;
 }
 
-/** A dry run and a change of properties have no evidence. */
+/** The result of one item. A dry run or a change of properties has no `Evidence`, because no bytes were copied. */
 export type CopyResult =
   | { readonly kind: 'done'; readonly evidence?: Evidence }
   | { readonly kind: 'skipped' }
@@ -84,7 +84,7 @@ export async function runTransfers<Item extends CopyItem>(
     if (item.refusal !== undefined) throw item.refusal;
     const needsAge = options.keepsNewer === true && item.finding === undefined;
     if (needsAge && (await ageOfTarget(item, context.signal)) !== 'outdated') return { kind: 'skipped' };
-    // A copy that MinIO does not list must not become the only one.
+    // Refuse a move to a key that MinIO would not list, because the hidden copy would be the only one.
     if (options.isMove) await hidden.refuse(item.target);
     if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
     if (prepare !== undefined) await prepare(item);
@@ -114,7 +114,7 @@ export async function runTransfers<Item extends CopyItem>(
   // A dry run reports in order, unless it needs a request for each item.
   const itemParallel =
     dryRun !== undefined && options.keepsExisting !== true && prepare === undefined ? 1 : (options.itemParallel ?? 0);
-  // Each holds a response or a file open.
+  // Limit the large items, because each holds a response or a file open.
   const large = new Slots(itemParallel === 0 ? LARGE_PARALLEL_DEFAULT : SLOT_COUNT);
   const concurrency = new Concurrency();
   await forEachParallel(planned, itemParallel || (() => concurrency.limit), async (item) => {

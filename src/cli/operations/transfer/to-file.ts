@@ -79,7 +79,7 @@ async function reportLosses(
 ): Promise<void> {
   const head = await source.head();
   const { headers, lock, storageClass, encryption } = describeHead(head, '');
-  // A file that is restored had none of these properties.
+  // Report no losses for an object that was uploaded from a file, because that file had none of these properties.
   if (!hasMetadata && storedAttributes(headers)?.uid !== undefined) return;
   const ofObject = {
     [LOCK_PROPERTY]: activeLock(lock),

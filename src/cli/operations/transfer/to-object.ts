@@ -49,7 +49,7 @@ export async function copyToObject(
     object && isPreserved
       ? await wantedOf(object, target, options, context)
       : { ...(isStandardCopy ? { headers: {}, tags: '' } : await describeSource(source, options)), encryption: kept };
-  // Another server may have no KMS. A copy there is like a download, but a move would leave only the plain object.
+  // Another server may have no KMS, so a copy may lose its encryption there, as a download does. A move may not.
   const mayDecrypt = isPreserved || (object !== undefined && !isSameServer(object, target));
   const acceptance: Acceptance = {
     optional: {
@@ -143,7 +143,9 @@ async function withTime(source: ObjectSource | LocalEntry, options: ObjectCopy):
   return hasTime ? options : { ...options, metadata: { [TIME_HEADER]: (timeMs / 1000).toFixed(6), ...metadata } };
 }
 
-/** The source's ETag, if it results from an encryption that the copy gets too. */
+/**
+ * The source's ETag, if it is no MD5 because of an encryption that the copy gets too. The copy then keeps that ETag.
+ */
 async function opaqueEtag(source: ObjectSource, { encryption }: Wanted): Promise<string | undefined> {
   if (encryption === undefined) return undefined;
   const { headers } = await source.head();

@@ -1,6 +1,6 @@
 /** The counters of a run. Operations update them, and a display reads them at its own pace. */
 
-/** A smaller file is done too soon to be worth a line of its own. */
+/** Smaller files get no line of their own in the progress display, because they are done too soon. */
 const ACTIVE_BYTES_MIN = 1024 * 1024;
 
 export interface ActiveFile {

@@ -11,7 +11,10 @@ import type { Source } from './source/source.js';
 import type { StoredDigest } from './source/stored-digests.js';
 import { commonSegments, Verification } from './verification.js';
 
-/** Only this module creates one, so whatever requires it cannot run after an unverified copy. */
+/**
+ * Proof that a copy is complete and verified. Only this module creates one, so code that requires it, such as the
+ * removal of a moved file, cannot run after an unverified copy.
+ */
 class Evidence<S extends Source = Source> {
   readonly #source: S;
 
@@ -134,13 +137,13 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
   const { source, sink, verification, context, count } = move;
   const { signal, uploadLimit, downloadLimit } = context;
   const isSingle = ranges.length === 1;
-  // Small transfers start without its WebAssembly.
+  // Loaded here, so that small transfers start without the WebAssembly that it needs.
   const { RangeReader } = await import('./range-reader.js');
   const resumed = await sink.begin(source, ranges);
   const stored = isSingle || verification.followsFrom(ranges) ? verification.stored : undefined;
   const options = {
     digestName: stored?.name ?? (sink.needsMd5 ? 'md5' : 'crc32'),
-    // An object limits its own downloads.
+    // An object source applies the download limit itself.
     limit: sink.isRemote ? uploadLimit : source.isRemote ? undefined : downloadLimit,
     signal,
     onBytes: count,

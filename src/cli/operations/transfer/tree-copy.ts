@@ -33,7 +33,10 @@ import { ObjectSink } from './sink/object-sink.js';
 import { directoryOf, TargetTree } from './sink/target-tree.js';
 import { LOST_AND_FOUND } from './walk.js';
 
-/** A new directory is private until it gets its mode. The sticky bit, useless there, shows the next run that it has not. */
+/**
+ * The mode of a new directory until it gets its own: private, with the sticky bit as a sign for the next run that the
+ * directory is unfinished.
+ */
 const UNFINISHED_MODE = 0o1700;
 const REQUEST_PARALLEL = 16;
 
@@ -118,7 +121,7 @@ export class TreeCopy {
       await work(name).catch((error: unknown) => {
         this.#used.delete(name);
         if (!signal.aborted && !isStopped) onFailed(childLocation(this.source, name), error);
-        // Any refusal but that of a name would be repeated for every directory.
+        // Stop unless only this name was refused: any other refusal would be repeated for every directory.
         isStopped ||=
           error instanceof ConnectionError || (isS3Error(error) && !/KeyTooLong|ObjectName/.test(error.code));
       });
@@ -145,7 +148,10 @@ export class TreeCopy {
     );
   }
 
-  /** The folder object of a private directory precedes its files, so that even an interrupted backup restores it so. */
+  /**
+   * Stores the folder object of a private directory before its files, so that even an interrupted backup restores the
+   * directory as private.
+   */
   async #begin(name: string): Promise<void> {
     const headers = await this.#read(name);
     if (headers === undefined || this.target.kind === 'local') return;
@@ -201,7 +207,7 @@ export class TreeCopy {
       });
   }
 
-  /** A directory whose folder object was removed may have been private. */
+  /** The mode for a new directory. It is private if its folder object was removed, because it may have been private. */
   async #modeOfNew(name: string): Promise<number> {
     const hasMode = async (each: string): Promise<boolean> =>
       storedAttributes((await this.#read(each)) ?? {})?.mode !== undefined;
@@ -229,7 +235,7 @@ export class TreeCopy {
       );
     const { uid, mode = 0 } = attributesOf(stats);
     if ((mode & 0o700) === 0o700 || uid !== process.geteuid?.()) return;
-    // A directory that is read-only only in the target is protected on purpose.
+    // A directory that is read-only in the target but not in the source is protected on purpose, so leave it so.
     if (this.options.overwrites !== 'all' && storedAttributes((await this.#read(name)) ?? {})?.mode !== mode) return;
     this.#unlocked.set(name, stats);
     await chmod(path, mode | 0o700);
@@ -253,7 +259,7 @@ export class TreeCopy {
     const mayChange =
       IS_WINDOWS ||
       mode === UNFINISHED_MODE ||
-      // The sticky bit marks a shared directory, such as /tmp.
+      // Never change the attributes of a root with the sticky bit, which marks a shared directory such as /tmp.
       (name === '' ? mode < 0o1000 && (overwrites === 'all' || this.#isRootEmpty === true) : overwrites !== 'none');
     const isAlike = !needsAttributes(stats, { ...wanted, mtimeMs: undefined });
     const attributes =

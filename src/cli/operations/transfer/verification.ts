@@ -56,7 +56,8 @@ export class Verification {
     if ((await combine(stored, isDirect ? segments : await this.#digestUnits(stored, readBack))) === stored.hex) return;
     const problem = `does not match its ${describeDigest(stored)}`;
     if (stored.name !== 'md5' && stored.partCount === undefined) throw new Mismatch(source.name, problem);
-    // An ETag may only look like an MD5, and servers compose digests of parts in different ways.
+    // A mismatch proves nothing yet: an ETag may only look like an MD5, and servers combine the digests of parts in
+    // different ways. So compare with a second read.
     if (!(await this.#matchesSecondRead(segments)))
       throw new Mismatch(source.name, `${problem} and differs between attempts`);
   }
@@ -83,7 +84,7 @@ export class Verification {
   }
 }
 
-/** Reads a range with other requests than before, so that a fault that hits every response alike hits other bytes. */
+/** Reads a range split at a random point, so that a fault at the same offset of every response corrupts other bytes. */
 async function* inOtherRanges(source: Source, { first, last }: ByteRange): AsyncGenerator<Uint8Array> {
   const middle = last > first && source.hasRanges ? randomInt(first, last) : last;
   if (middle >= first) yield* source.open({ first, last: middle });

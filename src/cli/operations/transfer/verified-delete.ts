@@ -1,7 +1,7 @@
 /**
  * Deletes objects only in the state in which they were selected. The request names each ETag, but MinIO ignores that,
- * and an upload of the same content keeps its ETag. A second listing therefore precedes it. Unlike HEAD, that takes one
- * request for a batch and no permission to read objects.
+ * and an upload of the same content keeps its ETag. So the objects are listed again just before. Unlike HEAD, a listing
+ * takes one request per batch, and no permission to read objects.
  */
 import { LIST_KEYS_MAX } from '../../../shared/base/index.js';
 import {
@@ -89,7 +89,7 @@ async function changedItems(
         changed.add(item);
     }
     count += entries.length;
-    // Items that are no longer in the range are left to the condition.
+    // Items that this listing did not reach are protected only by the ETag in the request.
     if (open.size === 0 || count >= 2 * LIST_KEYS_MAX) break;
   }
   return changed;

@@ -274,7 +274,7 @@ function fileEntry(path: string, name: string, stats: BigIntStats, isLink: boole
   return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
 }
 
-/** A destination that may not be read is not missing: it may hold data. */
+/** Swallows only the errors of a broken link. A destination that may not be read is not missing: it may hold data. */
 function broken(error: unknown): undefined {
   if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG')) throw error;
 }

@@ -32,7 +32,10 @@ export class BlockWriter {
     return this.#isDirect;
   }
 
-  /** A download is synced anyway, and filling the page cache first takes as much CPU time as receiving it. */
+  /**
+   * Opens the file for direct I/O. A download is synced anyway, and filling the page cache costs as much CPU as
+   * receiving it.
+   */
   async openDirect(path: string, sizeBytes: number): Promise<void> {
     if (process.platform !== 'linux' || sizeBytes < DIRECT_BYTES.min || sizeBytes > DIRECT_BYTES.max) return;
     try {
@@ -69,7 +72,7 @@ export class BlockWriter {
   }
 
   async sync(): Promise<void> {
-    // The kernel reports a write error only once, possibly there.
+    // Await the earlier sync: the kernel reports a write error only once, possibly to that call.
     await this.#writingBack;
     await promisify(fs.fdatasync)(this.fd);
   }

@@ -5,7 +5,9 @@ import { UsageError } from '../../../../shared/base/index.js';
 
 /** The files of this process on case-insensitive volumes, by their path in lower case. */
 const saved = new Map<string, { readonly path: string; readonly temporary: string }>();
-/** The last one found. Files arrive directory by directory. */
+/**
+ * The last directory that was found to be case-sensitive. One suffices, because files arrive directory by directory.
+ */
 let caseSensitiveDirectory: string | undefined;
 
 /**
@@ -22,7 +24,7 @@ export function refuseCaseCollision(temporary: string, target: string): void {
   const path = resolve(target);
   const folded = path.normalize('NFC').toLowerCase();
   const other = saved.get(folded);
-  // In this order, so that a rename between the two calls is not missed.
+  // Check the temporary name first, so that a rename between the two calls is not missed.
   if (other !== undefined && other.path !== path && (existsSync(other.temporary) || existsSync(other.path)))
     throw new UsageError(
       `\`${path}\` would overwrite \`${other.path}\`, because this file system ignores letter case.`,

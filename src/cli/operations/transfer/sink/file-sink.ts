@@ -146,7 +146,8 @@ export class FileSink implements Sink {
 
   async #publish(): Promise<string> {
     let written = await fstat(this.#file.fd);
-    // NFS keeps a link to an open file, which matters only for a download that takes some time.
+    // Restore the file if another process has removed it. NFS keeps the link count of an open file, so for a long
+    // download the name is checked too.
     if (written.nlink === 0n || (this.#writer !== undefined && (await lstatIfPresent(this.#file.path)) === undefined)) {
       await this.#restore();
       written = await fstat(this.#file.fd);

@@ -15,7 +15,7 @@ export const PRIVATE_MODE = 0o600;
 const DIRECTORIES_MAX = 1000;
 
 export interface PublishOptions {
-  /** They override those of the file that is replaced. */
+  /** The attributes to set. They override those of the file that is replaced. */
   readonly attributes?: FileAttributes | undefined;
   /** Throw TargetExists instead of replacing a file. */
   readonly keepsExisting?: boolean | undefined;

@@ -106,7 +106,7 @@ export class ObjectSink implements Sink {
     this.#etagSuffix = `-${isWhole ? '' : ranges.length}`;
     this.#sizeBytes = sizeBytes ?? 0;
     const headers = { ...this.options.headers, ...context.checksum?.uploadHeaders };
-    // Reading the file changes its access time.
+    // Leave the access time out of what identifies a resumable upload, because reading the file changes it.
     const stable = { ...headers, [ATTRIBUTES_HEADER]: headers[ATTRIBUTES_HEADER]?.replace(/^atime:[^/]*/, '') };
     const { layout, origin } = this.options;
     const lengths = layout?.checksum && layout.parts?.map(({ length }) => length);
@@ -210,7 +210,7 @@ export class ObjectSink implements Sink {
         part.release();
       });
     } finally {
-      // Takes effect when a pending read ends.
+      // Not awaited: it takes effect only when a pending read ends.
       parts.return().catch(() => undefined);
     }
   }

@@ -35,7 +35,7 @@ async function drop({ s3, bucket, key }: ObjectLocation, id: string, session: Se
   else session?.release();
 }
 
-/** An upload that has been aborted can begin again. */
+/** If the upload was aborted meanwhile, throws an error that makes the transfer start again. */
 function rethrow(error: unknown): never {
   throw isS3Error(error, 'NoSuchUpload') ? new Repeatable(error.message) : error;
 }

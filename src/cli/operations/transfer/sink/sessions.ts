@@ -68,7 +68,7 @@ export class Session {
 
 interface Leftovers {
   readonly resumable?: Session | undefined;
-  /** The caller removes what these describe, and then them. */
+  /** Sessions that cannot be resumed. The caller removes their uploads or temporary files, and then the sessions. */
   readonly obsolete: readonly Session[];
 }
 
@@ -92,7 +92,8 @@ export class SessionStore {
       const [head, ...parts] = readLines(path);
       const isResumable = isHead(head) && stamp !== '' && head.stamp === stamp && resumable === undefined;
       const owner = ownerState(tag);
-      // If an unknown owner still runs, it is writing the same bytes, and starts again when it finds them gone.
+      // A resumable session of an owner on another machine is taken over. If that owner still runs, it is writing the
+      // same bytes, and starts again when it finds its session gone.
       if (owner !== 'ended' && !(owner === 'unknown' && isResumable) && !isAbandoned(path)) continue;
       const ownTag = newTag();
       if (attempt(() => fs.renameSync(path, this.#path(digest, ownTag))) === FAILED) continue;

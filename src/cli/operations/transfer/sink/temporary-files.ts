@@ -23,7 +23,9 @@ const DIRECTORIES_MAX = 1000;
 /** True for the temporary file of an incomplete download, which is not user data. */
 export const isTemporary = (name: string): boolean => name.endsWith('.part.mts') && TEMPORARY_NAME.test(name);
 
-/** Short whatever the length of the target's name. A collision can only cause a removal. */
+/**
+ * A short name for the target, whatever its length. A collision can at worst remove another target's temporary file.
+ */
 const digestOf = (target: string): string => crc32(basename(target)).toString(16).padStart(16, '0');
 
 /** A new name for the content of `target`. */

@@ -6,7 +6,10 @@ import type { ByteRange } from '../parts.js';
 /** The size of a signed chunk of a fast upload, which is then sent without a copy. */
 const CHUNK_BYTES = 512 * 1024;
 
-/** One for each range that was read concurrently. Each holds two chunks, so `freeMemory` leaves a chunk alone. */
+/**
+ * Reusable buffers, one for each range that was read concurrently. Each holds two chunks, so that `freeMemory`, called
+ * on a single chunk, leaves it alone.
+ */
 const spare: Buffer[] = [];
 
 /** Reads one chunk ahead. Each chunk is valid until the next is requested. Ends early if the file is shorter. */

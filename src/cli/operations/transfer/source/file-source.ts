@@ -53,8 +53,8 @@ export class FileSource implements Source {
   }
 
   /**
-   * A file that grows may have been rewritten, so that counts as a change. With `mayGrow`, as for a log, it does not if
-   * the bytes of the snapshot are still there.
+   * Opens a snapshot. A file that grows counts as changed, because it may have been rewritten. With `mayGrow`, as for a
+   * log, growth is accepted if the bytes of the snapshot are still there.
    */
   static async open(path: string, mayGrow = false): Promise<FileSource> {
     // A named pipe that has replaced the file must not block.
@@ -81,7 +81,7 @@ export class FileSource implements Source {
     for await (const chunk of fileChunks(this.fd, range)) {
       // The descriptor's number may belong to another file by now.
       if (this.#isClosed) break;
-      // Ends a long transfer early. `confirm` decides.
+      // Check the size during the read, only to end a long transfer early. The final check is in `confirm`.
       if (position <= range.last - chunk.length) this.#checkSize(await fstat(this.fd));
       position += chunk.length;
       yield chunk;

@@ -110,7 +110,7 @@ export class ObjectSource implements Source {
     const held = this.#takeHeld();
     if (held !== undefined) {
       try {
-        // Listeners cost a fraction of the generators.
+        // `readBytes` uses stream listeners, which cost much less than async generators.
         const bytes = await readBytes(held.body, sizeBytes);
         if (bytes?.length === sizeBytes) return bytes;
         throw this.#wrongLength();
@@ -121,7 +121,7 @@ export class ObjectSource implements Source {
     return sizeBytes === 0 ? Buffer.alloc(0) : collect(this.#resuming(this.#whole));
   }
 
-  /** Each response has been confirmed. */
+  /** Nothing to check: each response was compared with the snapshot when it arrived. */
   confirm(): Promise<void> {
     return Promise.resolve();
   }
@@ -172,7 +172,8 @@ export class ObjectSource implements Source {
     } catch (error) {
       const isFallback = versionId !== this.location.versionId;
       if (!isS3Error(error) || !(error.status === 412 || (isFallback && !isTransient(error)))) throw error;
-      // SeaweedFS applies the condition to the current version. The ETag of the response then has to confirm a named one.
+      // SeaweedFS applies If-Match to the current version instead of the named one. Repeat without the condition; the
+      // response's ETag is still compared.
       if (this.location.versionId !== undefined && isConditional) return this.#request(send, statesSize, false);
       const known = this.#head?.versionId ?? 'null';
       if (versionId !== undefined || known === 'null') throw new SourceChanged(this.name);
