@@ -2,9 +2,16 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../src/shared/base/index.js';
 import { loadTransfers } from '../src/cli/operations/index.js';
 import { standardOutput } from '../src/shared/platform/index.js';
-import { EXIT_HELP, networkFlags, readKeyFlags, targetArguments, TransferCommand } from '../src/cli/framework/index.js';
+import {
+  contentReader,
+  EXIT_HELP,
+  networkFlags,
+  ObjectCommand,
+  readKeyFlags,
+  targetArguments,
+} from '../src/cli/framework/index.js';
 
-export default class Cat extends TransferCommand<typeof Cat> {
+export default class Cat extends ObjectCommand<typeof Cat> {
   static override summary = 'Write the contents of objects and files to standard output.';
   static override description = `Use \`-\` to copy standard input. ${EXIT_HELP}`;
   static override args = targetArguments();
@@ -25,13 +32,15 @@ export default class Cat extends TransferCommand<typeof Cat> {
     },
   ];
 
+  protected override readonly usesEncryption = true;
+
   async run(): Promise<void> {
     const { offset, tail } = this.flags;
     const targets = await this.given();
     if (offset !== undefined && tail !== undefined)
       throw new UsageError('You cannot specify both --tail and --offset.');
     const { writerOf } = await loadTransfers();
-    const read = await this.reader(this.flags, { offset, tail, partNumber: this.flags['part-number'] });
+    const read = await contentReader(this, this.flags, { offset, tail, partNumber: this.flags['part-number'] });
     for (const target of targets) await read(target, writerOf(standardOutput()));
   }
 }

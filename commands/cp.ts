@@ -1,8 +1,17 @@
 import { Flags } from '@oclif/core';
 import { loadObjectLock, loadTransfers } from '../src/cli/operations/index.js';
-import { argument, copyFlags, EXIT_HELP, linkFlags, TransferCommand } from '../src/cli/framework/index.js';
+import {
+  argument,
+  contextOf,
+  copyAll,
+  copyFlags,
+  EXIT_HELP,
+  linkFlags,
+  ProgressCommand,
+  runOptions,
+} from '../src/cli/framework/index.js';
 
-export default class Cp extends TransferCommand<typeof Cp> {
+export default class Cp extends ProgressCommand<typeof Cp> {
   static override summary = 'Copy files and objects.';
   static override description =
     'Copies between the local file system and servers, or between servers. If the target ends with a slash or is ' +
@@ -34,6 +43,7 @@ export default class Cp extends TransferCommand<typeof Cp> {
   };
 
   protected override readonly filterUse = 'copy';
+  protected override readonly usesEncryption = true;
 
   async run(): Promise<void> {
     const texts = await this.given();
@@ -53,12 +63,13 @@ export default class Cp extends TransferCommand<typeof Cp> {
       signal: this.signal,
     });
     const lock = await this.#lockHeaders();
-    const options = { ...(await this.runOptions(flags, false)), keepsExisting: flags['no-overwrite'] };
-    await this.copyAll(
+    const options = { ...(await runOptions(this, flags, false)), keepsExisting: flags['no-overwrite'] };
+    await copyAll(
+      this,
       'copy',
       copies,
       { ...options, metadata: { ...options.metadata, ...lock } },
-      await this.context(flags),
+      await contextOf(this, flags),
     );
   }
 

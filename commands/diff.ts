@@ -1,11 +1,10 @@
 import { Flags } from '@oclif/core';
-import { RETRY_DEFAULT, type Encryption } from '../src/shared/client/index.js';
+import { RETRY_DEFAULT } from '../src/shared/client/index.js';
 import { resolve } from '../src/shared/platform/index.js';
 import { UsageError } from '../src/shared/base/index.js';
 import { kindOf, loadMirror, loadTransfers, type Location } from '../src/cli/operations/index.js';
 import {
   argument,
-  encryptionFrom,
   EXIT_HELP,
   Failure,
   linkFlags,
@@ -53,10 +52,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
   ];
 
   protected override readonly filterUse = 'look';
-
-  protected override encryption(paths: readonly string[]): Encryption | undefined {
-    return encryptionFrom(this.flags, paths);
-  }
+  protected override readonly usesEncryption = true;
 
   protected override get failureCode(): number {
     return this.#hasExitCode ? DIFF_EXIT.failed : super.failureCode;

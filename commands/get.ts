@@ -3,16 +3,19 @@ import { UsageError } from '../src/shared/base/index.js';
 import { loadTransfers } from '../src/cli/operations/index.js';
 import {
   argument,
+  contextOf,
+  copyAll,
   dryRunFlags,
   EXIT_HELP,
   Failure,
   networkFlags,
+  ProgressCommand,
   readKeyFlags,
+  runOptions,
   statsFlags,
-  TransferCommand,
 } from '../src/cli/framework/index.js';
 
-export default class Get extends TransferCommand<typeof Get> {
+export default class Get extends ProgressCommand<typeof Get> {
   static override summary = 'Download one object.';
   static override description = `Downloads an object to a file. Large objects are downloaded in parallel ranges. ${EXIT_HELP}`;
   static override usage = 'get [FLAGS] SOURCE FILE';
@@ -26,6 +29,8 @@ export default class Get extends TransferCommand<typeof Get> {
     ...networkFlags,
   };
 
+  protected override readonly usesEncryption = true;
+
   async run(): Promise<void> {
     const [from = '', file = ''] = await this.given();
     const { CopyRun } = await loadTransfers();
@@ -38,6 +43,6 @@ export default class Get extends TransferCommand<typeof Get> {
       versionId: this.flags['version-id'],
       signal: this.signal,
     });
-    await this.copyAll('download', copies, await this.runOptions({}, false), await this.context(this.flags));
+    await copyAll(this, 'download', copies, await runOptions(this, {}, false), await contextOf(this, this.flags));
   }
 }

@@ -3,18 +3,19 @@ import { Flags } from '@oclif/core';
 import { FirstLines, loadTransfers } from '../src/cli/operations/index.js';
 import { standardOutput } from '../src/shared/platform/index.js';
 import {
+  contentReader,
   EXIT_HELP,
   Failure,
   networkFlags,
+  ObjectCommand,
   readKeyFlags,
   targetArguments,
-  TransferCommand,
 } from '../src/cli/framework/index.js';
 
 /** Ends a transfer, so that the rest of its source is not read. */
 const ENOUGH = new Error('All lines were shown.');
 
-export default class Head extends TransferCommand<typeof Head> {
+export default class Head extends ObjectCommand<typeof Head> {
   static override summary = 'Show the first lines of objects and files.';
   static override description = `gzip-compressed content is decompressed automatically. Without a target, reads standard input. ${EXIT_HELP}`;
   static override args = targetArguments('optional list');
@@ -33,10 +34,12 @@ export default class Head extends TransferCommand<typeof Head> {
     },
   ];
 
+  protected override readonly usesEncryption = true;
+
   async run(): Promise<void> {
     const targets = await this.given();
     const { writerOf } = await loadTransfers();
-    const read = await this.reader(this.flags);
+    const read = await contentReader(this, this.flags);
     const output = writerOf(standardOutput());
     for (const target of targets.length === 0 ? ['-'] : targets) {
       const lines = new FirstLines(this.flags.lines);

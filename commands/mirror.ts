@@ -18,18 +18,25 @@ import {
   argument,
   bulkFlags,
   commandText,
+  contextOf,
+  copyListener,
   EXIT_HELP,
   Failure,
   linkFlags,
+  notCopied,
+  printTotals,
+  ProgressCommand,
   refuseEmptyFlags,
-  TransferCommand,
+  runOptions,
+  sayPlanned,
+  untilDone,
 } from '../src/cli/framework/index.js';
 import { formatSize, printable, transferLine } from '../src/cli/views/index.js';
 
 /** A time from a listing comes from the server's clock, which S3 allows to differ by this much. */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
-export default class Mirror extends TransferCommand<typeof Mirror> {
+export default class Mirror extends ProgressCommand<typeof Mirror> {
   static override summary = 'Mirror (synchronize) a directory or bucket to another.';
   static override description =
     'Copies files and objects that are missing from the target. An entry that differs is replaced with --overwrite, ' +
@@ -111,6 +118,8 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     ...linkFlags,
   };
 
+  protected override readonly usesEncryption = true;
+
   protected override encryption(paths: readonly string[]): Encryption | undefined {
     const { 'backup-dir': backupDir } = this.flags;
     const encryption = super.encryption(paths.concat(backupDir ?? []));
@@ -127,7 +136,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
     const target = asFolder(this.location(to, remove ? 'clear' : 'target', dangerous));
     await this.#checkSource(source, from);
     const options = await this.#options(source, target);
-    const context = await this.context(this.flags);
+    const context = await contextOf(this, this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
     const totals: TransferTotals = this.startProgress({
       action: 'copy',
@@ -157,10 +166,10 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
           onInterrupted: (error: unknown) =>
             this.itemFailed(...withSide('Unable to compare source and target; retrying.', error)),
         };
-        await this.untilDone(watchMirror(source, target, options, retrying, watching, totals));
+        await untilDone(this, watchMirror(source, target, options, retrying, watching, totals));
       } else {
         const run = this.flags.versions ? mirrorVersions : runMirror;
-        await this.untilDone<unknown>(run(source, target, options, retrying, listener, totals));
+        await untilDone<unknown>(this, run(source, target, options, retrying, listener, totals));
         if (options.rewindMs !== undefined && source.kind === 'remote')
           await this.#reportUnlisted(source, options, totals);
         if (
@@ -168,7 +177,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
           totals.itemCount + totals.skippedCount + totals.failedCount + totals.removedCount === 0
         )
           throw new UsageError(`No selected object existed at ${new Date(options.rewindMs).toISOString()}.`);
-        this.printTotals(totals, startMs);
+        printTotals(this, totals, startMs);
       }
     } catch (error) {
       throw new Failure(...withSide('Failed to perform mirroring.', error));
@@ -201,7 +210,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       );
     return {
       transfer: {
-        ...(await this.runOptions(flags, false)),
+        ...(await runOptions(this, flags, false)),
         isPreserving: flags.preserve || flags.versions || isRollback,
         omitsLock: isRollback && !flags.preserve,
       },
@@ -312,7 +321,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       ) as [string, string];
       if (error !== undefined) this.itemFailed(`Unable to create bucket at \`${names[1]}\`.`, error);
       else if (this.isDryRun) {
-        if (isNew && !isRepeated && !this.flags.summary) this.sayPlanned(...names, 0);
+        if (isNew && !isRepeated && !this.flags.summary) sayPlanned(this, ...names, 0);
       } else if (!this.flags.summary && (isNew || !isRepeated))
         this.say(
           {
@@ -350,12 +359,12 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
       this.flushOutput();
     };
     return {
-      ...(await this.copyListener({ verb: 'copy', isSilent, isMirror: true })),
+      ...(await copyListener(this, { verb: 'copy', isSilent, isMirror: true })),
       ...(isWatching && !this.isDryRun && { onStart: logCopy }),
       onRemove: (location, totals) => {
         if (isSilent) return;
         const name = locationName(location);
-        if (this.isDryRun) this.sayPlanned('', name, 0, `Removing \`${printable(name)}\``);
+        if (this.isDryRun) sayPlanned(this, '', name, 0, `Removing \`${printable(name)}\``);
         else
           this.say(
             {
@@ -386,7 +395,7 @@ export default class Mirror extends TransferCommand<typeof Mirror> {
           `\`${printable(sourceName(location))}\` is left to the next run.`,
           new Error('It has changed during this one'),
         ),
-      onObstacle: (location, reason) => this.notCopied(`Unable to mirror \`${sourceName(location)}\`.`, reason),
+      onObstacle: (location, reason) => notCopied(this, `Unable to mirror \`${sourceName(location)}\`.`, reason),
     };
   }
 

@@ -1,9 +1,17 @@
 import { Flags } from '@oclif/core';
 import { loadTransfers } from '../src/cli/operations/index.js';
-import { copyFlags, EXIT_HELP, argument, TransferCommand } from '../src/cli/framework/index.js';
+import {
+  argument,
+  contextOf,
+  copyAll,
+  copyFlags,
+  EXIT_HELP,
+  ProgressCommand,
+  runOptions,
+} from '../src/cli/framework/index.js';
 import { UsageError } from '../src/shared/base/index.js';
 
-export default class Mv extends TransferCommand<typeof Mv> {
+export default class Mv extends ProgressCommand<typeof Mv> {
   static override summary = 'Move files and objects.';
   static override description =
     'Copies like cp, then removes each source after its copy completes. With -r, a name matches only the object ' +
@@ -21,6 +29,8 @@ export default class Mv extends TransferCommand<typeof Mv> {
     ...copyFlags,
     dangerous: Flags.boolean({ description: 'with -r, allow an entire server as the source' }),
   };
+
+  protected override readonly usesEncryption = true;
 
   async run(): Promise<void> {
     const texts = await this.given();
@@ -50,7 +60,7 @@ export default class Mv extends TransferCommand<typeof Mv> {
       isOneFileSystem: flags['one-file-system'],
       signal: this.signal,
     });
-    const options = { ...(await this.runOptions(flags, true)), keepsExisting: flags['no-overwrite'] };
-    await this.copyAll('move', copies, options, await this.context(flags));
+    const options = { ...(await runOptions(this, flags, true)), keepsExisting: flags['no-overwrite'] };
+    await copyAll(this, 'move', copies, options, await contextOf(this, flags));
   }
 }

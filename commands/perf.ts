@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
 import { parseSize, UsageError } from '../src/shared/base/index.js';
 import { PERF_OPS, runPerf, type PerfEndpoint, type PerfOp } from '../src/cli/operations/index.js';
-import { argument, EXIT_HELP, failWith, RowsCommand } from '../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, samplingMs, sayRows } from '../src/cli/framework/index.js';
 import { formatSize, PERF_COLUMNS, perfCells, perfRowJson, renderTable } from '../src/cli/views/index.js';
 
 const OBJECT_FLAGS = ['vs', 'op', 'size', 'concurrency', 'objects', 'bucket'];
@@ -9,7 +9,7 @@ const DRIVE_BLOCK_BYTES = 4 * 2 ** 20;
 
 const perSecond = (bytes: number): string => `${formatSize(bytes)}/s`;
 
-export default class Perf extends RowsCommand<typeof Perf> {
+export default class Perf extends AdminCommand<typeof Perf> {
   static override summary = 'Benchmark the performance of S3 servers, or run a drive or network speed test.';
   static override description =
     'Runs each operation in turn and reports throughput, requests per second and latency. With --vs, the two ' +
@@ -56,7 +56,7 @@ export default class Perf extends RowsCommand<typeof Perf> {
     const [name = ''] = await this.given();
     const { flags } = this;
     if (flags.drives) return this.#drives(name, parseSize(flags['file-size'] ?? '256MiB', '--file-size'));
-    const durationMs = this.durationMs(flags.duration);
+    const durationMs = samplingMs(flags.duration);
     if (flags.network) return this.#network(name, durationMs);
     const ops = flags.op.split(',').map((text) => parseOp(text.trim()));
     const names = [name, ...(flags.vs === undefined ? [] : [flags.vs])];
@@ -86,7 +86,8 @@ export default class Perf extends RowsCommand<typeof Perf> {
     const rows = await diagnostics
       .driveSpeed(DRIVE_BLOCK_BYTES, fileBytes)
       .catch(failWith('Unable to test the drives.'));
-    await this.rows(
+    await sayRows(
+      this,
       rows.filter(({ error }) => error === undefined),
       {
         Node: ({ node }) => node,
@@ -103,7 +104,8 @@ export default class Perf extends RowsCommand<typeof Perf> {
   async #network(alias: string, durationMs: number): Promise<void> {
     const diagnostics = await this.diagnostics(alias);
     const rows = await diagnostics.networkSpeed(durationMs).catch(failWith('Unable to test the network.'));
-    await this.rows(
+    await sayRows(
+      this,
       rows.filter(({ tx, rx }) => tx + rx > 0),
       { Node: ({ endpoint }) => endpoint, Sent: ({ tx }) => perSecond(tx), Received: ({ rx }) => perSecond(rx) },
       'No node was measured.',

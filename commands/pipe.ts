@@ -3,16 +3,19 @@ import { contentTypeOf, parseSize, UsageError } from '../src/shared/base/index.j
 import { loadTransfers, type Location } from '../src/cli/operations/index.js';
 import {
   argument,
+  contextOf,
   copyFlags,
   dryRunFlags,
   encryptionFlags,
   EXIT_HELP,
   Failure,
   networkFlags,
-  TransferCommand,
+  ProgressCommand,
+  runOptions,
+  untilDone,
 } from '../src/cli/framework/index.js';
 
-export default class Pipe extends TransferCommand<typeof Pipe> {
+export default class Pipe extends ProgressCommand<typeof Pipe> {
   static override summary = 'Upload standard input as an object.';
   static override description =
     'Reads standard input until end of file and stores it as an object or a file. Nothing is stored if reading ' +
@@ -37,10 +40,12 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     ...networkFlags,
   };
 
+  protected override readonly usesEncryption = true;
+
   async run(): Promise<void> {
     const [text = ''] = await this.given();
     const target = this.location(text, 'target');
-    const size = await this.untilDone(this.#store(target)).catch((error: unknown) => {
+    const size = await untilDone(this, this.#store(target)).catch((error: unknown) => {
       if (!(error instanceof UsageError) && !this.signal.aborted)
         this.warnOnce(
           'No partial object or file was stored. Standard input cannot be resumed, so run the whole pipeline again.',
@@ -62,13 +67,13 @@ export default class Pipe extends TransferCommand<typeof Pipe> {
     const partSizeBytes = partSize === undefined ? PART_SIZE_DEFAULT : parseSize(partSize, '--part-size');
     if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
-    const run = await this.runOptions(this.flags, false);
+    const run = await runOptions(this, this.flags, false);
     const headers = {
       'content-type': contentTypeOf(target.text),
       ...changedHeaders(run),
     };
     const options = { headers, bufferCount: concurrent, hasFixedParts: partSize !== undefined };
-    const context = await this.context(this.flags, { partSizeBytes });
+    const context = await contextOf(this, this.flags, { partSizeBytes });
     if (run.dryRun === undefined) return copyFromInput(target, options, context);
     await run.dryRun.checkTarget(target);
     let size = 0;

@@ -3,17 +3,20 @@ import { parseSize, UsageError } from '../src/shared/base/index.js';
 import { loadTransfers } from '../src/cli/operations/index.js';
 import {
   argument,
+  contextOf,
+  copyAll,
   dryRunFlags,
   encryptionFlags,
   EXIT_HELP,
   Failure,
   networkFlags,
+  ProgressCommand,
+  runOptions,
   statsFlags,
-  TransferCommand,
   writeFlags,
 } from '../src/cli/framework/index.js';
 
-export default class Put extends TransferCommand<typeof Put> {
+export default class Put extends ProgressCommand<typeof Put> {
   static override summary = 'Upload one file.';
   static override description = `Uploads a file, with control over the part size and concurrency of the multipart upload. ${EXIT_HELP}`;
   static override usage = 'put [FLAGS] FILE TARGET';
@@ -40,6 +43,8 @@ export default class Put extends TransferCommand<typeof Put> {
     ...networkFlags,
   };
 
+  protected override readonly usesEncryption = true;
+
   async run(): Promise<void> {
     const [file = '', to = ''] = await this.given();
     const { PART_SIZE_MIN, CopyRun } = await loadTransfers();
@@ -52,7 +57,7 @@ export default class Put extends TransferCommand<typeof Put> {
     if (partSizeBytes < PART_SIZE_MIN)
       throw new UsageError('A part cannot be smaller than 5 MiB.', 'Use a larger --part-size.');
     const copies = new CopyRun([source], target, { isRecursive: false, signal: this.signal });
-    const context = await this.context(flags, { partSizeBytes, partParallel: flags.parallel });
-    await this.copyAll('upload', copies, await this.runOptions(flags, false), context);
+    const context = await contextOf(this, flags, { partSizeBytes, partParallel: flags.parallel });
+    await copyAll(this, 'upload', copies, await runOptions(this, flags, false), context);
   }
 }

@@ -9,23 +9,23 @@ import {
 } from '../src/cli/operations/index.js';
 import {
   ageFlags,
+  confirmByFlag,
   dryRunFlags,
   EXIT_HELP,
   Failure,
+  ProgressCommand,
   sizeFlags,
   statsFlags,
   targetArguments,
-  TransferCommand,
   walkFlags,
   withPrefixCommand,
-  confirmByFlag,
 } from '../src/cli/framework/index.js';
 import { formatTime, printable } from '../src/cli/views/index.js';
 
 const IRREVERSIBLE =
   'This operation is *IRREVERSIBLE*. Please review carefully before performing this *DANGEROUS* operation.';
 
-export default class Rm extends TransferCommand<typeof Rm> {
+export default class Rm extends ProgressCommand<typeof Rm> {
   static override summary = 'Remove objects and files.';
   static override description =
     'Removes objects, all objects under a prefix, individual versions or incomplete multipart uploads. With -r, ' +
@@ -57,6 +57,8 @@ export default class Rm extends TransferCommand<typeof Rm> {
     stdin: Flags.boolean({ description: 'read names from standard input, one per line' }),
     bypass: Flags.boolean({ description: 'bypass governance retention' }),
   };
+
+  protected override readonly usesEncryption = true;
 
   async run(): Promise<void> {
     const { flags } = this;

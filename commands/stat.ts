@@ -15,7 +15,6 @@ import {
   type Selection,
 } from '../src/cli/operations/index.js';
 import {
-  encryptionFrom,
   EXIT_HELP,
   Failure,
   ObjectCommand,
@@ -48,13 +47,10 @@ export default class Stat extends ObjectCommand<typeof Stat> {
     { description: 'Show a bucket as JSON.', command: '<%= config.bin %> stat --json local/photos' },
   ];
 
-  protected override encryption(paths: readonly string[]) {
-    return encryptionFrom(this.flags, paths);
-  }
-
   #filter: Selection | undefined;
 
   protected override readonly filterUse = 'look';
+  protected override readonly usesEncryption = true;
 
   async run(): Promise<void> {
     this.#filter = await this.recursiveFilter();

@@ -3,10 +3,10 @@ import { plural, shell } from '../src/shared/base/index.js';
 import { loadAdmin, type HealResultItem } from '../src/shared/client/index.js';
 import { loadCluster } from '../src/cli/operations/index.js';
 import { loadRescue, type VerifySummary, type ShardMismatch } from '../src/cli/offline/index.js';
-import { argument, EXIT, Failure, RescueCommand } from '../src/cli/framework/index.js';
+import { argument, drivesAndSource, EXIT, Failure, ProgressCommand } from '../src/cli/framework/index.js';
 import { formatSize, loadHealView, renderTable } from '../src/cli/views/index.js';
 
-export default class Verify extends RescueCommand<typeof Verify> {
+export default class Verify extends ProgressCommand<typeof Verify> {
   static override summary = 'Verify data integrity (bitrot and parity) and identify faulty drives.';
   static override description =
     'Checks every shard of every version against its bitrot checksum, and every stripe against its parity. The ' +
@@ -43,7 +43,7 @@ export default class Verify extends RescueCommand<typeof Verify> {
 
   async #drives(words: readonly string[]): Promise<void> {
     const { bucketsOf, openRescue, verifyDrives } = await loadRescue();
-    const { drives, source } = await this.drivesAndSource(words);
+    const { drives, source } = await drivesAndSource(words);
     const rescue = await openRescue(drives);
     try {
       const summary = await verifyDrives(rescue, {

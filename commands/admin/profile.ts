@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
 import { checkArchivePath, saveArchive } from '../../src/cli/operations/index.js';
-import { argument, EXIT_HELP, failWith, RowsCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, samplingMs } from '../../src/cli/framework/index.js';
 
-export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
+export default class AdminProfile extends AdminCommand<typeof AdminProfile> {
   static override summary = 'Record a CPU profile of all nodes.';
   static override description =
     "Saves a zip archive. Open the profiles of mts in Chrome's developer tools, and those of MinIO with `go tool " +
@@ -23,7 +23,7 @@ export default class AdminProfile extends RowsCommand<typeof AdminProfile> {
     await checkArchivePath(output).catch(unwritable);
     const diagnostics = await this.diagnostics(target);
     const { archive, failures } = await diagnostics
-      .cpuProfile(this.durationMs(duration))
+      .cpuProfile(samplingMs(duration))
       .catch(failWith('Unable to record a profile.'));
     await saveArchive(output, archive).catch(unwritable);
     for (const failure of failures) this.itemFailed(`The profile lacks ${failure}`);

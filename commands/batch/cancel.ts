@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
-import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, batchArguments, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 
-export default class BatchCancel extends BatchCommand<typeof BatchCancel> {
+export default class BatchCancel extends AdminCommand<typeof BatchCancel> {
   static override summary = 'Cancel a batch job.';
   static override description = `Work that the job has already done is not undone. ${EXIT_HELP}`;
   static override args = {

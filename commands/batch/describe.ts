@@ -1,6 +1,6 @@
-import { batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { AdminCommand, batchArguments, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 
-export default class BatchDescribe extends BatchCommand<typeof BatchDescribe> {
+export default class BatchDescribe extends AdminCommand<typeof BatchDescribe> {
   static override summary = 'Print the definition of a batch job.';
   static override description = `Secrets are redacted. ${EXIT_HELP}`;
   static override args = batchArguments;

@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
 import { sanitize } from '../../src/shared/base/index.js';
 import type { BatchStatus } from '../../src/shared/client/index.js';
-import { BatchCommand, defaultAlias, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { AdminCommand, batchStatusOf, defaultAlias, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 import { formatTime, renderTable } from '../../src/cli/views/index.js';
 
-export default class BatchList extends BatchCommand<typeof BatchList> {
+export default class BatchList extends AdminCommand<typeof BatchList> {
   static override summary = 'List the batch jobs.';
   static override description = `Shows running jobs and those that ended recently. ${EXIT_HELP}`;
   static override aliases = ['batch:ls'];
@@ -20,7 +20,7 @@ export default class BatchList extends BatchCommand<typeof BatchList> {
     const failure = failWith('Unable to list the jobs.');
     const jobs = [];
     for (const { id, type, user = '', started } of await calls.list(this.flags.type).catch(failure))
-      jobs.push({ id, started, status: stateOf(await this.statusOf(calls, id).catch(failure)), type, user });
+      jobs.push({ id, started, status: stateOf(await batchStatusOf(calls, id).catch(failure)), type, user });
     const rows = jobs.map(({ id, type, user, started, status }) =>
       [id, type, user, formatTime(new Date(started)), status].map((cell) => sanitize(cell)),
     );

@@ -2,10 +2,10 @@ import { Flags } from '@oclif/core';
 import { plural, sanitize } from '../../src/shared/base/index.js';
 import type { BatchCalls } from '../../src/shared/client/index.js';
 import { loadBatchFiles } from '../../src/cli/operations/index.js';
-import { argument, batchArguments, BatchCommand, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, batchArguments, EXIT_HELP, failWith } from '../../src/cli/framework/index.js';
 import { formatSize } from '../../src/cli/views/index.js';
 
-export default class BatchStart extends BatchCommand<typeof BatchStart> {
+export default class BatchStart extends AdminCommand<typeof BatchStart> {
   static override summary = 'Start a batch job from a YAML file.';
   static override description =
     'The job runs on the server with your permissions. `batch generate` prints templates, and `batch status` ' +

@@ -1,12 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { plural, sanitize } from '../../src/shared/base/index.js';
 import type { BatchStatus } from '../../src/shared/client/index.js';
-import { batchArguments, BatchCommand, EXIT, failWith } from '../../src/cli/framework/index.js';
+import { AdminCommand, batchArguments, batchStatusOf, EXIT, failWith } from '../../src/cli/framework/index.js';
 import { formatSize } from '../../src/cli/views/index.js';
 
 const POLL_MS = 1000;
 
-export default class BatchJobStatus extends BatchCommand<typeof BatchJobStatus> {
+export default class BatchJobStatus extends AdminCommand<typeof BatchJobStatus> {
   static override summary = 'Follow a batch job until it ends.';
   static override description =
     'Prints a line whenever the progress changes. Ctrl-C does not stop the job. Exit code 0 if the job completed, ' +
@@ -21,7 +21,7 @@ export default class BatchJobStatus extends BatchCommand<typeof BatchJobStatus> 
     const calls = await this.batch(target);
     const failure = failWith('Unable to look up the job status.');
     for (let last = ''; ; await sleep(POLL_MS, undefined, { signal: this.signal })) {
-      const report = await this.statusOf(calls, id).catch(failure);
+      const report = await batchStatusOf(calls, id).catch(failure);
       if (report === undefined) {
         await calls.describe(id).catch(failure);
         continue;

@@ -4,12 +4,21 @@ import { monotonicMs, sanitize, UsageError } from '../../src/shared/base/index.j
 import type { PoolsClient } from '../../src/shared/client/index.js';
 import type { ResizeStatus } from '../../src/shared/health/index.js';
 import { loadCluster } from '../../src/cli/operations/index.js';
-import { argument, EXIT_HELP, Failure, PoolsCommand } from '../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  EXIT_HELP,
+  Failure,
+  failWith,
+  poolJob,
+  poolsClient,
+} from '../../src/cli/framework/index.js';
+import { loadPoolsView } from '../../src/cli/views/index.js';
 
 const POLL_MS = 1000;
 const PROGRESS_MS = 10_000;
 
-export default class ClusterResize extends PoolsCommand<typeof ClusterResize> {
+export default class ClusterResize extends AdminCommand<typeof ClusterResize> {
   static override summary = 'Resize a deployment: move it to more, fewer or other drives and nodes.';
   static override description =
     'Shows the capacity and the tolerated failures of both layouts, whether the data fits, and the next step with the ' +
@@ -47,12 +56,11 @@ export default class ClusterResize extends PoolsCommand<typeof ClusterResize> {
     if (this.flags.wait && !options.starts)
       throw new UsageError('--wait requires --start.', 'Add --start, or omit --wait to see the plan or the progress.');
     const failure = `Unable to ${this.flags.wait ? 'continue' : options.starts ? 'start' : 'plan'} the resize.`;
-    const { resize, previous } = await this.pools(alias, failure, async (client) =>
-      this.flags.wait
-        ? this.#follow(client, alias, drives)
-        : { resize: await client.resize(drives, options), previous: undefined },
-    );
-    const { doneText, resizeText } = await this.loadView();
+    const client = await poolsClient(this, alias);
+    const { resize, previous } = this.flags.wait
+      ? await this.#follow(client, alias, drives).catch(failWith(failure))
+      : { resize: await client.resize(drives, options).catch(failWith(failure)), previous: undefined };
+    const { doneText, resizeText } = await loadPoolsView();
     if (resize.stage === 'done') {
       if (previous === 'planned' && resize.oldDrives === undefined)
         throw new Failure(
@@ -61,7 +69,7 @@ export default class ClusterResize extends PoolsCommand<typeof ClusterResize> {
         );
       return this.say({ status: 'success', ...resize }, doneText(resize));
     }
-    const job = await this.job(alias, resize.jobId);
+    const job = await poolJob(this, alias, resize.jobId);
     this.say({ status: 'success', ...resize, job }, await resizeText(resize, job, { ...options, alias, drives }));
     if (resize.problems.length > 0) throw new Failure(`The plan is refused. ${resize.problems.join('. ')}.`);
     if (resize.stage === 'failed' || this.flags.wait) throw new Failure('The move has stopped before its end.');
@@ -73,7 +81,7 @@ export default class ClusterResize extends PoolsCommand<typeof ClusterResize> {
     alias: string,
     drives: readonly string[],
   ): Promise<{ readonly resize: ResizeStatus; readonly previous: ResizeStatus['stage'] | undefined }> {
-    const { progressText, resizeText, waitingText } = await this.loadView();
+    const { progressText, resizeText, waitingText } = await loadPoolsView();
     const options = { alias, drives, allowsLowerTolerance: this.flags['allow-lower-tolerance'] };
     const { followResize } = await loadCluster();
     const said = new Set<string>();
@@ -104,7 +112,7 @@ export default class ClusterResize extends PoolsCommand<typeof ClusterResize> {
       previous = resize.stage;
       if (resize.stage === 'moving' && monotonicMs() - progressMs >= PROGRESS_MS) {
         // The next status reports a server that has stopped.
-        const job = await this.job(alias, resize.jobId).catch(() => undefined);
+        const job = await poolJob(this, alias, resize.jobId).catch(() => undefined);
         if (job !== undefined) this.say({ status: 'success', ...resize, job }, progressText(job));
         progressMs = monotonicMs();
       }

@@ -1,8 +1,8 @@
 import { inspectFormats, type FormatReport } from '../../src/cli/offline/index.js';
-import { defaultAlias, EXIT, FormatCommand, formatFlags } from '../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT, formatFlags, sourceAccess } from '../../src/cli/framework/index.js';
 import { formatReportObject, formatReportText } from '../../src/cli/views/index.js';
 
-export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
+export default class FormatInspect extends AdminCommand<typeof FormatInspect> {
   static override summary = 'Inspect the format.json of drives: deployment, pool, erasure set and position.';
   static override description =
     'Reads and compares the format.json of each drive. Reports the deployment, pool, erasure set and position of ' +
@@ -52,7 +52,7 @@ export default class FormatInspect extends FormatCommand<typeof FormatInspect> {
 
   /** If no node of this machine's service can report, its own drives can still be read. */
   async #inspect(locations: readonly string[]): Promise<FormatReport> {
-    const report = await inspectFormats(locations, this.access(this.flags));
+    const report = await inspectFormats(locations, sourceAccess(this, this.flags));
     const alias = locations.length === 1 ? this.session.aliases.find(locations[0] ?? '') : undefined;
     const folders = (alias && this.session.serviceOf(alias)?.folders) ?? [];
     if (folders.length === 0 || report.pools.length > 0) return report;

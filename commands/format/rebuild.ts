@@ -8,10 +8,10 @@ import {
   type RebuildPlan,
   type SlotCandidate,
 } from '../../src/cli/offline/index.js';
-import { argument, FormatCommand, formatFlags, ask } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, ask, formatFlags, sourceAccess } from '../../src/cli/framework/index.js';
 import { rebuildObject, rebuildText } from '../../src/cli/views/index.js';
 
-export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
+export default class FormatRebuild extends AdminCommand<typeof FormatRebuild> {
   static override summary = "Rebuild a drive's missing format.json from its peers.";
   static override description =
     "Derives the drive's identity from its peers, shows the plan, prompts for confirmation and restores " +
@@ -88,7 +88,7 @@ export default class FormatRebuild extends FormatCommand<typeof FormatRebuild> {
       slots: slot,
       layout: layoutArguments(layout),
       host,
-      access: this.access(this.flags),
+      access: sourceAccess(this, this.flags),
       environment: process.env,
       choose: this.canPrompt && !this.flags.yes ? (path, candidates) => this.#choose(path, candidates) : undefined,
     });

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { completeArguments, inspectLocations, layoutArguments, verifyLayout } from '../../src/cli/offline/index.js';
-import { argument, EXIT, FormatCommand, formatFlags } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT, formatFlags, sourceAccess } from '../../src/cli/framework/index.js';
 import { verifyText } from '../../src/cli/views/index.js';
 
-export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
+export default class FormatVerify extends AdminCommand<typeof FormatVerify> {
   static override summary = 'Verify that a server would start with the format of the given drives.';
   static override description =
     'Accepts the same arguments as `mts server`, inspects the drives and prints the messages that the server ' +
@@ -47,7 +47,7 @@ export default class FormatVerify extends FormatCommand<typeof FormatVerify> {
     const layout = this.flags.layout ?? [];
     const given = layout.length > 0 ? layoutArguments(layout) : await this.given();
     const args = await completeArguments(given, process.env);
-    const seen = await inspectLocations(this.flags.from ?? [], this.access(this.flags, args));
+    const seen = await inspectLocations(this.flags.from ?? [], sourceAccess(this, this.flags, args));
     const report = await verifyLayout({
       args,
       address: this.flags.address,

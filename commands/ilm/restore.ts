@@ -5,7 +5,6 @@ import {
   argument,
   asBucket,
   dryRunFlags,
-  encryptionFrom,
   EXIT_HELP,
   failWith,
   ObjectCommand,
@@ -13,7 +12,6 @@ import {
   tagFlags,
   walkFlags,
 } from '../../src/cli/framework/index.js';
-import type { Encryption } from '../../src/shared/client/index.js';
 
 /** The storage class of a transitioned object is the name of its tier. */
 const LOCAL_CLASSES = ['', 'STANDARD', 'REDUCED_REDUNDANCY'];
@@ -40,11 +38,8 @@ export default class IlmRestore extends ObjectCommand<typeof IlmRestore> {
     },
   ];
 
-  protected override encryption(paths: readonly string[]): Encryption | undefined {
-    return encryptionFrom(this.flags, paths);
-  }
-
   protected override readonly filterUse = 'copy';
+  protected override readonly usesEncryption = true;
 
   async run(): Promise<void> {
     const [target = ''] = await this.given();

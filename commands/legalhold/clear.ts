@@ -1,6 +1,13 @@
-import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/cli/framework/index.js';
+import {
+  dryRunFlags,
+  EXIT_HELP,
+  objectArgument,
+  ObjectCommand,
+  putHolds,
+  versionFlags,
+} from '../../src/cli/framework/index.js';
 
-export default class LegalholdClear extends HoldCommand<typeof LegalholdClear> {
+export default class LegalholdClear extends ObjectCommand<typeof LegalholdClear> {
   static override summary = 'Clear the legal hold on objects.';
   static override description = `Retention periods are not affected. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
@@ -17,6 +24,6 @@ export default class LegalholdClear extends HoldCommand<typeof LegalholdClear> {
   ];
 
   async run(): Promise<void> {
-    await this.putHolds(this.flags, 'OFF');
+    await putHolds(this, this.flags, 'OFF');
   }
 }

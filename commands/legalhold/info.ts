@@ -1,14 +1,14 @@
 import { loadObjectLock } from '../../src/cli/operations/index.js';
 import {
   EXIT_HELP,
-  holdObject,
-  holdRow,
-  LockCommand,
+  forEachVersion,
   objectArgument,
+  ObjectCommand,
   versionFlags,
 } from '../../src/cli/framework/index.js';
+import { holdObject, holdRow } from '../../src/cli/views/index.js';
 
-export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
+export default class LegalholdInfo extends ObjectCommand<typeof LegalholdInfo> {
   static override summary = 'Show the legal hold status of objects.';
   static override description = EXIT_HELP;
   static override args = { target: objectArgument };
@@ -29,7 +29,8 @@ export default class LegalholdInfo extends LockCommand<typeof LegalholdInfo> {
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { getLegalHold } = await loadObjectLock();
-    await this.forEachVersion(
+    await forEachVersion(
+      this,
       this.location(target),
       this.flags,
       'Failed to get legal hold information on',

@@ -1,6 +1,13 @@
-import { dryRunFlags, EXIT_HELP, HoldCommand, objectArgument, versionFlags } from '../../src/cli/framework/index.js';
+import {
+  dryRunFlags,
+  EXIT_HELP,
+  objectArgument,
+  ObjectCommand,
+  putHolds,
+  versionFlags,
+} from '../../src/cli/framework/index.js';
 
-export default class LegalholdSet extends HoldCommand<typeof LegalholdSet> {
+export default class LegalholdSet extends ObjectCommand<typeof LegalholdSet> {
   static override summary = 'Set a legal hold on objects, which prevents deletion until it is cleared.';
   static override description = `Retention periods are not affected. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
@@ -14,6 +21,6 @@ export default class LegalholdSet extends HoldCommand<typeof LegalholdSet> {
   ];
 
   async run(): Promise<void> {
-    await this.putHolds(this.flags, 'ON');
+    await putHolds(this, this.flags, 'ON');
   }
 }

@@ -3,15 +3,16 @@ import { sanitize, UsageError } from '../../src/shared/base/index.js';
 import { isS3Error } from '../../src/shared/client/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
 import {
+  AdminCommand,
   argument,
   EXIT_HELP,
   failWith,
   parseBandwidth,
-  ReplicationCommand,
+  replicatedBucket,
   replicationRuleFlags,
 } from '../../src/cli/framework/index.js';
 
-export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd> {
+export default class ReplicateAdd extends AdminCommand<typeof ReplicateAdd> {
   static override summary = 'Add a bucket replication rule.';
   static override description =
     'Both buckets need versioning. The source server connects to the target, so the address must be reachable ' +
@@ -44,7 +45,7 @@ export default class ReplicateAdd extends ReplicationCommand<typeof ReplicateAdd
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket, prefix } = await this.replicatedBucket(url, true, 'target');
+    const { admin, bucket, prefix } = await replicatedBucket(this, url, true, 'target');
     const { flags } = this;
     const remote = flags['remote-bucket'];
     if (remote === undefined)

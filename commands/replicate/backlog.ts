@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, replicatedBucket } from '../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../src/cli/views/index.js';
 
-export default class ReplicateBacklog extends ReplicationCommand<typeof ReplicateBacklog> {
+export default class ReplicateBacklog extends AdminCommand<typeof ReplicateBacklog> {
   static override summary = 'List the versions that are waiting for replication.';
   static override description =
     'By default it lists recent failures. --full scans the bucket for every version that a target lacks. ' + EXIT_HELP;
@@ -24,7 +24,7 @@ export default class ReplicateBacklog extends ReplicationCommand<typeof Replicat
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket, prefix } = await this.replicatedBucket(url, true);
+    const { admin, bucket, prefix } = await replicatedBucket(this, url, true);
     const { full, arn, verbose, nodes } = this.flags;
     if (!full && (arn !== undefined || verbose)) throw new UsageError('--arn and --verbose require --full.');
     const { backlogLine } = await loadReplicationView();

@@ -1,8 +1,8 @@
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, bucketArgument, EXIT_HELP, failWith, replicatedBucket } from '../../src/cli/framework/index.js';
 
-export default class ReplicateExport extends ReplicationCommand<typeof ReplicateExport> {
+export default class ReplicateExport extends AdminCommand<typeof ReplicateExport> {
   static override summary = "Export a bucket's replication rules as JSON.";
   static override description = `Remote targets and their credentials are not exported. ${EXIT_HELP}`;
   static override args = { target: bucketArgument };
@@ -15,7 +15,7 @@ export default class ReplicateExport extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url);
+    const { admin, bucket } = await replicatedBucket(this, url);
     const { getRules, rulesJson } = await loadReplicationRules();
     const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));
     if (rules.length === 0) throw new UsageError(`${url} has no replication rules.`);

@@ -1,7 +1,7 @@
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, bucketArgument, EXIT_HELP, failWith, replicatedBucket } from '../../src/cli/framework/index.js';
 
-export default class ReplicateImport extends ReplicationCommand<typeof ReplicateImport> {
+export default class ReplicateImport extends AdminCommand<typeof ReplicateImport> {
   static override summary = "Import replication rules from standard input, replacing the bucket's existing rules.";
   static override description =
     'The input is JSON, as written by `replicate export`. The remote targets that it names must exist. ' + EXIT_HELP;
@@ -15,7 +15,7 @@ export default class ReplicateImport extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
+    const { admin, bucket } = await replicatedBucket(this, url, false, 'target');
     const { putRules, readRulesFile, rulesJson } = await loadReplicationRules();
     const rules = await readRulesFile('-');
     await putRules(admin.s3, bucket, rules).catch(failWith('Unable to set the replication configuration.'));

@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, bucketArgument, EXIT_HELP, failWith, replicatedBucket } from '../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../src/cli/views/index.js';
 
-export default class ReplicateList extends ReplicationCommand<typeof ReplicateList> {
+export default class ReplicateList extends AdminCommand<typeof ReplicateList> {
   static override summary = 'List the replication rules of a bucket.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['replicate:ls'];
@@ -18,7 +18,7 @@ export default class ReplicateList extends ReplicationCommand<typeof ReplicateLi
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url);
+    const { admin, bucket } = await replicatedBucket(this, url);
     const [{ getRules, ruleJson }, { ruleText }] = await Promise.all([loadReplicationRules(), loadReplicationView()]);
     const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));
     if (rules.length === 0) throw new UsageError(`${url} has no replication rules.`);

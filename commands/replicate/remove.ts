@@ -2,14 +2,15 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
 import {
+  AdminCommand,
   bucketArgument,
+  confirmByFlag,
   EXIT_HELP,
   failWith,
-  ReplicationCommand,
-  confirmByFlag,
+  replicatedBucket,
 } from '../../src/cli/framework/index.js';
 
-export default class ReplicateRemove extends ReplicationCommand<typeof ReplicateRemove> {
+export default class ReplicateRemove extends AdminCommand<typeof ReplicateRemove> {
   static override summary = 'Remove bucket replication rules.';
   static override description = `Replicas stay on the target. Changes that the target has not received are no longer sent. ${EXIT_HELP}`;
   static override hiddenAliases = ['replicate:rm'];
@@ -26,7 +27,7 @@ export default class ReplicateRemove extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
+    const { admin, bucket } = await replicatedBucket(this, url, false, 'target');
     const { id = '', all, force } = this.flags;
     confirmByFlag(all === force, '--all and --force must be used together.');
     if (all === (id !== '')) throw new UsageError('Specify one rule with --id, or all rules with --all --force.');

@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../src/cli/framework/index.js';
+import { AdminCommand, bucketArgument, EXIT_HELP, failWith, replicatedBucket } from '../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../src/cli/views/index.js';
 
-export default class ReplicateStatus extends ReplicationCommand<typeof ReplicateStatus> {
+export default class ReplicateStatus extends AdminCommand<typeof ReplicateStatus> {
   static override summary = 'Show the replication status and lag of a bucket.';
   static override description = `For each target, mts reports the count, size and age of the backlog, and the last error. ${EXIT_HELP}`;
   static override args = { target: bucketArgument };
@@ -18,7 +18,7 @@ export default class ReplicateStatus extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url);
+    const { admin, bucket } = await replicatedBucket(this, url);
     const [{ getRules }, { backlogLine, nodesText, statusText }] = await Promise.all([
       loadReplicationRules(),
       loadReplicationView(),

@@ -2,15 +2,16 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../src/cli/operations/index.js';
 import {
+  AdminCommand,
   argument,
   EXIT_HELP,
   failWith,
   parseBandwidth,
-  ReplicationCommand,
+  replicatedBucket,
   replicationRuleFlags,
 } from '../../src/cli/framework/index.js';
 
-export default class ReplicateUpdate extends ReplicationCommand<typeof ReplicateUpdate> {
+export default class ReplicateUpdate extends AdminCommand<typeof ReplicateUpdate> {
   static override summary = 'Change a bucket replication rule or its target.';
   static override description = `Only what is specified changes. A prefix in the argument replaces the prefix of the rule. ${EXIT_HELP}`;
   static override hiddenAliases = ['replicate:edit'];
@@ -38,7 +39,7 @@ export default class ReplicateUpdate extends ReplicationCommand<typeof Replicate
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket, prefix } = await this.replicatedBucket(url, true, 'target');
+    const { admin, bucket, prefix } = await replicatedBucket(this, url, true, 'target');
     const { id, state, priority, tags, replicate, sync, proxy, path, bandwidth } = this.flags;
     const { 'storage-class': storageClass, 'remote-bucket': remote, 'healthcheck-seconds': seconds } = this.flags;
     if (!id)

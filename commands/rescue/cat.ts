@@ -3,9 +3,16 @@ import { Flags } from '@oclif/core';
 import { UsageError } from '../../src/shared/base/index.js';
 import { loadRescue } from '../../src/cli/offline/index.js';
 import { standardOutput } from '../../src/shared/platform/index.js';
-import { argument, EXIT_HELP, Failure, RescueCommand, rescueKeyFlags } from '../../src/cli/framework/index.js';
+import {
+  argument,
+  EXIT_HELP,
+  Failure,
+  MtsCommand,
+  rescueKeyFlags,
+  rescueSource,
+} from '../../src/cli/framework/index.js';
 
-export default class RescueCat extends RescueCommand<typeof RescueCat> {
+export default class RescueCat extends MtsCommand<typeof RescueCat> {
   static override summary = 'Recover an object from offline drives and write it to standard output.';
   static override description =
     'Writes the newest readable version. All data is verified against its bitrot checksums and, at the end, ' +
@@ -28,7 +35,7 @@ export default class RescueCat extends RescueCommand<typeof RescueCat> {
 
   async run(): Promise<void> {
     const words = await this.given(2);
-    const { bucket, prefix: key } = this.source(words.at(-1) ?? '');
+    const { bucket, prefix: key } = rescueSource(words.at(-1) ?? '');
     if (bucket === undefined || key === '')
       throw new UsageError(`"${words.at(-1) ?? ''}" is not an object path`, 'specify BUCKET/KEY after the drives');
     const { clientRead, contentKeysFrom, findObject, openRescue, readChecked, describeTier } = await loadRescue();

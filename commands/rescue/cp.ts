@@ -6,14 +6,16 @@ import {
   dryRunFlags,
   EXIT,
   Failure,
-  RescueCommand,
+  keyFilter,
+  ProgressCommand,
   rescueKeyFlags,
+  rescueSource,
   statsFlags,
   walkFlags,
 } from '../../src/cli/framework/index.js';
 import { formatJsonTime, formatSize } from '../../src/cli/views/index.js';
 
-export default class RescueCp extends RescueCommand<typeof RescueCp> {
+export default class RescueCp extends ProgressCommand<typeof RescueCp> {
   static override summary = 'Recover objects from offline drives to a directory or a server.';
   static override description =
     'Copies the newest readable version of each key under BUCKET/PREFIX (or / for all buckets) to a directory or ' +
@@ -63,7 +65,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
 
   async run(): Promise<void> {
     const words = await this.given(3);
-    const [drives, source, target] = [words.slice(0, -2), this.source(words.at(-2) ?? ''), words.at(-1) ?? ''];
+    const [drives, source, target] = [words.slice(0, -2), rescueSource(words.at(-2) ?? ''), words.at(-1) ?? ''];
     const { bucketsOf, contentKeysFrom, copyBucket, dryRunSink, openRescue, plannedVersions } = await loadRescue();
     const keysFor = await contentKeysFrom(process.env, this.flags['enc-c']);
     const sink = await this.#sink(target, source.bucket === undefined, drives);
@@ -72,7 +74,7 @@ export default class RescueCp extends RescueCommand<typeof RescueCp> {
         'partial objects cannot be uploaded to a server',
         'use a directory as the destination with --partial',
       );
-    const selects = await this.keyFilter(source);
+    const selects = await keyFilter(this, source);
     const [counts, bytes] = [new Map<CopyResult['outcome'], number>(), { saved: 0 }];
     // A second run cannot recover lost objects, and would add each version to a server again.
     const mayRetry = (): boolean =>

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { loadRescue, type FormatPlan } from '../../src/cli/offline/index.js';
-import { argument, RescueCommand } from '../../src/cli/framework/index.js';
+import { argument, MtsCommand } from '../../src/cli/framework/index.js';
 import { renderTable } from '../../src/cli/views/index.js';
 
-export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
+export default class RescueFormat extends MtsCommand<typeof RescueFormat> {
   static override summary = 'Recover missing format.json files from the object metadata on offline drives.';
   static override description =
     "Determines each drive's erasure set and position from its objects, shows the plan, prompts for confirmation " +
@@ -45,10 +45,6 @@ export default class RescueFormat extends RescueCommand<typeof RescueFormat> {
     const confirmed = await this.confirm(plan, this.identityConfirmation(unwritten.length));
     const backups = await applyFormats(confirmed, Date.now());
     this.say(planObject(plan, backups, true), nextSteps(plan, backups));
-  }
-
-  protected override summarize(): void {
-    // The plan is the result of a dry run, and no objects are counted.
   }
 
   async #planText({ drives, deploymentId, isNewDeployment, notes }: FormatPlan): Promise<string> {

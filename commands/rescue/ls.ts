@@ -1,9 +1,17 @@
 import { Flags } from '@oclif/core';
 import { loadRescue, type ObjectVersion, type RescuedKey } from '../../src/cli/offline/index.js';
-import { argument, EXIT_HELP, Failure, filterFlags, RescueCommand } from '../../src/cli/framework/index.js';
+import {
+  argument,
+  drivesAndSource,
+  EXIT_HELP,
+  Failure,
+  filterFlags,
+  keyFilter,
+  ProgressCommand,
+} from '../../src/cli/framework/index.js';
 import { formatJsonTime, formatListingSize, formatTime } from '../../src/cli/views/index.js';
 
-export default class RescueLs extends RescueCommand<typeof RescueLs> {
+export default class RescueLs extends ProgressCommand<typeof RescueLs> {
   static override summary = 'List recoverable buckets and objects on offline drives.';
   static override description =
     'Lists buckets. With BUCKET[/PREFIX] (or / for all buckets), lists the matching objects and the state of ' +
@@ -29,8 +37,8 @@ export default class RescueLs extends RescueCommand<typeof RescueLs> {
   async run(): Promise<void> {
     const { bucketsOf, clientSize, latestOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
     const words = await this.given();
-    const { drives, source } = await this.drivesAndSource(words);
-    const selects = await this.keyFilter(source);
+    const { drives, source } = await drivesAndSource(words);
+    const selects = await keyFilter(this, source);
     const rescue = await openRescue(drives);
     try {
       const buckets = await bucketsOf(rescue);

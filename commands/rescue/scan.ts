@@ -1,13 +1,13 @@
 import { writeFile } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { loadRescue, type ScanProblem } from '../../src/cli/offline/index.js';
-import { argument, EXIT, RescueCommand } from '../../src/cli/framework/index.js';
+import { argument, EXIT, ProgressCommand } from '../../src/cli/framework/index.js';
 import { loadRescueView, type ShownScan } from '../../src/cli/views/index.js';
 
 /** The most problems that the page shows. */
 const PAGE_PROBLEMS_MAX = 1000;
 
-export default class RescueScan extends RescueCommand<typeof RescueScan> {
+export default class RescueScan extends ProgressCommand<typeof RescueScan> {
   static override summary = 'Scan offline drives and report which objects are recoverable.';
   static override description =
     "Reads every object on the drives and determines each drive's erasure set and position from the object " +

@@ -3,20 +3,18 @@ import { UsageError } from '../../src/shared/base/index.js';
 import { loadObjectLock } from '../../src/cli/operations/index.js';
 import {
   asWholeBucket,
-  bucketRetentionObject,
   dryRunFlags,
   EXIT_HELP,
   failWith,
-  LockCommand,
-  nameOf,
+  forEachVersion,
   objectArgument,
+  ObjectCommand,
   refuseVersionFlags,
-  retentionChange,
-  retentionChangeText,
   versionFlags,
 } from '../../src/cli/framework/index.js';
+import { bucketRetentionObject, nameOf, retentionChange, retentionChangeText } from '../../src/cli/views/index.js';
 
-export default class RetentionClear extends LockCommand<typeof RetentionClear> {
+export default class RetentionClear extends ObjectCommand<typeof RetentionClear> {
   static override summary = "Clear object retention or a bucket's default retention.";
   static override description =
     'Clearing governance-mode retention requires permission to bypass it. Compliance-mode retention cannot be ' +
@@ -44,7 +42,8 @@ export default class RetentionClear extends LockCommand<typeof RetentionClear> {
     const [target = ''] = await this.given();
     if (this.flags.default) return this.#clearDefault(target);
     const { putRetention } = await loadObjectLock();
-    await this.forEachVersion(
+    await forEachVersion(
+      this,
       this.location(target, 'target'),
       this.flags,
       'Unable to clear retention on',

@@ -3,21 +3,24 @@ import { UsageError } from '../../src/shared/base/index.js';
 import { loadObjectLock, type RemoteLocation } from '../../src/cli/operations/index.js';
 import {
   asBucket,
-  bucketRetentionObject,
-  bucketRetentionText,
   EXIT_HELP,
   failWith,
-  LockCommand,
-  nameOf,
+  forEachVersion,
   objectArgument,
+  ObjectCommand,
   refuseVersionFlags,
+  versionFlags,
+} from '../../src/cli/framework/index.js';
+import {
+  bucketRetentionObject,
+  bucketRetentionText,
+  nameOf,
   retentionBlock,
   retentionObject,
   retentionRow,
-  versionFlags,
-} from '../../src/cli/framework/index.js';
+} from '../../src/cli/views/index.js';
 
-export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
+export default class RetentionInfo extends ObjectCommand<typeof RetentionInfo> {
   static override summary = "Show object retention or a bucket's default retention.";
   static override description = `For a bucket, shows the default retention that applies to new objects. ${EXIT_HELP}`;
   static override args = { target: objectArgument };
@@ -45,7 +48,7 @@ export default class RetentionInfo extends LockCommand<typeof RetentionInfo> {
     if (this.flags.default || (location.key === '' && !recursive)) return this.#showDefault(location);
     const { getRetention } = await loadObjectLock();
     const isList = recursive || versions || rewind !== undefined;
-    await this.forEachVersion(location, this.flags, 'Unable to get object retention on', async (found, version) => {
+    await forEachVersion(this, location, this.flags, 'Unable to get object retention on', async (found, version) => {
       const retention = await getRetention({ ...found, ...version });
       const show = isList ? retentionRow : retentionBlock;
       return () =>

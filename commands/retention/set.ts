@@ -3,21 +3,24 @@ import { loadObjectLock, type DefaultRetention } from '../../src/cli/operations/
 import {
   argument,
   asWholeBucket,
-  bucketRetentionObject,
-  bucketRetentionText,
   bypassFlag,
   dryRunFlags,
   EXIT_HELP,
   failWith,
-  LockCommand,
-  nameOf,
+  forEachVersion,
+  ObjectCommand,
   refuseVersionFlags,
-  retentionChange,
-  retentionChangeText,
   versionFlags,
 } from '../../src/cli/framework/index.js';
+import {
+  bucketRetentionObject,
+  bucketRetentionText,
+  nameOf,
+  retentionChange,
+  retentionChangeText,
+} from '../../src/cli/views/index.js';
 
-export default class RetentionSet extends LockCommand<typeof RetentionSet> {
+export default class RetentionSet extends ObjectCommand<typeof RetentionSet> {
   static override summary = "Set object retention (object lock) or a bucket's default retention.";
   static override description =
     'In governance mode, privileged users can bypass the retention. In compliance mode, no user can delete the ' +
@@ -52,7 +55,8 @@ export default class RetentionSet extends LockCommand<typeof RetentionSet> {
     const wanted = parseDefaultRetention(mode, validity);
     if (this.flags.default) return this.#setDefault(target, wanted);
     const retention = { mode: wanted.mode, untilMs: retentionEnd(wanted, Date.now()) };
-    await this.forEachVersion(
+    await forEachVersion(
+      this,
       this.location(target, 'target'),
       this.flags,
       'Unable to set retention on',

@@ -1,7 +1,13 @@
 import { loadTags } from '../../src/cli/operations/index.js';
-import { EXIT_HELP, taggableArgument, TagCommand, tagFlags } from '../../src/cli/framework/index.js';
+import {
+  EXIT_HELP,
+  forEachTaggable,
+  ObjectCommand,
+  tagFlags,
+  taggableArgument,
+} from '../../src/cli/framework/index.js';
 
-export default class TagList extends TagCommand<typeof TagList> {
+export default class TagList extends ObjectCommand<typeof TagList> {
   static override summary = 'List the tags of a bucket or objects.';
   static override description = EXIT_HELP;
   static override args = {
@@ -21,21 +27,27 @@ export default class TagList extends TagCommand<typeof TagList> {
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const { tagsOf } = await loadTags();
-    await this.each(target, { isChange: false, failure: 'Unable to fetch tags for' }, async (item, url) => {
-      const tagset = await tagsOf(item);
-      const { versionId = '' } = item;
-      const names = Object.keys(tagset).sort();
-      const width = Math.max('Name'.length, ...names.map(({ length }) => length));
-      const lines = [
-        `${'Name'.padEnd(width)} : ${url}${versionId === '' ? '' : ` (${versionId})`}`,
-        ...names.map((name) => `${name.padEnd(width)} : ${tagset[name]}`),
-        ...(names.length === 0 ? ['No tags found'] : []),
-      ];
-      return () =>
-        this.say(
-          { ...(names.length > 0 && { tagset }), status: 'success', url, versionID: versionId },
-          lines.join('\n'),
-        );
-    });
+    await forEachTaggable(
+      this,
+      this.flags,
+      target,
+      { isChange: false, failure: 'Unable to fetch tags for' },
+      async (item, url) => {
+        const tagset = await tagsOf(item);
+        const { versionId = '' } = item;
+        const names = Object.keys(tagset).sort();
+        const width = Math.max('Name'.length, ...names.map(({ length }) => length));
+        const lines = [
+          `${'Name'.padEnd(width)} : ${url}${versionId === '' ? '' : ` (${versionId})`}`,
+          ...names.map((name) => `${name.padEnd(width)} : ${tagset[name]}`),
+          ...(names.length === 0 ? ['No tags found'] : []),
+        ];
+        return () =>
+          this.say(
+            { ...(names.length > 0 && { tagset }), status: 'success', url, versionID: versionId },
+            lines.join('\n'),
+          );
+      },
+    );
   }
 }

@@ -4,12 +4,13 @@ import {
   argument,
   dryRunFlags,
   EXIT_HELP,
-  TagCommand,
+  forEachTaggable,
+  ObjectCommand,
   tagFlags,
   taggableArgument,
 } from '../../src/cli/framework/index.js';
 
-export default class TagSet extends TagCommand<typeof TagSet> {
+export default class TagSet extends ObjectCommand<typeof TagSet> {
   static override summary = 'Set tags on a bucket or objects.';
   static override description = `Replaces all existing tags. ${EXIT_HELP}`;
   static override args = {
@@ -36,15 +37,21 @@ export default class TagSet extends TagCommand<typeof TagSet> {
     const [target = '', text = ''] = await this.given();
     const { readTags, setTags } = await loadTags();
     const tags = readTags(text);
-    await this.each(target, { isChange: true, failure: 'Failed to set tags for' }, async (item, name) => {
-      if (this.isDryRun) return () => this.sayWouldChange('Setting the tags of', name, item);
-      await setTags(item, tags);
-      const { versionId = '' } = item;
-      return () =>
-        this.say(
-          { status: 'success', name, versionID: versionId },
-          `Tags set for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
-        );
-    });
+    await forEachTaggable(
+      this,
+      this.flags,
+      target,
+      { isChange: true, failure: 'Failed to set tags for' },
+      async (item, name) => {
+        if (this.isDryRun) return () => this.sayWouldChange('Setting the tags of', name, item);
+        await setTags(item, tags);
+        const { versionId = '' } = item;
+        return () =>
+          this.say(
+            { status: 'success', name, versionID: versionId },
+            `Tags set for ${name}${versionId === '' ? '' : ` (${versionId})`}.`,
+          );
+      },
+    );
   }
 }

@@ -3,11 +3,10 @@ import {
   argument,
   EXIT_HELP,
   failWith,
-  revokedObject,
-  revokedText,
   revokedType,
   revokeFlags,
 } from '../../../src/cli/framework/index.js';
+import { revokedObject, revokedText } from '../../../src/cli/views/index.js';
 
 export default class AdminAccesskeyStsRevoke extends AdminCommand<typeof AdminAccesskeyStsRevoke> {
   static override summary = "Revoke a user's temporary (STS) credentials.";

@@ -1,6 +1,6 @@
-import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 
-export default class AdminConfigExport extends SettingsCommand<typeof AdminConfigExport> {
+export default class AdminConfigExport extends AdminCommand<typeof AdminConfigExport> {
   static override summary = 'Export the server configuration, including secrets, to standard output.';
   static override description =
     'Use `mts admin config import` to load the output. Lines that begin with # are comments that show disabled ' +

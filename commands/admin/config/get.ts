@@ -1,7 +1,14 @@
-import { argument, defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  defaultAlias,
+  describeSettings,
+  EXIT_HELP,
+  failWith,
+} from '../../../src/cli/framework/index.js';
 import { loadConfiguration } from '../../../src/shared/client/index.js';
 
-export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGet> {
+export default class AdminConfigGet extends AdminCommand<typeof AdminConfigGet> {
   static override summary = 'Show the server configuration.';
   static override description =
     'Secrets are omitted. A line that begins with # shows an environment variable of the server, which overrides ' +
@@ -21,7 +28,7 @@ export default class AdminConfigGet extends SettingsCommand<typeof AdminConfigGe
 
   async run(): Promise<void> {
     const [alias = '', subsystem] = await this.given();
-    if (subsystem === undefined) return this.describe(alias, [], false);
+    if (subsystem === undefined) return describeSettings(this, alias, [], false);
     const configuration = await this.configuration(alias);
     const text = await configuration.get(subsystem).catch(failWith(`Unable to get the settings of ${subsystem}.`));
     const { readShown } = await loadConfiguration();

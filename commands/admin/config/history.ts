@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { maskedLines } from '../../../src/shared/config/index.js';
-import { defaultAlias, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 import { masked } from '../../../src/cli/views/index.js';
 
-export default class AdminConfigHistory extends SettingsCommand<typeof AdminConfigHistory> {
+export default class AdminConfigHistory extends AdminCommand<typeof AdminConfigHistory> {
   static override summary = 'Show the history of server configuration changes.';
   static override description = `Changes are listed oldest first, as they were entered. Secrets are shown only with --json. ${EXIT_HELP}`;
   static override args = { target: defaultAlias(['count']) };

@@ -1,8 +1,8 @@
 import { UsageError } from '../../../src/shared/base/index.js';
 import { loadDocumentFile } from '../../../src/cli/operations/index.js';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, sayApplied } from '../../../src/cli/framework/index.js';
 
-export default class AdminConfigImport extends SettingsCommand<typeof AdminConfigImport> {
+export default class AdminConfigImport extends AdminCommand<typeof AdminConfigImport> {
   static override summary = 'Import the server configuration from standard input.';
   static override description =
     'The input is the output of `mts admin config export`. Settings that are not in the input are reset to their ' +
@@ -24,7 +24,8 @@ export default class AdminConfigImport extends SettingsCommand<typeof AdminConfi
     if (settings.trim() === '')
       throw new UsageError('Standard input is empty.', 'To reset settings, use `mts admin config reset`.');
     const applied = await configuration.import(settings).catch(failWith('Unable to import the configuration.'));
-    this.sayApplied(
+    sayApplied(
+      this,
       applied,
       {},
       'Setting new key has been successful.',

@@ -1,8 +1,15 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  describeSettings,
+  EXIT_HELP,
+  failWith,
+  sayApplied,
+} from '../../../src/cli/framework/index.js';
 
-export default class AdminConfigReset extends SettingsCommand<typeof AdminConfigReset> {
+export default class AdminConfigReset extends AdminCommand<typeof AdminConfigReset> {
   static override summary = 'Reset server configuration settings to their defaults.';
   static override description = `Resetting a named target removes it. ${EXIT_HELP}`;
   static override args = {
@@ -21,14 +28,15 @@ export default class AdminConfigReset extends SettingsCommand<typeof AdminConfig
 
   async run(): Promise<void> {
     const [alias = '', ...words] = await this.givenNonEmpty();
-    if (words.length === 0) return this.describe(alias, [], this.flags.env);
+    if (words.length === 0) return describeSettings(this, alias, [], this.flags.env);
     const value = words.find((word) => word.includes('='));
     if (value !== undefined)
       throw new UsageError(`${value} includes a value.`, 'Specify setting names only, or use `mts admin config set`.');
     const key = words.join(' ');
     const configuration = await this.configuration(alias);
     const applied = await configuration.reset(key).catch(failWith(`Unable to reset '${key}' on the server.`));
-    this.sayApplied(
+    sayApplied(
+      this,
       applied,
       {},
       `'${key}' is successfully reset.`,

@@ -1,6 +1,6 @@
-import { argument, EXIT_HELP, failWith, SettingsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, sayApplied } from '../../../src/cli/framework/index.js';
 
-export default class AdminConfigRestore extends SettingsCommand<typeof AdminConfigRestore> {
+export default class AdminConfigRestore extends AdminCommand<typeof AdminConfigRestore> {
   static override summary = 'Restore a configuration change from the history.';
   static override description = `The settings in that change are applied again. Other settings are unchanged. ${EXIT_HELP}`;
   static override args = {
@@ -18,7 +18,8 @@ export default class AdminConfigRestore extends SettingsCommand<typeof AdminConf
     const [alias = '', restoreID = ''] = await this.given();
     const configuration = await this.configuration(alias);
     const applied = await configuration.restore(restoreID).catch(failWith('Unable to restore the settings.'));
-    this.sayApplied(
+    sayApplied(
+      this,
       applied,
       { restoreID },
       `Restored ${restoreID} kv successfully.`,

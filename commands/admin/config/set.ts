@@ -1,14 +1,16 @@
 import { Flags } from '@oclif/core';
 import {
+  AdminCommand,
   argument,
+  describeSettings,
   EXIT_HELP,
   failWith,
   linesOf,
-  SettingsCommand,
+  sayApplied,
   settingsFileFlags,
 } from '../../../src/cli/framework/index.js';
 
-export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSet> {
+export default class AdminConfigSet extends AdminCommand<typeof AdminConfigSet> {
   static override summary = 'Set server configuration values.';
   static override description =
     'Without KEY=VALUE, lists the available settings. Settings that you do not specify are unchanged, except that a ' +
@@ -39,10 +41,11 @@ export default class AdminConfigSet extends SettingsCommand<typeof AdminConfigSe
     const [alias = '', ...words] = await this.given();
     const { file, env } = this.flags;
     const text = [...words, ...(file === undefined ? [] : linesOf(file))].join(' ');
-    if (!text.includes('=')) return this.describe(alias, words, env);
+    if (!text.includes('=')) return describeSettings(this, alias, words, env);
     const configuration = await this.configuration(alias);
     const applied = await configuration.set(text, this.noteDisabled).catch(failWith('Unable to change the settings.'));
-    this.sayApplied(
+    sayApplied(
+      this,
       applied,
       {},
       'Successfully applied new settings.',

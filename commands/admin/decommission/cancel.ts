@@ -1,7 +1,8 @@
 import { loadAdmin } from '../../../src/shared/client/index.js';
-import { EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, failWith, poolArguments, poolsClient } from '../../../src/cli/framework/index.js';
+import { loadPoolsView } from '../../../src/cli/views/index.js';
 
-export default class AdminDecommissionCancel extends PoolsCommand<typeof AdminDecommissionCancel> {
+export default class AdminDecommissionCancel extends AdminCommand<typeof AdminDecommissionCancel> {
   static override hiddenAliases = ['admin:decom:cancel'];
   static override summary = 'Cancel the decommission of a pool.';
   static override description =
@@ -17,14 +18,15 @@ export default class AdminDecommissionCancel extends PoolsCommand<typeof AdminDe
 
   async run(): Promise<void> {
     const [alias = '', pool] = await this.given();
+    const client = await poolsClient(this, alias);
     if (pool !== undefined) {
-      await this.pools(alias, 'Unable to cancel the decommission.', (client) => client.cancelDecommission(pool));
+      await client.cancelDecommission(pool).catch(failWith('Unable to cancel the decommission.'));
       return this.say({ status: 'success', pool }, `Decommission canceled for \`${pool}\`.`);
     }
     const { poolPhase } = await loadAdmin();
-    const all = await this.pools(alias, 'Unable to get the status of the pools.', (client) => client.list());
+    const all = await client.list().catch(failWith('Unable to get the status of the pools.'));
     const pools = all.filter((one) => ['Draining', 'Failed'].includes(poolPhase(one)));
-    const table = await (await this.loadView()).poolsTable(pools);
+    const table = await (await loadPoolsView()).poolsTable(pools);
     this.say(pools, pools.length === 0 ? 'No pool is being decommissioned.' : `${table}\nSpecify the pool to cancel.`);
   }
 }

@@ -1,6 +1,14 @@
-import { EXIT_HELP, PoolsCommand, dryRunFlag, poolArguments } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  dryRunFlag,
+  EXIT_HELP,
+  failWith,
+  poolArguments,
+  poolsClient,
+  sayMovePlan,
+} from '../../../src/cli/framework/index.js';
 
-export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDecommissionStart> {
+export default class AdminDecommissionStart extends AdminCommand<typeof AdminDecommissionStart> {
   static override hiddenAliases = ['admin:decom:start'];
   static override summary = 'Decommission a pool: move all of its data to the other pools.';
   static override description =
@@ -21,11 +29,10 @@ export default class AdminDecommissionStart extends PoolsCommand<typeof AdminDec
 
   async run(): Promise<void> {
     const [alias = '', pool = ''] = await this.given();
+    const client = await poolsClient(this, alias);
     if (this.flags['dry-run'])
-      return this.sayPlan(
-        await this.pools(alias, 'Unable to plan the decommission.', (it) => it.planDecommission(pool)),
-      );
-    await this.pools(alias, 'Unable to start the decommission.', (client) => client.startDecommission(pool));
+      return sayMovePlan(this, await client.planDecommission(pool).catch(failWith('Unable to plan the decommission.')));
+    await client.startDecommission(pool).catch(failWith('Unable to start the decommission.'));
     this.say({ status: 'success', pool }, `Decommission started successfully for \`${pool}\`.`);
   }
 }

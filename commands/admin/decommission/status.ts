@@ -1,6 +1,15 @@
-import { defaultAlias, EXIT_HELP, PoolsCommand, poolArguments } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  defaultAlias,
+  EXIT_HELP,
+  failWith,
+  poolArguments,
+  poolJob,
+  poolsClient,
+} from '../../../src/cli/framework/index.js';
+import { loadPoolsView } from '../../../src/cli/views/index.js';
 
-export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDecommissionStatus> {
+export default class AdminDecommissionStatus extends AdminCommand<typeof AdminDecommissionStatus> {
   static override hiddenAliases = ['admin:decom:status'];
   static override summary = 'Show the pools, or the progress of the decommission of one.';
   static override description = `For one pool, an mts server also lists the objects that could not be moved. ${EXIT_HELP}`;
@@ -15,13 +24,14 @@ export default class AdminDecommissionStatus extends PoolsCommand<typeof AdminDe
 
   async run(): Promise<void> {
     const [alias = '', name] = await this.given();
-    const view = await this.loadView();
+    const client = await poolsClient(this, alias);
+    const view = await loadPoolsView();
     if (name === undefined) {
-      const pools = await this.pools(alias, 'Unable to get the status of the pools.', (client) => client.list());
+      const pools = await client.list().catch(failWith('Unable to get the status of the pools.'));
       return this.say(pools, await view.poolsTable(pools));
     }
-    const pool = await this.pools(alias, 'Unable to get the status of the pool.', (client) => client.status(name));
-    const job = await this.job(alias, pool.jobId);
+    const pool = await client.status(name).catch(failWith('Unable to get the status of the pool.'));
+    const job = await poolJob(this, alias, pool.jobId);
     this.say({ ...pool, job }, await view.poolText(pool, job));
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, Failure, jobArguments } from '../../../src/cli/framework/index.js';
 
-export default class AdminJobsCancel extends JobsCommand<typeof AdminJobsCancel> {
+export default class AdminJobsCancel extends AdminCommand<typeof AdminJobsCancel> {
   static override summary = 'Cancel a background job.';
   static override description =
     'Finished work is not undone, and `admin jobs resume` continues the job. The scanner and drive rebuilds cannot ' +

@@ -1,6 +1,7 @@
-import { defaultAlias, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
+import { loadJobsView } from '../../../src/cli/views/index.js';
 
-export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
+export default class AdminJobsList extends AdminCommand<typeof AdminJobsList> {
   static override summary = 'List background jobs with their progress.';
   static override description =
     'Lists the scanner, drive rebuilds, and running and recent jobs such as decommission, rebalance and batch jobs. ' +
@@ -15,6 +16,6 @@ export default class AdminJobsList extends JobsCommand<typeof AdminJobsList> {
       throw new Failure('Unable to list the jobs.', error);
     });
     if (this.flags.json) for (const job of jobs) this.say({ status: 'success', ...job }, undefined);
-    else this.print(await (await this.loadView()).jobsTable(jobs));
+    else this.print(await (await loadJobsView()).jobsTable(jobs));
   }
 }

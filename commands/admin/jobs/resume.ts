@@ -1,6 +1,6 @@
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, Failure, jobArguments } from '../../../src/cli/framework/index.js';
 
-export default class AdminJobsResume extends JobsCommand<typeof AdminJobsResume> {
+export default class AdminJobsResume extends AdminCommand<typeof AdminJobsResume> {
   static override summary = 'Resume a canceled or failed background job.';
   static override description =
     'The job continues at its checkpoints; erasure sets with failed items are processed again. A job that was ' +

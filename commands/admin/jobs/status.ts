@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import type { JobDetails } from '../../../src/shared/client/index.js';
-import { EXIT_HELP, Failure, JobsCommand, jobArguments } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, Failure, jobArguments } from '../../../src/cli/framework/index.js';
+import { loadJobsView } from '../../../src/cli/views/index.js';
 
 const POLL_MS = 1000;
 
-export default class AdminJobsStatus extends JobsCommand<typeof AdminJobsStatus> {
+export default class AdminJobsStatus extends AdminCommand<typeof AdminJobsStatus> {
   static override summary = 'Show the progress and the failed items of a background job.';
   static override description = `Shows the job as a whole and by erasure set. Any node can report on any job. ${EXIT_HELP}`;
   static override args = jobArguments;
@@ -32,7 +33,7 @@ export default class AdminJobsStatus extends JobsCommand<typeof AdminJobsStatus>
       await sleep(POLL_MS, undefined, { signal: this.signal });
       job = await read();
     }
-    this.say({ status: 'success', ...job }, await (await this.loadView()).jobText(job));
+    this.say({ status: 'success', ...job }, await (await loadJobsView()).jobText(job));
     if (this.flags.wait && job.state !== 'completed') throw new Failure(`The job ended as ${job.state}.`);
   }
 }

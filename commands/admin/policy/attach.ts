@@ -4,10 +4,9 @@ import {
   EXIT_HELP,
   failWith,
   holderFlags,
-  policyChangeObject,
-  policyChangeText,
   policyHolder,
 } from '../../../src/cli/framework/index.js';
+import { policyChangeObject, policyChangeText } from '../../../src/cli/views/index.js';
 
 export default class AdminPolicyAttach extends AdminCommand<typeof AdminPolicyAttach> {
   static override summary = 'Attach policies to a user or group.';

@@ -4,10 +4,9 @@ import {
   EXIT_HELP,
   failWith,
   holderFlags,
-  policyChangeObject,
-  policyChangeText,
   policyHolder,
 } from '../../../src/cli/framework/index.js';
+import { policyChangeObject, policyChangeText } from '../../../src/cli/views/index.js';
 
 export default class AdminPolicyDetach extends AdminCommand<typeof AdminPolicyDetach> {
   static override summary = 'Detach policies from a user or group.';

@@ -1,12 +1,5 @@
-import {
-  AdminCommand,
-  defaultAlias,
-  entitiesText,
-  entityFlags,
-  EXIT_HELP,
-  failWith,
-  hasMappings,
-} from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, entityFlags, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
+import { entitiesText, hasMappings } from '../../../src/cli/views/index.js';
 
 export default class AdminPolicyEntities extends AdminCommand<typeof AdminPolicyEntities> {
   static override summary = 'List policy attachments for users and groups.';

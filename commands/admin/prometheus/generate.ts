@@ -3,12 +3,11 @@ import {
   AdminCommand,
   defaultAlias,
   EXIT_HELP,
-  scrapeObject,
-  scrapeYaml,
   metricArguments,
   metricFlags,
   chooseMetrics,
 } from '../../../src/cli/framework/index.js';
+import { scrapeObject, scrapeYaml } from '../../../src/cli/views/index.js';
 
 export default class AdminPrometheusGenerate extends AdminCommand<typeof AdminPrometheusGenerate> {
   static override summary = 'Generate a Prometheus scrape configuration.';

@@ -4,11 +4,11 @@ import {
   defaultAlias,
   EXIT_HELP,
   Failure,
-  metricsObject,
   metricArguments,
   metricFlags,
   chooseMetrics,
 } from '../../../src/cli/framework/index.js';
+import { metricsObject } from '../../../src/cli/views/index.js';
 
 export default class AdminPrometheusMetrics extends AdminCommand<typeof AdminPrometheusMetrics> {
   static override summary = "Print the server's Prometheus metrics.";

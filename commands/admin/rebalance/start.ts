@@ -1,6 +1,14 @@
-import { EXIT_HELP, PoolsCommand, dryRunFlag, argument } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  dryRunFlag,
+  EXIT_HELP,
+  failWith,
+  poolsClient,
+  sayMovePlan,
+} from '../../../src/cli/framework/index.js';
 
-export default class AdminRebalanceStart extends PoolsCommand<typeof AdminRebalanceStart> {
+export default class AdminRebalanceStart extends AdminCommand<typeof AdminRebalanceStart> {
   static override summary = 'Rebalance the pools: move objects until all have the same share of free space.';
   static override description = `Clients can keep reading and writing. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
@@ -12,9 +20,10 @@ export default class AdminRebalanceStart extends PoolsCommand<typeof AdminRebala
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
+    const client = await poolsClient(this, alias);
     if (this.flags['dry-run'])
-      return this.sayPlan(await this.pools(alias, 'Unable to plan the rebalance.', (client) => client.planRebalance()));
-    const id = await this.pools(alias, 'Unable to start the rebalance.', (client) => client.startRebalance());
+      return sayMovePlan(this, await client.planRebalance().catch(failWith('Unable to plan the rebalance.')));
+    const id = await client.startRebalance().catch(failWith('Unable to start the rebalance.'));
     this.say({ status: 'success', url: alias, id }, `Rebalance started for ${alias}`);
   }
 }

@@ -1,6 +1,14 @@
-import { defaultAlias, EXIT_HELP, PoolsCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  defaultAlias,
+  EXIT_HELP,
+  failWith,
+  poolJob,
+  poolsClient,
+} from '../../../src/cli/framework/index.js';
+import { loadPoolsView } from '../../../src/cli/views/index.js';
 
-export default class AdminRebalanceStatus extends PoolsCommand<typeof AdminRebalanceStatus> {
+export default class AdminRebalanceStatus extends AdminCommand<typeof AdminRebalanceStatus> {
   static override summary = 'Show the progress of the latest rebalance.';
   static override description = `An mts server also lists the objects that could not be moved. ${EXIT_HELP}`;
   static override args = { target: defaultAlias() };
@@ -10,8 +18,9 @@ export default class AdminRebalanceStatus extends PoolsCommand<typeof AdminRebal
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
-    const status = await this.pools(alias, 'Unable to get the rebalance status.', (client) => client.rebalanceStatus());
-    const job = await this.job(alias, status.jobId);
-    this.say({ ...status, job }, await (await this.loadView()).rebalanceText(status, job));
+    const client = await poolsClient(this, alias);
+    const status = await client.rebalanceStatus().catch(failWith('Unable to get the rebalance status.'));
+    const job = await poolJob(this, alias, status.jobId);
+    this.say({ ...status, job }, await (await loadPoolsView()).rebalanceText(status, job));
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, PoolsCommand, argument } from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, poolsClient } from '../../../src/cli/framework/index.js';
 
-export default class AdminRebalanceStop extends PoolsCommand<typeof AdminRebalanceStop> {
+export default class AdminRebalanceStop extends AdminCommand<typeof AdminRebalanceStop> {
   static override summary = 'Stop a running rebalance.';
   static override description = `Objects that were moved stay where they are. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
@@ -10,7 +10,8 @@ export default class AdminRebalanceStop extends PoolsCommand<typeof AdminRebalan
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
-    await this.pools(alias, 'Unable to stop the rebalance.', (client) => client.stopRebalance());
+    const client = await poolsClient(this, alias);
+    await client.stopRebalance().catch(failWith('Unable to stop the rebalance.'));
     this.say({ status: 'success', url: alias }, `Rebalance stopped for ${alias}`);
   }
 }

@@ -1,10 +1,17 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  EXIT_HELP,
+  failWith,
+  saySitesResult,
+  siteAdmin,
+} from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 import { loadJoin, type S3 } from '../../../src/shared/client/index.js';
 
-export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminReplicateAdd> {
+export default class AdminReplicateAdd extends AdminCommand<typeof AdminReplicateAdd> {
   static override summary = 'Set up site replication, or add sites to it.';
   static override description =
     'List all sites, the existing ones first. The sites reach each other at the URLs of these aliases, and take ' +
@@ -35,7 +42,7 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
   ];
 
   async run(): Promise<void> {
-    const clients = await Promise.all((await this.given(2)).map(async (alias) => (await this.site(alias)).s3));
+    const clients = await Promise.all((await this.given(2)).map(async (alias) => (await siteAdmin(this, alias)).s3));
     for (const { name, sessionToken, credentialProvider } of clients.map(({ alias }) => alias)) {
       if (sessionToken !== undefined)
         throw new UsageError(`The alias ${name} has temporary credentials.`, 'Use those of an administrator.');
@@ -87,7 +94,7 @@ export default class AdminReplicateAdd extends ReplicationCommand<typeof AdminRe
       plan: confirmed,
       isUnattended: yes,
     };
-    const result = { ...(await (await this.site(adder.name)).addSites(clients.map(siteAccess), options)), plan };
-    this.sayResult(result, result.success === true && !result.initialSyncErrorMessage);
+    const result = { ...(await (await siteAdmin(this, adder.name)).addSites(clients.map(siteAccess), options)), plan };
+    saySitesResult(this, result, result.success === true && !result.initialSyncErrorMessage);
   }
 }

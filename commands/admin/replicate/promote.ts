@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { shell, UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, needsYes, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, argument, EXIT_HELP, failWith, needsYes, siteAdmin } from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-export default class AdminReplicatePromote extends ReplicationCommand<typeof AdminReplicatePromote> {
+export default class AdminReplicatePromote extends AdminCommand<typeof AdminReplicatePromote> {
   static override summary = 'Make a site the primary of a site replication.';
   static override description =
     'The primary owns identities, buckets and bucket settings, and the other sites copy it. Without --force, nothing ' +
@@ -25,7 +25,7 @@ export default class AdminReplicatePromote extends ReplicationCommand<typeof Adm
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
-    const admin = await this.site(alias);
+    const admin = await siteAdmin(this, alias);
     const { force, json, 'dry-run': isDryRun } = this.flags;
     const failed = failWith('Unable to promote the site.');
     const planned = await admin.planPromotion().catch(failed);

@@ -1,14 +1,22 @@
 import { Flags } from '@oclif/core';
 import { plural, sanitize, UsageError } from '../../../src/shared/base/index.js';
 import { siteRemovalRefusal, type PeerReach } from '../../../src/shared/client/index.js';
-import { argument, EXIT_HELP, failWith, ReplicationCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  confirmByFlag,
+  EXIT_HELP,
+  failWith,
+  saySitesResult,
+  siteAdmin,
+} from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
 /** A lost site can delay the status, and must still be removable. */
 const STATUS_LIMIT_MS = 10_000;
 const SHOWN_COUNT = 5;
 
-export default class AdminReplicateRemove extends ReplicationCommand<typeof AdminReplicateRemove> {
+export default class AdminReplicateRemove extends AdminCommand<typeof AdminReplicateRemove> {
   static override summary = 'Remove sites from a site replication.';
   static override description =
     'A removed site keeps its buckets, objects and users. It does not have to be online. Changes that it has ' +
@@ -29,7 +37,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
     const { all, force } = this.flags;
     if (all === names.length > 0) throw new UsageError('Specify the names of the sites to remove, or --all.');
     confirmByFlag(force, 'Removing sites requires --force.');
-    const admin = await this.site(alias);
+    const admin = await siteAdmin(this, alias);
     if (!all) await this.#checkPeersOfMinio(await admin.peersOfMinio(this.signal), names);
     const status = await admin.sitesBacklog(AbortSignal.timeout(STATUS_LIMIT_MS)).catch(() => undefined);
     this.signal.throwIfAborted();
@@ -43,7 +51,7 @@ export default class AdminReplicateRemove extends ReplicationCommand<typeof Admi
         'Nothing was removed.',
       );
     const result = await admin.removeSites(names, all).catch(failWith('Unable to remove sites from replication.'));
-    this.sayResult(result, result.status.endsWith('successfully.'));
+    saySitesResult(this, result, result.status.endsWith('successfully.'));
   }
 
   /** An mts server makes this check itself. A lost site can stall MinIO's response, and must still be removable. */

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { defaultAlias, EXIT, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT, EXIT_HELP, failWith, siteAdmin } from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-export default class AdminReplicateStatus extends ReplicationCommand<typeof AdminReplicateStatus> {
+export default class AdminReplicateStatus extends AdminCommand<typeof AdminReplicateStatus> {
   static override summary = 'Compare the sites of a site replication.';
   static override description =
     'It lists the buckets, policies, users and groups that differ. mts also names the primary, the lag of each follower, ' +
@@ -44,7 +44,7 @@ export default class AdminReplicateStatus extends ReplicationCommand<typeof Admi
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
-    const admin = await this.site(alias);
+    const admin = await siteAdmin(this, alias);
     const { SITE_SECTIONS, sitesStatusText, uncomparedSites } = await loadReplicationView();
     const [one, ...others] = SITE_SECTIONS.filter(({ entity }) => this.flags[entity] !== undefined);
     const chosen = SITE_SECTIONS.filter(({ flag }) => this.flags[flag]);

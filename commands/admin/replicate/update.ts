@@ -1,9 +1,17 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
-import { argument, EXIT_HELP, failWith, parseBandwidth, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  EXIT_HELP,
+  failWith,
+  parseBandwidth,
+  saySitesResult,
+  siteAdmin,
+} from '../../../src/cli/framework/index.js';
 import { requireJoinable } from '../../../src/shared/client/index.js';
 
-export default class AdminReplicateUpdate extends ReplicationCommand<typeof AdminReplicateUpdate> {
+export default class AdminReplicateUpdate extends AdminCommand<typeof AdminReplicateUpdate> {
   static override summary = 'Change the endpoint or the settings of a site in a site replication.';
   static override description =
     'The endpoint changes on all sites. Mode and bandwidth apply to what ALIAS sends to that site. ' + EXIT_HELP;
@@ -45,9 +53,10 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
 
   async run(): Promise<void> {
     const [alias = ''] = await this.given();
-    const admin = await this.site(alias);
+    const admin = await siteAdmin(this, alias);
     if (this.flags['clear-saved'])
-      return this.sayResult(
+      return saySitesResult(
+        this,
         await admin.clearSavedChanges().catch(failWith('Unable to clear the saved changes.')),
         true,
       );
@@ -68,6 +77,6 @@ export default class AdminReplicateUpdate extends ReplicationCommand<typeof Admi
     const result = await admin
       .editSite({ deploymentID, endpoint, sync, defaultbandwidth }, enables === disables ? undefined : enables)
       .catch(failWith('Unable to update the site.'));
-    this.sayResult(result, result.success === true);
+    saySitesResult(this, result, result.success === true);
   }
 }

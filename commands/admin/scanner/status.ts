@@ -1,7 +1,8 @@
 import { Flags } from '@oclif/core';
-import { defaultAlias, EXIT_HELP, Failure, JobsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, Failure } from '../../../src/cli/framework/index.js';
+import { loadJobsView } from '../../../src/cli/views/index.js';
 
-export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerStatus> {
+export default class AdminScannerStatus extends AdminCommand<typeof AdminScannerStatus> {
   static override summary = "Show the scanner's activity.";
   static override description =
     'Shows the current scan cycle and the objects scanned by all nodes. On an mts server, `admin jobs status ALIAS ' +
@@ -23,7 +24,7 @@ export default class AdminScannerStatus extends JobsCommand<typeof AdminScannerS
     const [alias = ''] = await this.given();
     const { n: count, interval: intervalSeconds, nodes = '' } = this.flags;
     const client = await this.jobs(alias);
-    const { scannerText } = await this.loadView();
+    const { scannerText } = await loadJobsView();
     let seen = 0;
     try {
       for await (const sample of client.scanner({ count, intervalSeconds, nodes }, this.signal)) {

@@ -1,9 +1,16 @@
 import { Flags } from '@oclif/core';
 import { loadTop } from '../../../src/cli/operations/index.js';
-import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  defaultAlias,
+  EXIT_HELP,
+  failWith,
+  samplingMs,
+  sayRows,
+} from '../../../src/cli/framework/index.js';
 import { formatCallTime, formatSize } from '../../../src/cli/views/index.js';
 
-export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
+export default class AdminTopApi extends AdminCommand<typeof AdminTopApi> {
   static override summary = 'Show the top S3 API calls: counts, errors, latency and traffic.';
   static override description = `Traces the requests to all nodes for a while. For a live view, use the dashboard. ${EXIT_HELP}`;
   static override args = { target: defaultAlias(['duration']) };
@@ -14,9 +21,10 @@ export default class AdminTopApi extends RowsCommand<typeof AdminTopApi> {
 
   async run(): Promise<void> {
     const [target = ''] = await this.given();
-    const durationMs = this.durationMs(this.flags.duration);
+    const durationMs = samplingMs(this.flags.duration);
     const [{ admin }, { topApis }] = await Promise.all([this.target(target), loadTop()]);
-    await this.rows(
+    await sayRows(
+      this,
       await topApis(admin, durationMs, this.signal).catch(failWith('Unable to trace the requests.')),
       {
         API: ({ api }) => api,

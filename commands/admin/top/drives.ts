@@ -1,8 +1,8 @@
 import { loadTop } from '../../../src/cli/operations/index.js';
-import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith, sayRows } from '../../../src/cli/framework/index.js';
 import { formatCallTime } from '../../../src/cli/views/index.js';
 
-export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
+export default class AdminTopDrives extends AdminCommand<typeof AdminTopDrives> {
   static override summary = 'Show the top drives by time spent in calls during the last minute.';
   static override description = EXIT_HELP;
   static override args = { target: defaultAlias() };
@@ -13,7 +13,8 @@ export default class AdminTopDrives extends RowsCommand<typeof AdminTopDrives> {
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const [{ admin }, { topDrives }] = await Promise.all([this.target(target), loadTop()]);
-    await this.rows(
+    await sayRows(
+      this,
       topDrives(await admin.storageInfo(this.signal).catch(failWith('Unable to get the drive statistics.'))),
       {
         Drive: ({ endpoint }) => endpoint,

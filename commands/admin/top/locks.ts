@@ -1,8 +1,8 @@
 import { Flags } from '@oclif/core';
-import { defaultAlias, EXIT_HELP, failWith, RowsCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith, sayRows } from '../../../src/cli/framework/index.js';
 import { formatCallTime } from '../../../src/cli/views/index.js';
 
-export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
+export default class AdminTopLocks extends AdminCommand<typeof AdminTopLocks> {
   static override summary = 'Show the top locks: those that have been held longest.';
   static override description = `Background jobs hold a lock for as long as they run. MinIO lists locks only in a cluster of several nodes. ${EXIT_HELP}`;
   static override args = { target: defaultAlias(['count']) };
@@ -16,7 +16,8 @@ export default class AdminTopLocks extends RowsCommand<typeof AdminTopLocks> {
   async run(): Promise<void> {
     const [target = ''] = await this.given();
     const diagnostics = await this.diagnostics(target);
-    await this.rows(
+    await sayRows(
+      this,
       await diagnostics.locks(this.flags.count).catch(failWith('Unable to list the locks.')),
       {
         Held: ({ elapsed }) => formatCallTime(elapsed / 1e6),

@@ -1,6 +1,12 @@
-import { DeadLetterCommand, deadLetterArguments, defaultAlias, EXIT_HELP } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  deadLetterArguments,
+  defaultAlias,
+  EXIT_HELP,
+  listDeadLetters,
+} from '../../../src/cli/framework/index.js';
 
-export default class EventDeadLetterList extends DeadLetterCommand<typeof EventDeadLetterList> {
+export default class EventDeadLetterList extends AdminCommand<typeof EventDeadLetterList> {
   static override summary = 'List the dead letters of notification, audit and log targets.';
   static override description =
     'A dead letter is an event that its target rejected repeatedly. The list covers all nodes and starts with the ' +
@@ -12,6 +18,6 @@ export default class EventDeadLetterList extends DeadLetterCommand<typeof EventD
   ];
 
   run(): Promise<void> {
-    return this.list();
+    return listDeadLetters(this);
   }
 }

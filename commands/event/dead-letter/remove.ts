@@ -1,13 +1,14 @@
 import { Flags } from '@oclif/core';
 import {
-  DeadLetterCommand,
+  AdminCommand,
+  changeDeadLetters,
+  confirmByFlag,
   deadLetterArguments,
   deadLetterFlags,
   EXIT_HELP,
-  confirmByFlag,
 } from '../../../src/cli/framework/index.js';
 
-export default class EventDeadLetterRemove extends DeadLetterCommand<typeof EventDeadLetterRemove> {
+export default class EventDeadLetterRemove extends AdminCommand<typeof EventDeadLetterRemove> {
   static override summary = 'Permanently delete dead letters.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['event:dead-letter:rm'];
@@ -24,6 +25,6 @@ export default class EventDeadLetterRemove extends DeadLetterCommand<typeof Even
     const { all, force } = this.flags;
     if (all)
       confirmByFlag(force, '--all permanently deletes events that were not delivered.', 'Add --force to confirm.');
-    await this.change('remove', this.flags);
+    await changeDeadLetters(this, 'remove', this.flags);
   }
 }

@@ -1,11 +1,12 @@
 import {
-  DeadLetterCommand,
+  AdminCommand,
+  changeDeadLetters,
   deadLetterArguments,
   deadLetterFlags,
   EXIT_HELP,
 } from '../../../src/cli/framework/index.js';
 
-export default class EventDeadLetterReplay extends DeadLetterCommand<typeof EventDeadLetterReplay> {
+export default class EventDeadLetterReplay extends AdminCommand<typeof EventDeadLetterReplay> {
   static override summary = 'Send dead letters to their target again.';
   static override description =
     'The events move to the end of the queue, so they arrive after newer events of the same object. An event that is ' +
@@ -20,6 +21,6 @@ export default class EventDeadLetterReplay extends DeadLetterCommand<typeof Even
   ];
 
   run(): Promise<void> {
-    return this.change('replay', this.flags);
+    return changeDeadLetters(this, 'replay', this.flags);
   }
 }

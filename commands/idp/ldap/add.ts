@@ -1,6 +1,12 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  configureProvider,
+  EXIT_HELP,
+  providerFlags,
+  providerSettings,
+} from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapAdd extends ProviderCommand<typeof IdpLdapAdd> {
+export default class IdpLdapAdd extends AdminCommand<typeof IdpLdapAdd> {
   static override summary = 'Add an LDAP identity provider configuration.';
   static override description = EXIT_HELP;
   static override args = providerSettings.ldap;
@@ -14,6 +20,6 @@ export default class IdpLdapAdd extends ProviderCommand<typeof IdpLdapAdd> {
   ];
 
   async run(): Promise<void> {
-    await this.apply('ldap', 'add', this.flags.file);
+    await configureProvider(this, 'ldap', 'add', this.flags.file);
   }
 }

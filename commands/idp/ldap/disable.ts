@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, enableProvider, EXIT_HELP, providerArguments } from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapDisable extends ProviderCommand<typeof IdpLdapDisable> {
+export default class IdpLdapDisable extends AdminCommand<typeof IdpLdapDisable> {
   static override summary = 'Disable LDAP authentication and keep its configuration.';
   static override description = EXIT_HELP;
   static override args = providerArguments.ldap;
@@ -9,6 +9,6 @@ export default class IdpLdapDisable extends ProviderCommand<typeof IdpLdapDisabl
   ];
 
   async run(): Promise<void> {
-    await this.enable('ldap', false);
+    await enableProvider(this, 'ldap', false);
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, enableProvider, EXIT_HELP, providerArguments } from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapEnable extends ProviderCommand<typeof IdpLdapEnable> {
+export default class IdpLdapEnable extends AdminCommand<typeof IdpLdapEnable> {
   static override summary = 'Enable LDAP authentication.';
   static override description = EXIT_HELP;
   static override args = providerArguments.ldap;
@@ -9,6 +9,6 @@ export default class IdpLdapEnable extends ProviderCommand<typeof IdpLdapEnable>
   ];
 
   async run(): Promise<void> {
-    await this.enable('ldap', true);
+    await enableProvider(this, 'ldap', true);
   }
 }

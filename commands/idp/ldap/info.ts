@@ -1,6 +1,6 @@
-import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, showProvider } from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapInfo extends ProviderCommand<typeof IdpLdapInfo> {
+export default class IdpLdapInfo extends AdminCommand<typeof IdpLdapInfo> {
   static override summary = 'Show the LDAP configuration.';
   static override description = EXIT_HELP;
   static override args = { target: defaultAlias() };
@@ -9,6 +9,6 @@ export default class IdpLdapInfo extends ProviderCommand<typeof IdpLdapInfo> {
   ];
 
   async run(): Promise<void> {
-    await this.showProvider('ldap');
+    await showProvider(this, 'ldap');
   }
 }

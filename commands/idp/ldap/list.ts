@@ -1,6 +1,6 @@
-import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, listProviders } from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapList extends ProviderCommand<typeof IdpLdapList> {
+export default class IdpLdapList extends AdminCommand<typeof IdpLdapList> {
   static override summary = 'List LDAP configurations.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['idp:ldap:ls'];
@@ -10,6 +10,6 @@ export default class IdpLdapList extends ProviderCommand<typeof IdpLdapList> {
   ];
 
   async run(): Promise<void> {
-    await this.listProviders('ldap');
+    await listProviders(this, 'ldap');
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, providerArguments, removeProvider } from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapRemove extends ProviderCommand<typeof IdpLdapRemove> {
+export default class IdpLdapRemove extends AdminCommand<typeof IdpLdapRemove> {
   static override summary = 'Remove the LDAP configuration.';
   static override description = `LDAP users can no longer authenticate. For a reversible alternative, use \`idp ldap disable\`. ${EXIT_HELP}`;
   static override hiddenAliases = ['idp:ldap:rm'];
@@ -10,6 +10,6 @@ export default class IdpLdapRemove extends ProviderCommand<typeof IdpLdapRemove>
   ];
 
   async run(): Promise<void> {
-    await this.removeProvider('ldap');
+    await removeProvider(this, 'ldap');
   }
 }

@@ -1,6 +1,12 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  configureProvider,
+  EXIT_HELP,
+  providerFlags,
+  providerSettings,
+} from '../../../src/cli/framework/index.js';
 
-export default class IdpLdapUpdate extends ProviderCommand<typeof IdpLdapUpdate> {
+export default class IdpLdapUpdate extends AdminCommand<typeof IdpLdapUpdate> {
   static override summary = 'Update the LDAP configuration.';
   static override description = `Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = providerSettings.ldap;
@@ -10,6 +16,6 @@ export default class IdpLdapUpdate extends ProviderCommand<typeof IdpLdapUpdate>
   ];
 
   async run(): Promise<void> {
-    await this.apply('ldap', 'update', this.flags.file);
+    await configureProvider(this, 'ldap', 'update', this.flags.file);
   }
 }

@@ -1,6 +1,12 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  configureProvider,
+  EXIT_HELP,
+  providerFlags,
+  providerSettings,
+} from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidAdd extends ProviderCommand<typeof IdpOpenidAdd> {
+export default class IdpOpenidAdd extends AdminCommand<typeof IdpOpenidAdd> {
   static override summary = 'Add an OpenID identity provider configuration.';
   static override description = EXIT_HELP;
   static override args = providerSettings.openid;
@@ -14,6 +20,6 @@ export default class IdpOpenidAdd extends ProviderCommand<typeof IdpOpenidAdd> {
   ];
 
   async run(): Promise<void> {
-    await this.apply('openid', 'add', this.flags.file);
+    await configureProvider(this, 'openid', 'add', this.flags.file);
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, enableProvider, EXIT_HELP, providerArguments } from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidDisable extends ProviderCommand<typeof IdpOpenidDisable> {
+export default class IdpOpenidDisable extends AdminCommand<typeof IdpOpenidDisable> {
   static override summary = 'Disable an OpenID provider and keep its configuration.';
   static override description = EXIT_HELP;
   static override args = providerArguments.openid;
@@ -9,6 +9,6 @@ export default class IdpOpenidDisable extends ProviderCommand<typeof IdpOpenidDi
   ];
 
   async run(): Promise<void> {
-    await this.enable('openid', false);
+    await enableProvider(this, 'openid', false);
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, enableProvider, EXIT_HELP, providerArguments } from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidEnable extends ProviderCommand<typeof IdpOpenidEnable> {
+export default class IdpOpenidEnable extends AdminCommand<typeof IdpOpenidEnable> {
   static override summary = 'Enable an OpenID provider.';
   static override description = EXIT_HELP;
   static override args = providerArguments.openid;
@@ -9,6 +9,6 @@ export default class IdpOpenidEnable extends ProviderCommand<typeof IdpOpenidEna
   ];
 
   async run(): Promise<void> {
-    await this.enable('openid', true);
+    await enableProvider(this, 'openid', true);
   }
 }

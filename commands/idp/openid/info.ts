@@ -1,6 +1,12 @@
-import { defaultAlias, EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  defaultAlias,
+  EXIT_HELP,
+  providerArguments,
+  showProvider,
+} from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidInfo extends ProviderCommand<typeof IdpOpenidInfo> {
+export default class IdpOpenidInfo extends AdminCommand<typeof IdpOpenidInfo> {
   static override summary = 'Show the configuration of an OpenID provider.';
   static override description = EXIT_HELP;
   static override args = { ...providerArguments.openid, target: defaultAlias() };
@@ -9,6 +15,6 @@ export default class IdpOpenidInfo extends ProviderCommand<typeof IdpOpenidInfo>
   ];
 
   async run(): Promise<void> {
-    await this.showProvider('openid');
+    await showProvider(this, 'openid');
   }
 }

@@ -1,6 +1,6 @@
-import { defaultAlias, EXIT_HELP, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, listProviders } from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidList extends ProviderCommand<typeof IdpOpenidList> {
+export default class IdpOpenidList extends AdminCommand<typeof IdpOpenidList> {
   static override summary = 'List OpenID provider configurations.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['idp:openid:ls'];
@@ -10,6 +10,6 @@ export default class IdpOpenidList extends ProviderCommand<typeof IdpOpenidList>
   ];
 
   async run(): Promise<void> {
-    await this.listProviders('openid');
+    await listProviders(this, 'openid');
   }
 }

@@ -1,6 +1,6 @@
-import { EXIT_HELP, providerArguments, ProviderCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, EXIT_HELP, providerArguments, removeProvider } from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidRemove extends ProviderCommand<typeof IdpOpenidRemove> {
+export default class IdpOpenidRemove extends AdminCommand<typeof IdpOpenidRemove> {
   static override summary = 'Remove an OpenID provider configuration.';
   static override description =
     "The provider's users can no longer authenticate. For a reversible alternative, use `idp openid disable`. " +
@@ -12,6 +12,6 @@ export default class IdpOpenidRemove extends ProviderCommand<typeof IdpOpenidRem
   ];
 
   async run(): Promise<void> {
-    await this.removeProvider('openid');
+    await removeProvider(this, 'openid');
   }
 }

@@ -1,6 +1,12 @@
-import { EXIT_HELP, ProviderCommand, providerFlags, providerSettings } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  configureProvider,
+  EXIT_HELP,
+  providerFlags,
+  providerSettings,
+} from '../../../src/cli/framework/index.js';
 
-export default class IdpOpenidUpdate extends ProviderCommand<typeof IdpOpenidUpdate> {
+export default class IdpOpenidUpdate extends AdminCommand<typeof IdpOpenidUpdate> {
   static override summary = 'Update the configuration of an OpenID provider.';
   static override description = `Settings that you do not specify are unchanged. ${EXIT_HELP}`;
   static override args = providerSettings.openid;
@@ -13,6 +19,6 @@ export default class IdpOpenidUpdate extends ProviderCommand<typeof IdpOpenidUpd
   ];
 
   async run(): Promise<void> {
-    await this.apply('openid', 'update', this.flags.file);
+    await configureProvider(this, 'openid', 'update', this.flags.file);
   }
 }

@@ -1,16 +1,8 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
 import { loadLifecycle, type Lifecycle, type RemoteLocation } from '../../../src/cli/operations/index.js';
-import {
-  asBucket,
-  bucketArgument,
-  dueObject,
-  dueText,
-  EXIT_HELP,
-  failWith,
-  MtsCommand,
-  ruleTables,
-} from '../../../src/cli/framework/index.js';
+import { asBucket, bucketArgument, EXIT_HELP, failWith, MtsCommand } from '../../../src/cli/framework/index.js';
+import { dueObject, dueText, ruleTables } from '../../../src/cli/views/index.js';
 
 export default class IlmRuleList extends MtsCommand<typeof IlmRuleList> {
   static override summary = "List a bucket's lifecycle rules, or the versions that expire next.";

@@ -1,15 +1,18 @@
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../src/shared/base/index.js';
 import {
+  AdminCommand,
   argument,
   EXIT_HELP,
   failWith,
+  sayTierResult,
   tierArguments,
-  TierCommand,
   tierKeyFlags,
+  tierKeys,
+  tierName,
 } from '../../../src/cli/framework/index.js';
 
-export default class IlmTierAdd extends TierCommand<typeof IlmTierAdd> {
+export default class IlmTierAdd extends AdminCommand<typeof IlmTierAdd> {
   static override summary = 'Add a remote tier for lifecycle transitions.';
   static override description =
     'The server tests the tier by writing, reading and deleting an object. The name is converted to uppercase. ' +
@@ -35,7 +38,7 @@ export default class IlmTierAdd extends TierCommand<typeof IlmTierAdd> {
 
   async run(): Promise<void> {
     const [type = '', target = '', typed = ''] = await this.given();
-    const name = this.tierName(typed).toUpperCase();
+    const name = tierName(typed).toUpperCase();
     const { bucket, prefix, region, 'storage-class': storageClass, force } = this.flags;
     const { endpoint = type === 's3' ? 'https://s3.amazonaws.com' : '' } = this.flags;
     if (type !== 's3' && type !== 'minio')
@@ -45,14 +48,14 @@ export default class IlmTierAdd extends TierCommand<typeof IlmTierAdd> {
       );
     if (!bucket || !endpoint) throw new UsageError(`--${bucket ? 'endpoint' : 'bucket'} is required.`);
     if (storageClass !== undefined && type !== 's3') throw new UsageError('--storage-class requires the type s3.');
-    const [AccessKey, SecretKey] = await this.tierKeys(this.flags);
+    const [AccessKey, SecretKey] = await tierKeys(this.flags);
     const settings = { Endpoint: endpoint, AccessKey, SecretKey, Bucket: bucket, Prefix: prefix, Region: region };
     const section = type === 's3' ? { S3: { ...settings, StorageClass: storageClass } } : { MinIO: settings };
     const tiers = await this.tiers(target);
     await tiers
       .add({ Version: 'v1', Type: type, Name: name, ...section }, force)
       .catch(failWith('Unable to configure remote tier target.'));
-    this.done(name, `Added remote tier ${name} of type ${type}`, {
+    sayTierResult(this, name, `Added remote tier ${name} of type ${type}`, {
       tierType: type,
       tierEndpoint: endpoint,
       bucket,

@@ -1,6 +1,13 @@
-import { EXIT_HELP, failWith, tierArguments, TierCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  EXIT_HELP,
+  failWith,
+  sayTierResult,
+  tierArguments,
+  tierName,
+} from '../../../src/cli/framework/index.js';
 
-export default class IlmTierCheck extends TierCommand<typeof IlmTierCheck> {
+export default class IlmTierCheck extends AdminCommand<typeof IlmTierCheck> {
   static override summary = 'Check that the server can use a remote tier.';
   static override description = `The server writes, reads and deletes a small object on the tier. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:tier:verify'];
@@ -12,7 +19,7 @@ export default class IlmTierCheck extends TierCommand<typeof IlmTierCheck> {
   async run(): Promise<void> {
     const [target = '', name = ''] = await this.given();
     const tiers = await this.tiers(target);
-    await tiers.check(this.tierName(name)).catch(failWith('Unable to verify the remote tier.'));
-    this.done(name, `Remote tier connectivity check for ${name} was successful`);
+    await tiers.check(tierName(name)).catch(failWith('Unable to verify the remote tier.'));
+    sayTierResult(this, name, `Remote tier connectivity check for ${name} was successful`);
   }
 }

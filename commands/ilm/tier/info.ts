@@ -1,8 +1,15 @@
 import { sanitize } from '../../../src/shared/base/index.js';
-import { argument, defaultAlias, EXIT_HELP, Failure, failWith, TierCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  argument,
+  defaultAlias,
+  EXIT_HELP,
+  Failure,
+  failWith,
+} from '../../../src/cli/framework/index.js';
 import { formatSize, renderTable } from '../../../src/cli/views/index.js';
 
-export default class IlmTierInfo extends TierCommand<typeof IlmTierInfo> {
+export default class IlmTierInfo extends AdminCommand<typeof IlmTierInfo> {
   static override summary = 'Show how much data each tier holds.';
   static override description = `The usage is that of the last scan cycle. STANDARD is the data on the drives. ${EXIT_HELP}`;
   static override args = { target: defaultAlias(), name: argument('tier name; omit for all tiers', 'optional') };

@@ -1,10 +1,10 @@
 import { sanitize } from '../../../src/shared/base/index.js';
-import { defaultAlias, EXIT_HELP, failWith, TierCommand } from '../../../src/cli/framework/index.js';
+import { AdminCommand, defaultAlias, EXIT_HELP, failWith } from '../../../src/cli/framework/index.js';
 import { renderTable } from '../../../src/cli/views/index.js';
 
 const SECTIONS = { s3: 'S3', minio: 'MinIO', azure: 'Azure', gcs: 'GCS' } as const;
 
-export default class IlmTierList extends TierCommand<typeof IlmTierList> {
+export default class IlmTierList extends AdminCommand<typeof IlmTierList> {
   static override summary = 'List the remote tiers.';
   static override description = `Secret keys are not shown. ${EXIT_HELP}`;
   static override aliases = ['ilm:tier:ls'];

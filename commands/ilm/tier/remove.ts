@@ -1,7 +1,15 @@
 import { Flags } from '@oclif/core';
-import { EXIT_HELP, failWith, tierArguments, TierCommand, confirmByFlag } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  confirmByFlag,
+  EXIT_HELP,
+  failWith,
+  sayTierResult,
+  tierArguments,
+  tierName,
+} from '../../../src/cli/framework/index.js';
 
-export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
+export default class IlmTierRemove extends AdminCommand<typeof IlmTierRemove> {
   static override summary = 'Remove an empty remote tier.';
   static override description = `To empty a tier, use \`ilm tier recall\`. ${EXIT_HELP}`;
   static override aliases = ['ilm:tier:rm'];
@@ -20,7 +28,7 @@ export default class IlmTierRemove extends TierCommand<typeof IlmTierRemove> {
     if (force)
       confirmByFlag(dangerous, '--force makes the objects on the tier unreadable.', 'To confirm, add --dangerous.');
     const tiers = await this.tiers(target);
-    await tiers.remove(this.tierName(name), force).catch(failWith('Unable to remove the remote tier.'));
-    this.done(name, `Removed remote tier ${name}`);
+    await tiers.remove(tierName(name), force).catch(failWith('Unable to remove the remote tier.'));
+    sayTierResult(this, name, `Removed remote tier ${name}`);
   }
 }

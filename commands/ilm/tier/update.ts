@@ -1,6 +1,15 @@
-import { EXIT_HELP, failWith, tierArguments, TierCommand, tierKeyFlags } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  EXIT_HELP,
+  failWith,
+  sayTierResult,
+  tierArguments,
+  tierKeyFlags,
+  tierKeys,
+  tierName,
+} from '../../../src/cli/framework/index.js';
 
-export default class IlmTierUpdate extends TierCommand<typeof IlmTierUpdate> {
+export default class IlmTierUpdate extends AdminCommand<typeof IlmTierUpdate> {
   static override summary = 'Change the credentials of a remote tier.';
   static override description = `The server tests the new credentials before it stores them. ${EXIT_HELP}`;
   static override hiddenAliases = ['ilm:tier:edit'];
@@ -15,9 +24,9 @@ export default class IlmTierUpdate extends TierCommand<typeof IlmTierUpdate> {
 
   async run(): Promise<void> {
     const [target = '', name = ''] = await this.given();
-    const keys = await this.tierKeys(this.flags);
+    const keys = await tierKeys(this.flags);
     const tiers = await this.tiers(target);
-    await tiers.setKeys(this.tierName(name), ...keys).catch(failWith('Unable to update the remote tier.'));
-    this.done(name, `Updated remote tier ${name}`);
+    await tiers.setKeys(tierName(name), ...keys).catch(failWith('Unable to update the remote tier.'));
+    sayTierResult(this, name, `Updated remote tier ${name}`);
   }
 }

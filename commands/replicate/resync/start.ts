@@ -1,9 +1,15 @@
 import { Flags } from '@oclif/core';
 import { parseDurationMs, UsageError } from '../../../src/shared/base/index.js';
 import { loadReplicationRules } from '../../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  replicatedBucket,
+} from '../../../src/cli/framework/index.js';
 
-export default class ReplicateResyncStart extends ReplicationCommand<typeof ReplicateResyncStart> {
+export default class ReplicateResyncStart extends AdminCommand<typeof ReplicateResyncStart> {
   static override summary = 'Replicate all versions of a bucket to a target again.';
   static override description =
     'Use it after the target has lost data. The rule must replicate existing objects. A bucket with one target' +
@@ -23,7 +29,7 @@ export default class ReplicateResyncStart extends ReplicationCommand<typeof Repl
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url, false, 'target');
+    const { admin, bucket } = await replicatedBucket(this, url, false, 'target');
     const { 'older-than': olderThan, 'remote-bucket': given } = this.flags;
     const olderThanMs = olderThan === undefined ? undefined : parseDurationMs(olderThan);
     if (olderThan !== undefined && !olderThanMs)

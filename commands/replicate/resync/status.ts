@@ -1,9 +1,15 @@
 import { Flags } from '@oclif/core';
 import { loadReplicationRules } from '../../../src/cli/operations/index.js';
-import { bucketArgument, EXIT_HELP, failWith, ReplicationCommand } from '../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  bucketArgument,
+  EXIT_HELP,
+  failWith,
+  replicatedBucket,
+} from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-export default class ReplicateResyncStatus extends ReplicationCommand<typeof ReplicateResyncStatus> {
+export default class ReplicateResyncStatus extends AdminCommand<typeof ReplicateResyncStatus> {
   static override summary = 'Show the progress of a bucket replication resync.';
   static override description = EXIT_HELP;
   static override hiddenAliases = ['replicate:reset:status'];
@@ -20,7 +26,7 @@ export default class ReplicateResyncStatus extends ReplicationCommand<typeof Rep
 
   async run(): Promise<void> {
     const [url = ''] = await this.given();
-    const { admin, bucket } = await this.replicatedBucket(url);
+    const { admin, bucket } = await replicatedBucket(this, url);
     const arn = this.flags['remote-bucket'];
     if (arn !== undefined) await (await loadReplicationRules()).chosenArn(admin.s3, bucket, arn);
     const { resyncText } = await loadReplicationView();

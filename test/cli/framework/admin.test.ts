@@ -13,12 +13,13 @@ import {
 } from '../../../src/cli/views/admin/heal.js';
 import { backgroundHealText } from '../../../src/cli/views/admin/heal-status.js';
 import { clusterState } from '../../../src/shared/health/status/cluster-state.js';
-import { chooseMetrics, scrapeYaml } from '../../../src/cli/framework/admin/prometheus.js';
+import { chooseMetrics } from '../../../src/cli/framework/admin/prometheus.js';
 import { logText } from '../../../src/cli/views/admin/server-log.js';
 import { formatCallTime, formatRemaining, formatRoughDuration } from '../../../src/cli/views/output/short-time.js';
 import { loadPalette } from '../../../src/cli/views/output/terminal.js';
 import { traceObject, traceText, traceVerboseText } from '../../../src/cli/views/admin/trace.js';
 import { cluster, NOW_MS } from '../../support/doubles/admin-responses.js';
+import { scrapeYaml } from '../../../src/cli/views/admin/prometheus.js';
 
 const paint = await loadPalette(false);
 

@@ -12,10 +12,11 @@ import {
   importedBucketsText,
   importText,
 } from '../../../src/cli/views/identities/imported.js';
-import { providerText } from '../../../src/cli/framework/identities/provider-command.js';
 import { formatFromNow } from '../../../src/cli/views/output/short-time.js';
-import { entitiesText, policyHolder } from '../../../src/cli/framework/identities/policies.js';
+import { policyHolder } from '../../../src/cli/framework/identities/policies.js';
 import { userLine, userObject } from '../../../src/cli/views/identities/users.js';
+import { providerText } from '../../../src/cli/views/identities/providers.js';
+import { entitiesText } from '../../../src/cli/views/identities/policies.js';
 
 const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 const key = { parentUser: 'alice', accountStatus: 'on', impliedPolicy: true, policy: '' } as const;

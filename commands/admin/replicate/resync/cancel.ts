@@ -1,13 +1,15 @@
 import {
+  AdminCommand,
   EXIT,
   EXIT_HELP,
   failWith,
-  ReplicationCommand,
+  peerSite,
+  siteAdmin,
   siteResyncArguments,
 } from '../../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
-export default class AdminReplicateResyncCancel extends ReplicationCommand<typeof AdminReplicateResyncCancel> {
+export default class AdminReplicateResyncCancel extends AdminCommand<typeof AdminReplicateResyncCancel> {
   static override summary = 'Cancel a site replication resync.';
   static override description = EXIT_HELP;
   static override args = siteResyncArguments;
@@ -20,8 +22,8 @@ export default class AdminReplicateResyncCancel extends ReplicationCommand<typeo
 
   async run(): Promise<void> {
     const [source = '', target = ''] = await this.given();
-    const admin = await this.site(source);
-    const peer = await this.peer(admin, target);
+    const admin = await siteAdmin(this, source);
+    const peer = await peerSite(this, admin, target);
     const { siteResyncText } = await loadReplicationView();
     const result = await admin.resyncSite('cancel', peer).catch(failWith('Unable to cancel the site resync.'));
     this.say(result, siteResyncText('canceled', result));

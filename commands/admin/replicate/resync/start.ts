@@ -1,13 +1,15 @@
 import {
+  AdminCommand,
   EXIT,
   EXIT_HELP,
   failWith,
-  ReplicationCommand,
+  peerSite,
+  siteAdmin,
   siteResyncArguments,
 } from '../../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
-export default class AdminReplicateResyncStart extends ReplicationCommand<typeof AdminReplicateResyncStart> {
+export default class AdminReplicateResyncStart extends AdminCommand<typeof AdminReplicateResyncStart> {
   static override summary = 'Replicate all objects of a site to another site again.';
   static override description = `Use it after the other site has lost data. ${EXIT_HELP}`;
   static override args = siteResyncArguments;
@@ -20,8 +22,8 @@ export default class AdminReplicateResyncStart extends ReplicationCommand<typeof
 
   async run(): Promise<void> {
     const [source = '', target = ''] = await this.given();
-    const admin = await this.site(source);
-    const peer = await this.peer(admin, target);
+    const admin = await siteAdmin(this, source);
+    const peer = await peerSite(this, admin, target);
     const { siteResyncText } = await loadReplicationView();
     const result = await admin.resyncSite('start', peer).catch(failWith('Unable to start the site resync.'));
     this.say(result, siteResyncText('started', result));

@@ -1,7 +1,14 @@
-import { EXIT_HELP, failWith, ReplicationCommand, siteResyncArguments } from '../../../../src/cli/framework/index.js';
+import {
+  AdminCommand,
+  EXIT_HELP,
+  failWith,
+  peerSite,
+  siteAdmin,
+  siteResyncArguments,
+} from '../../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../../src/cli/views/index.js';
 
-export default class AdminReplicateResyncStatus extends ReplicationCommand<typeof AdminReplicateResyncStatus> {
+export default class AdminReplicateResyncStatus extends AdminCommand<typeof AdminReplicateResyncStatus> {
   static override summary = 'Show the progress of a site replication resync.';
   static override description = EXIT_HELP;
   static override args = siteResyncArguments;
@@ -14,8 +21,8 @@ export default class AdminReplicateResyncStatus extends ReplicationCommand<typeo
 
   async run(): Promise<void> {
     const [source = '', target = ''] = await this.given();
-    const admin = await this.site(source);
-    const peer = await this.peer(admin, target);
+    const admin = await siteAdmin(this, source);
+    const peer = await peerSite(this, admin, target);
     const { siteResyncProgressText } = await loadReplicationView();
     const siteResync = await admin.siteResync(peer).catch(failWith('Unable to get the site resync status.'));
     this.say({ status: 'success', aggregated: { siteResync } }, siteResyncProgressText(siteResync));

@@ -3,11 +3,10 @@ import {
   argument,
   EXIT_HELP,
   failWith,
-  revokedObject,
-  revokedText,
   revokedType,
   revokeFlags,
 } from '../../../../src/cli/framework/index.js';
+import { revokedObject, revokedText } from '../../../../src/cli/views/index.js';
 
 export default class IdpLdapAccesskeyStsRevoke extends AdminCommand<typeof IdpLdapAccesskeyStsRevoke> {
   static override summary = "Revoke an LDAP user's temporary (STS) credentials.";

@@ -3,14 +3,20 @@ import type { Command } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import {
   loadAdmin,
+  loadBatchCalls,
   loadConfiguration,
   loadIdentities,
+  loadTiers,
   type Admin,
+  type BatchCalls,
   type Configuration,
+  type Diagnostics,
   type Identities,
+  type JobsClient,
   type PeerWait,
   type S3,
   type ServerInfo,
+  type TierCalls,
 } from '../../../shared/client/index.js';
 import { loadFailover, loadKnownNodes, type LocationUse, type RemoteLocation } from '../../operations/index.js';
 import { MtsCommand } from '../command/command.js';
@@ -30,15 +36,15 @@ interface RevokingOptions {
   readonly isDisabling?: boolean;
 }
 
-export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<T> {
-  protected readonly noteDisabled = (target: string): void =>
+export abstract class AdminCommand<T extends typeof Command = typeof Command> extends MtsCommand<T> {
+  readonly noteDisabled = (target: string): void =>
     this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
 
   /** False for a report on the alias's own node, which no other node can give. */
   protected readonly failsOver: boolean = true;
 
   /** A report on a whole server also chooses its node. With a bucket after the alias, `admin heal` is no report. */
-  protected override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
+  override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const given = await super.given(...limits);
     const [first = '', ...more] = given;
     if (this.isReport && this.failsOver && more.length === 0) await this.chooseNode(first.replace(/\/$/, ''));
@@ -64,7 +70,7 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
   }
 
   /** The server of `ALIAS[/BUCKET/PREFIX]`. Throws a Failure for an unknown alias. */
-  protected async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
+  async target(text: string, use: LocationUse = 'look'): Promise<AdminTarget> {
     const { s3, alias, bucket, key } = this.server(text, use);
     const { Admin: AdminClient } = await loadAdmin();
     const { aliases } = this.session;
@@ -77,7 +83,7 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
   }
 
   /** The IAM client for that server. */
-  protected async identities(text: string): Promise<Identities> {
+  async identities(text: string): Promise<Identities> {
     const { s3 } = this.server(text);
     const { Identities: IdentitiesClient } = await loadIdentities();
     return new IdentitiesClient(s3);
@@ -102,10 +108,30 @@ export abstract class AdminCommand<T extends typeof Command> extends MtsCommand<
   }
 
   /** The configuration client for that server. */
-  protected async configuration(text: string): Promise<Configuration> {
+  async configuration(text: string): Promise<Configuration> {
     const { s3 } = this.server(text);
     const { Configuration: ConfigurationClient } = await loadConfiguration();
     return new ConfigurationClient(s3);
+  }
+
+  protected async batch(target: string): Promise<BatchCalls> {
+    const { BatchCalls: Calls } = await loadBatchCalls();
+    return new Calls(this.server(target).s3);
+  }
+
+  async jobs(alias: string): Promise<JobsClient> {
+    const { admin } = await this.target(alias);
+    return new (await loadAdmin()).JobsClient(admin.s3);
+  }
+
+  protected async tiers(target: string): Promise<TierCalls> {
+    const { TierCalls: Calls } = await loadTiers();
+    return new Calls(this.server(target).s3);
+  }
+
+  protected async diagnostics(target: string): Promise<Diagnostics> {
+    const [{ admin }, { Diagnostics: Client }] = await Promise.all([this.target(target), loadAdmin()]);
+    return new Client(admin.s3, this.signal);
   }
 
   /** The client for `ALIAS`. Refuses a bucket after it, which would suggest that the command is limited to it. */

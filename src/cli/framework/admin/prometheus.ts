@@ -1,9 +1,9 @@
-/** What `admin prometheus` prints: a scrape configuration, and metrics as JSON. */
+/** The arguments and flags of `admin prometheus`. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
-import { metricsPath, type MetricKind, type MetricsEndpoint } from '../../../shared/client/index.js';
-import type { MetricFamily } from '../../operations/index.js';
+import type { MetricKind } from '../../../shared/client/index.js';
 import { argument } from '../command/positionals.js';
+import type { MetricsChoice } from '../../views/index.js';
 
 const V2_TYPES: readonly MetricKind[] = ['cluster', 'node', 'bucket', 'resource'];
 const V3_TYPES = 'api audit cluster debug ilm logger notification replication scanner system'.split(' ');
@@ -22,11 +22,6 @@ export const metricFlags = {
   'api-version': Flags.string({ options: ['v2', 'v3'], default: 'v2', description: 'metrics API version' }),
   bucket: Flags.string({ description: 'limit the v3 types api and replication to this bucket' }),
 };
-
-interface MetricsChoice {
-  readonly endpoint: MetricsEndpoint;
-  readonly job: string;
-}
 
 /** Throws a UsageError. */
 export function chooseMetrics(
@@ -48,43 +43,4 @@ export function chooseMetrics(
     endpoint: { v3: bucket === undefined ? `/${type}` : `/bucket/${type}/${bucket}` },
     job: `minio-job-${type}`,
   };
-}
-
-interface ScrapeFacts extends MetricsChoice {
-  readonly url: URL;
-  /** undefined for public metrics. */
-  readonly token: string | undefined;
-}
-
-/** A piece of prometheus.yml. */
-export function scrapeYaml({ endpoint, job, url, token }: ScrapeFacts): string {
-  return [
-    'scrape_configs:',
-    `- job_name: ${job}`,
-    ...(token === undefined ? [] : [`  bearer_token: ${token}`]),
-    `  metrics_path: ${metricsPath(endpoint)}`,
-    `  scheme: ${url.protocol.slice(0, -1)}`,
-    '  static_configs:',
-    `  - targets: ['${url.host}']`,
-  ].join('\n');
-}
-
-export function scrapeObject({ endpoint, job, url, token }: ScrapeFacts): object {
-  return {
-    jobName: job,
-    ...(token !== undefined && { bearerToken: token }),
-    metricsPath: metricsPath(endpoint),
-    scheme: url.protocol.slice(0, -1),
-    staticConfigs: [{ targets: [url.host] }],
-  };
-}
-
-/** mc's array of metric families; values are strings. */
-export function metricsObject(families: Iterable<MetricFamily>): object[] {
-  return [...families].map(({ name, help, type, samples }) => ({
-    name,
-    help,
-    type: type.toUpperCase(),
-    metrics: samples.map(({ labels, value }) => ({ labels, value: String(value) })),
-  }));
 }

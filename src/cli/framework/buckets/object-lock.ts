@@ -1,5 +1,5 @@
-/** Version selection and output for the retention and legal hold commands. */
-import { Flags, type Command } from '@oclif/core';
+/** Version selection for the retention and legal hold commands. */
+import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import {
   loadObjectLock,
@@ -9,11 +9,12 @@ import {
   type RemoteLocation,
 } from '../../operations/index.js';
 import { reportInOrder, type Report } from '../objects/in-order.js';
-import { ObjectCommand } from '../objects/object-command.js';
+import type { ObjectCommand } from '../objects/object-command.js';
 import { filterFlags, walkFlags } from '../objects/object-flags.js';
 import { asBucket } from './anonymous.js';
 import { argument } from '../command/positionals.js';
 import type { FlagValues } from '../command/command.js';
+import { nameOf } from '../../views/index.js';
 
 export const versionFlags = {
   ...walkFlags,
@@ -31,49 +32,6 @@ export const objectArgument = argument('ALIAS/BUCKET/OBJECT');
 
 export type VersionFlags = FlagValues<typeof versionFlags>;
 
-export abstract class LockCommand<T extends typeof Command> extends ObjectCommand<T> {
-  /** Runs `work` for each selected version. Reports failures and continues. */
-  protected async forEachVersion(
-    named: Location,
-    flags: VersionFlags,
-    failure: string,
-    work: (location: RemoteLocation, version: NamedVersion) => Promise<Report>,
-  ): Promise<void> {
-    const location = asBucket(named);
-    const { recursive: isRecursive, versions: withVersions, rewind } = flags;
-    const versionId = flags['version-id'];
-    if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
-      throw new UsageError('--version-id cannot be combined with --versions, --recursive or --rewind.');
-    if (location.key === '' && !isRecursive)
-      throw new UsageError(
-        `\`${location.text}\` is a bucket.`,
-        'Specify an object, or add --recursive for all objects in the bucket.',
-      );
-    const { getObjectLock, selectedVersions } = await loadObjectLock();
-    if ((await getObjectLock(location.s3, location.bucket)) === undefined)
-      throw new UsageError(
-        `The bucket \`${location.alias}/${location.bucket}\` does not support locking.`,
-        'Create a bucket with object lock: `mts mb --with-lock`.',
-      );
-    const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
-    const filter = await this.recursiveFilter();
-    let count = 0;
-    const request = async (version: NamedVersion): Promise<Report> => {
-      count++;
-      try {
-        if (this.isDryRun && !isRecursive) await location.s3.head(location.bucket, version.key, version);
-        return await work(location, version);
-      } catch (error) {
-        this.signal.throwIfAborted();
-        return () => this.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
-      }
-    };
-    const choice = { isRecursive, withVersions, versionId, rewindTo, filter, signal: this.signal };
-    await reportInOrder(selectedVersions(location, choice), request, () => this.outputReady());
-    if (count === 0 && filter === undefined) this.itemFailed(`Object \`${location.text}\` does not exist.`);
-  }
-}
-
 /** Throws a UsageError if version flags are combined with `--default`, which applies to a bucket. */
 export function refuseVersionFlags(flags: VersionFlags): void {
   const { recursive, versions, rewind, 'version-id': versionId } = flags;
@@ -85,14 +43,44 @@ export function refuseVersionFlags(flags: VersionFlags): void {
     );
 }
 
-export const nameOf = ({ alias, bucket }: RemoteLocation, { key }: NamedVersion): string => `${alias}/${bucket}/${key}`;
-
-/** ` (version-id=...)` if there is a version ID. */
-export const versionNote = ({ versionId }: NamedVersion): string =>
-  versionId === undefined ? '' : ` (version-id=${versionId})`;
-
-/** Centers text in `width` characters; an odd space goes on the left. */
-export function centered(text: string, width: number): string {
-  const padding = Math.max(0, width - text.length) / 2;
-  return ' '.repeat(Math.ceil(padding)) + text + ' '.repeat(Math.floor(padding));
+/** Runs `work` for each selected version. Reports failures and continues. */
+export async function forEachVersion(
+  command: ObjectCommand,
+  named: Location,
+  flags: VersionFlags,
+  failure: string,
+  work: (location: RemoteLocation, version: NamedVersion) => Promise<Report>,
+): Promise<void> {
+  const location = asBucket(named);
+  const { recursive: isRecursive, versions: withVersions, rewind } = flags;
+  const versionId = flags['version-id'];
+  if (versionId !== undefined && (isRecursive || withVersions || rewind !== undefined))
+    throw new UsageError('--version-id cannot be combined with --versions, --recursive or --rewind.');
+  if (location.key === '' && !isRecursive)
+    throw new UsageError(
+      `\`${location.text}\` is a bucket.`,
+      'Specify an object, or add --recursive for all objects in the bucket.',
+    );
+  const { getObjectLock, selectedVersions } = await loadObjectLock();
+  if ((await getObjectLock(location.s3, location.bucket)) === undefined)
+    throw new UsageError(
+      `The bucket \`${location.alias}/${location.bucket}\` does not support locking.`,
+      'Create a bucket with object lock: `mts mb --with-lock`.',
+    );
+  const rewindTo = rewind === undefined ? undefined : parseRewind(rewind, Date.now());
+  const filter = await command.recursiveFilter();
+  let count = 0;
+  const request = async (version: NamedVersion): Promise<Report> => {
+    count++;
+    try {
+      if (command.isDryRun && !isRecursive) await location.s3.head(location.bucket, version.key, version);
+      return await work(location, version);
+    } catch (error) {
+      command.signal.throwIfAborted();
+      return () => command.itemFailed(`${failure} \`${nameOf(location, version)}\`.`, error);
+    }
+  };
+  const choice = { isRecursive, withVersions, versionId, rewindTo, filter, signal: command.signal };
+  await reportInOrder(selectedVersions(location, choice), request, () => command.outputReady());
+  if (count === 0 && filter === undefined) command.itemFailed(`Object \`${location.text}\` does not exist.`);
 }

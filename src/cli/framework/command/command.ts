@@ -27,18 +27,18 @@ type FlagsOf<T extends typeof Command> = Interfaces.InferredFlags<typeof globalF
 /** The parsed values of a set of flags. */
 export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.InferredFlags<T>, 'json'>;
 
-export abstract class MtsCommand<T extends typeof Command> extends Command {
+export abstract class MtsCommand<T extends typeof Command = typeof Command> extends Command {
   /**
    * Abstract subclasses must have no static fields. If a command's parent has any, oclif copies inherited fields only up
    * to the first class without one, and the help loses these flags.
    */
   static override baseFlags = globalFlags;
 
-  protected flags!: FlagsOf<T>;
+  flags!: FlagsOf<T>;
   /** Describes standard output. */
   protected terminal!: Terminal;
   protected paint!: Palette;
-  protected session!: Session;
+  session!: Session;
   readonly #output = new Output();
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
@@ -48,7 +48,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
   /** Aborted by Ctrl-C and SIGTERM. */
-  protected get signal(): AbortSignal {
+  get signal(): AbortSignal {
     return this.#interrupt.signal;
   }
 
@@ -94,7 +94,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** The command as typed: `alias set`. */
-  protected get words(): string {
+  get words(): string {
     return (this.id ?? '').replaceAll(':', ' ');
   }
 
@@ -102,7 +102,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
    * Returns the arguments, with the default alias where the command declares one. Throws a UsageError if their number is
    * outside the limits, by default those of `args`.
    */
-  protected async given(...limits: [least?: number, most?: number]): Promise<string[]> {
+  async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
     const count = this.#arguments.length;
     if (count >= least && count <= most) return this.#arguments;
@@ -128,7 +128,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Like `given`, for commands that would treat an empty argument as an omitted one and apply to something else. */
-  protected async givenNonEmpty(...limits: [least?: number, most?: number]): Promise<string[]> {
+  async givenNonEmpty(...limits: [least?: number, most?: number]): Promise<string[]> {
     const given = await this.given(...limits);
     if (given.includes('')) throw new UsageError('An argument is empty.', 'Check for an unset shell variable.');
     return given;
@@ -139,7 +139,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
     return this.#givenFlags.some(({ flag }) => flag === name);
   }
 
-  protected get commandLine(): CommandLine {
+  get commandLine(): CommandLine {
     const values: Readonly<Record<string, unknown>> = this.flags;
     const flags = this.#givenFlags.map(({ flag: name, input }) => {
       const value = values[name];
@@ -149,23 +149,23 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Resolves a path argument, for every command. `use` determines which likely mistakes are rejected. */
-  protected location(text: string, use: LocationUse = 'look', isDangerous = false): Location {
+  location(text: string, use: LocationUse = 'look', isDangerous = false): Location {
     return this.session.location(text, use, isDangerous);
   }
 
   /** One result: the object with --json, else the line (none when undefined). */
-  protected say(object: object, line: string | undefined): void {
+  say(object: object, line: string | undefined): void {
     if (this.flags.json) this.document(object);
     else if (line !== undefined) this.#output.line(line);
   }
 
   /** Prints a result that is always JSON: indented on a terminal, otherwise on one line. */
-  protected document(value: object): void {
+  document(value: object): void {
     this.#output.line(JSON.stringify(value, undefined, this.terminal.isTty ? ' ' : undefined));
   }
 
   /** A line of a result that has no JSON form of its own. */
-  protected print(line: string): void {
+  print(line: string): void {
     this.#output.line(line);
   }
 
@@ -173,7 +173,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
    * Says on a terminal that the result is empty, if the command has neither printed nor failed. A pipe gets nothing,
    * because scripts count its lines. Returns true if it printed.
    */
-  protected sayIfEmpty(text: string): boolean {
+  sayIfEmpty(text: string): boolean {
     const isSaid = this.terminal.isTty && !this.flags.json && this.lineCount === 0 && !process.exitCode;
     // The sentence is no result, so it bypasses the count of lines.
     if (isSaid) process.stdout.write(`${text}\n`);
@@ -181,7 +181,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Like `say`, on standard error, for information that is not a result. */
-  protected note(object: object, text: string): void {
+  note(object: object, text: string): void {
     this.#output.flush();
     process.stderr.write(`${forStandardError(this.flags.json ? JSON.stringify(object) : text)}\n`);
   }
@@ -199,7 +199,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** To be awaited in long loops of `say`: resolves when the reader has caught up. */
-  protected async outputReady(): Promise<void> {
+  async outputReady(): Promise<void> {
     await this.#output.ready();
   }
 
@@ -224,7 +224,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Prints a warning on standard error, also with --quiet. */
-  protected warnOf(message: string): void {
+  warnOf(message: string): void {
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
   }
 
@@ -244,17 +244,17 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Flushes buffered output. Call it before writing to standard output directly. */
-  protected flushOutput(): void {
+  flushOutput(): void {
     this.#output.flush();
   }
 
   /** Reports the failure of one item; the command continues and exits with code 1. */
-  protected itemFailed(what: string, cause?: unknown): void {
+  itemFailed(what: string, cause?: unknown): void {
     this.#report(new Failure(what, cause), 'error');
   }
 
   /** Registers cleanup for Ctrl-C, such as aborting uploads. Returns a function that unregisters it. */
-  protected onInterrupt(cleanup: () => Promise<void>): () => void {
+  onInterrupt(cleanup: () => Promise<void>): () => void {
     this.#cleanups.add(cleanup);
     return () => this.#cleanups.delete(cleanup);
   }
@@ -311,7 +311,7 @@ export abstract class MtsCommand<T extends typeof Command> extends Command {
   }
 
   /** Retries and timeouts, for commands that have flags for them. */
-  protected connectionOptions(): S3Options {
+  connectionOptions(): S3Options {
     return {};
   }
 

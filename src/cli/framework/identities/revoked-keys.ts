@@ -1,4 +1,4 @@
-/** Flags and output for revoking temporary credentials. */
+/** Flags for revoking temporary credentials. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import type { FlagValues } from '../command/command.js';
@@ -18,12 +18,3 @@ export function revokedType(
   if (all === (type !== undefined)) throw new UsageError('Exactly one of --all and --token-type is required.');
   return type;
 }
-
-export const revokedObject = (user: string | undefined, type: string | undefined): object => ({
-  status: 'success',
-  user: user ?? '',
-  tokenRevokeType: type,
-});
-
-export const revokedText = (user: string | undefined, type: string | undefined): string =>
-  `Successfully revoked all STS accounts${type === undefined ? '' : ` of type ${type}`} for ${user === undefined ? 'authenticated user' : `user ${user}`}`;

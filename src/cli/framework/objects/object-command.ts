@@ -1,7 +1,7 @@
 /** The base of the commands on objects and files: filters, dry runs, retries and timeouts. */
 import type { Command } from '@oclif/core';
 import { plural, UsageError } from '../../../shared/base/index.js';
-import type { S3Options } from '../../../shared/client/index.js';
+import type { Encryption, S3Options } from '../../../shared/client/index.js';
 import {
   loadFilters,
   type Location,
@@ -16,15 +16,18 @@ import { EXIT } from '../command/exit-codes.js';
 import { parseIntervalMs } from '../command/interval.js';
 import { formatPreciseSize, printable } from '../../views/index.js';
 import { filterFlags, sizeFlags, type dryRunFlags, type walkFlags } from './object-flags.js';
+import { encryptionFrom } from './encryption-flags.js';
 
 /** A command may have only some of them. */
 type SharedFlags = Partial<
   FlagValues<typeof walkFlags & typeof dryRunFlags> & { recursive: boolean; stdin: boolean; links: boolean }
 >;
 
-export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand<T> {
+export abstract class ObjectCommand<T extends typeof Command = typeof Command> extends MtsCommand<T> {
   /** Filters are validated as for a removal, unless a command states that it does less. */
   protected filterUse: SelectionUse = 'remove';
+  /** True if requests use the keys of the encryption flags and of the MC_ENC_* variables. */
+  protected readonly usesEncryption: boolean = false;
   /** The content of the filter files that were pipes. */
   protected readonly pipedInput = new Map<string, Uint8Array>();
   #patterns: Promise<NamePatterns | undefined> | undefined;
@@ -36,11 +39,11 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     return this.flags as SharedFlags;
   }
 
-  protected get isDryRun(): boolean {
+  get isDryRun(): boolean {
     return this.#flags['dry-run'] === true;
   }
 
-  protected override connectionOptions(): S3Options {
+  override connectionOptions(): S3Options {
     const { retries, timeout, contimeout } = this.#flags;
     const timeoutMs = parseIntervalMs(timeout, '--timeout');
     return {
@@ -53,8 +56,12 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     };
   }
 
+  protected override encryption(paths: readonly string[]): Encryption | undefined {
+    return this.usesEncryption ? encryptionFrom(this.flags as Parameters<typeof encryptionFrom>[0], paths) : undefined;
+  }
+
   /** All filter flags together; undefined if there are none. */
-  protected async nameFilter(): Promise<Selection | undefined> {
+  async nameFilter(): Promise<Selection | undefined> {
     const patterns = await this.namePatterns();
     const reported = new Set<string>();
     const onSpared = (name: string, reason: Error & { readonly pattern: string }): void => {
@@ -67,7 +74,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   }
 
   /** Like `nameFilter`, for a command that walks a tree only with --recursive. */
-  protected async recursiveFilter(): Promise<Selection | undefined> {
+  async recursiveFilter(): Promise<Selection | undefined> {
     const filter = await this.nameFilter();
     if (filter !== undefined && this.#flags.recursive !== true) throw new UsageError('Filters require --recursive.');
     return filter;
@@ -91,13 +98,13 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
     return patterns;
   }
 
-  protected override location(text: string, use?: LocationUse, isDangerous?: boolean): Location {
+  override location(text: string, use?: LocationUse, isDangerous?: boolean): Location {
     const location = super.location(text, use, isDangerous);
     return location.kind === 'local' && this.#flags.links === true ? { ...location, keepsLinks: true } : location;
   }
 
   /** Reports one change of a dry run. @param action such as "Removing" */
-  protected sayWouldChange(
+  sayWouldChange(
     action: string,
     key: string,
     { versionId = '', sizeBytes }: { readonly versionId?: string | undefined; readonly sizeBytes?: number } = {},
@@ -159,7 +166,7 @@ export abstract class ObjectCommand<T extends typeof Command> extends MtsCommand
   }
 
   /** Prints one warning for each topic. */
-  protected warnOnce(message: string, topic = message): void {
+  warnOnce(message: string, topic = message): void {
     if (this.#warned.has(topic)) return;
     this.#warned.add(topic);
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);

@@ -1,8 +1,8 @@
 /** The base of the commands that show their progress and end with a summary. */
 import { Flags, type Command } from '@oclif/core';
-import { monotonicMs } from '../../../shared/base/index.js';
+import { getOrInsert, monotonicMs } from '../../../shared/base/index.js';
 import { isTransient, type S3Options } from '../../../shared/client/index.js';
-import { saveRetryFile, TransferTotals } from '../../operations/index.js';
+import { parseCutoff, parseRewind, saveRetryFile, TransferTotals } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../command/command-line.js';
 import { EXIT } from '../command/exit-codes.js';
 import { Failure, failureSentence } from '../command/failure.js';
@@ -43,7 +43,7 @@ interface RunOptions extends Pick<Run, 'action' | 'noun'> {
   readonly remainder?: (line: CommandLine) => CommandLine | undefined;
 }
 
-export abstract class ProgressCommand<T extends typeof Command> extends ObjectCommand<T> {
+export abstract class ProgressCommand<T extends typeof Command = typeof Command> extends ObjectCommand<T> {
   #run: (Run & RunOptions) | undefined;
   #display: ProgressDisplay | undefined;
   #displayTimer: NodeJS.Timeout | undefined;
@@ -55,13 +55,16 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   /** At least one failure may pass by itself. */
   #maySucceedLater = false;
 
+  /** The times that the flags meant when the command started. */
+  readonly #times = new Map<string, Date>();
+
   /** True if a person is watching standard output. */
-  protected get isInteractive(): boolean {
+  get isInteractive(): boolean {
     return this.terminal.isTty && !this.flags.quiet && !this.flags.json;
   }
 
   /** Shows the returned totals until the command ends. */
-  protected startProgress(options: RunOptions): TransferTotals {
+  startProgress(options: RunOptions): TransferTotals {
     const { isDryRun } = this;
     const statsMs = parseIntervalMs((this.flags as { stats?: string }).stats, '--stats') ?? 0;
     const hasDisplay = this.isInteractive && !isDryRun && options.kind !== 'log' && process.env['TERM'] !== 'dumb';
@@ -78,7 +81,40 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     return totals;
   }
 
-  protected override connectionOptions(): S3Options {
+  /** The command line with the durations as they were typed. */
+  protected get typedLine(): CommandLine {
+    return super.commandLine;
+  }
+
+  /** A retry must select the same files later, so it gets absolute times. */
+  override get commandLine(): CommandLine {
+    const { flags, args } = super.commandLine;
+    return { flags: flags.map(({ name, value }) => ({ name, value: this.#times.get(name)?.toJSON() ?? value })), args };
+  }
+
+  #timeMs(flag: string, text: string | undefined): number | undefined {
+    if (text === undefined) return undefined;
+    const parse = (): Date =>
+      flag === 'rewind' ? parseRewind(text, Date.now()) : parseCutoff(text, `--${flag}`, Date.now());
+    return getOrInsert(this.#times, flag, parse).getTime();
+  }
+
+  /** `--older-than` and `--newer-than` as points in time. */
+  protected ages(flags: { readonly 'older-than'?: string | undefined; readonly 'newer-than'?: string | undefined }): {
+    beforeMs: number | undefined;
+    afterMs: number | undefined;
+  } {
+    return {
+      beforeMs: this.#timeMs('older-than', flags['older-than']),
+      afterMs: this.#timeMs('newer-than', flags['newer-than']),
+    };
+  }
+
+  protected rewindMs(text: string | undefined): number | undefined {
+    return this.#timeMs('rewind', text);
+  }
+
+  override connectionOptions(): S3Options {
     return { ...super.connectionOptions(), onRetry: (error) => this.#retried(error) };
   }
 
@@ -88,7 +124,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
     this.#run.lastRetry = { atMs: monotonicMs(), error };
   }
 
-  protected override itemFailed(what: string, cause?: unknown): void {
+  override itemFailed(what: string, cause?: unknown): void {
     this.#maySucceedLater ||= isPassing(cause);
     if (this.flags.json || this.#repeats.admits('ERROR', cause ?? new Error(what))) super.itemFailed(what, cause);
     this.rememberError(failureSentence(new Failure(what, cause)));
@@ -101,7 +137,7 @@ export abstract class ProgressCommand<T extends typeof Command> extends ObjectCo
   }
 
   /** Reports a problem without failing the command. */
-  protected mention(what: string, cause?: unknown): void {
+  mention(what: string, cause?: unknown): void {
     if (this.flags.json || this.#repeats.admits('WARN', cause)) this.warnOf(failureSentence(new Failure(what, cause)));
   }
 

@@ -173,3 +173,12 @@ function keyLines({ stsKeys, serviceAccounts }: KeysOfUser, nowMs: number): stri
   ];
   return lines.length === 0 ? [] : ['Access Keys:', ...lines];
 }
+
+export const revokedObject = (user: string | undefined, type: string | undefined): object => ({
+  status: 'success',
+  user: user ?? '',
+  tokenRevokeType: type,
+});
+
+export const revokedText = (user: string | undefined, type: string | undefined): string =>
+  `Successfully revoked all STS accounts${type === undefined ? '' : ` of type ${type}`} for ${user === undefined ? 'authenticated user' : `user ${user}`}`;

@@ -2,7 +2,7 @@
 import { plural } from '../../../shared/base/index.js';
 import type { DefaultRetention, NamedVersion, RemoteLocation, Retention } from '../../operations/index.js';
 import { centered, nameOf, versionNote } from './object-lock.js';
-import { formatJsonTime } from '../../views/index.js';
+import { formatJsonTime } from '../output/time.js';
 
 const MINUTE_MS = 60_000;
 
