@@ -40,6 +40,7 @@ import * as objectLock from './object-lock.js';
 import * as policy from './policy.js';
 import { refuseSignedPost } from './post-object.js';
 import { proxied, type Operation } from './proxy.js';
+import { putFile } from './put-file.js';
 import { putObject } from './put-object.js';
 import { updateReplica } from './replica-update.js';
 import * as replication from './replication.js';
@@ -84,11 +85,12 @@ export const handlers: Readonly<Record<OperationName, Operation>> = {
   RestoreObject: onObject(ofBucket.putVersionDocumentParameters, restoreObject),
   HeadObject: proxied('head', onObject(readParameters, headObject)),
   GetObjectAttributes: onObject(attributesParameters, getObjectAttributes),
-  PutObject: onObject(putParameters, (context, request, parameters) =>
-    parameters.archive === undefined
-      ? putObject(context, request, parameters)
-      : extractArchive(context, request, parameters, parameters.archive),
-  ),
+  PutObject: onObject(putParameters, (context, request, parameters) => {
+    if (parameters.archive !== undefined) return extractArchive(context, request, parameters, parameters.archive);
+    const { fileTransfer, size } = request.body;
+    if (fileTransfer !== undefined && size === undefined) return putFile(context, request, parameters, fileTransfer);
+    return putObject(context, request, parameters);
+  }),
   PostObject: refuseSignedPost,
   CopyObject: (context, request) => (isReplicationRequest(request) ? replicaCopy : clientCopy)(context, request),
   DeleteObject: operation(deleteParameters, deleteObject),

@@ -11,7 +11,7 @@ export async function postObject(
   request: S3Request<UploadBody>,
   parameters: FormParameters,
 ): Promise<S3Response> {
-  const { headers } = await putObject(context, request, parameters, 's3:ObjectCreated:Post');
+  const { headers } = await putObject(context, request, parameters, { event: 's3:ObjectCreated:Post' });
   const { bucket, key } = request;
   const { redirect, successStatus, location } = parameters;
   const etag = headers?.['ETag'] ?? '';

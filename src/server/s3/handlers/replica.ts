@@ -8,22 +8,58 @@ import {
   siteArns,
   withChangeTime,
   withReplicaStatus,
+  type BucketSettings,
   type ReplicatedProperty,
 } from '../../../shared/bucket/index.js';
 import { encryptionKind, NewContent, type Encryption } from '../../../engine/content/index.js';
 import { msToNs } from '../../../shared/format/index.js';
-import type { ObjectInfo, Origin, UploadInfo } from '../../../engine/store/index.js';
+import type { ObjectInfo, Origin, PutOptions, UploadInfo } from '../../../engine/store/index.js';
 import { OWNER } from '../access/permission.js';
 import { presented } from '../response/presented.js';
 import { S3Error } from '../errors.js';
 import type { S3Context, S3Request } from '../handler.js';
 import type { RequestedEncryption } from '../parameters/encryption.js';
 import { etagOf } from '../parameters/metadata.js';
-import { requireSigned, type OriginClaim } from '../parameters/origin.js';
+import { originOf, requireSigned, type OriginClaim } from '../parameters/origin.js';
+import { authorizeOrigin } from '../access/replica.js';
+import type { WriteParameters } from '../parameters/write.js';
 
 interface Metadata {
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
+}
+
+/** How a PUT differs if it names the version ID, time or ETag that the object has on another server. */
+interface Import {
+  /** Replaces the ETag that the server would compute. */
+  readonly etag: string | undefined;
+  readonly sealedContent: () => NewContent | undefined;
+  /** Overrides the options of a plain PUT, which has that precondition. */
+  readonly putOptions: (precondition: Precondition | undefined) => Promise<Partial<PutOptions>>;
+}
+
+/** Checks such a PUT before its body is read. @throws S3Error AccessDenied, InvalidArgument, PreconditionFailed */
+export async function admitImport(
+  context: S3Context,
+  request: Pick<S3Request, 'bucket' | 'key' | 'permission'>,
+  settings: BucketSettings,
+  claim: OriginClaim,
+  { metaUser, encryption }: WriteParameters,
+): Promise<Import> {
+  const origin = originOf(claim, settings, request.key);
+  const refuse = (): Promise<void> => refuseExisting(context, request, claim, origin);
+  await refuse();
+  await authorizeOrigin(context, request, origin, metaUser);
+  return {
+    etag: keptEtag(claim, encryption),
+    sealedContent: () => sealedContent(claim, encryption),
+    putOptions: async (precondition) => ({
+      ...withReplicaState(context, claim, { metaUser, metaSys: new Map() }),
+      ...(origin?.versionId !== undefined && { precondition: withRefusal(precondition, refuse) }),
+      ...(origin && { origin }),
+      ignoresQuota: await ignoresQuota(context, request, claim),
+    }),
+  };
 }
 
 /** The metadata of a new version, with the replication state if it is a replica. */
@@ -145,10 +181,10 @@ export function versionExists(): S3Error {
  * The claimed ETag that a new object keeps. For an empty SSE-S3 object MinIO sends an encrypted ETag, which only MinIO
  * can decrypt, so that one is dropped.
  */
-export function keptEtag(claim: OriginClaim | undefined, encryption: Encryption | undefined): string | undefined {
+function keptEtag(claim: OriginClaim, encryption: Encryption | undefined): string | undefined {
   const isSealed =
-    encryption?.kind === 'SSE-S3' && claim?.sealed === undefined && /^[0-9a-f]{96}$/.test(claim?.etag ?? '');
-  return isSealed ? undefined : claim?.etag;
+    encryption?.kind === 'SSE-S3' && claim.sealed === undefined && /^[0-9a-f]{96}$/.test(claim.etag ?? '');
+  return isSealed ? undefined : claim.etag;
 }
 
 /** A source sends the ETag that clients see, or for SSE-C the stored one. */
