@@ -104,7 +104,7 @@ function failing({ alias }: AdminTarget, what: string): (error: unknown) => neve
   return (error) => {
     if (!isUnknownAdminCall(error)) throw new Failure(what, error);
     throw new UsageError(
-      `\`${alias}\` runs MinIO or an older mts. Its API does not report block overhead, leftovers, caches, orphaned ` +
+      `\`${alias}\` runs MinIO. Its API does not report block overhead, leftovers, caches, orphaned ` +
         'data or all open uploads, and cannot reclaim them.',
       'Run "mts cluster space DRIVE..." on each node. It only reads, so the server can keep running.',
     );

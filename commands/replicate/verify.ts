@@ -164,8 +164,7 @@ function describe(line: Difference): string {
   return `${JSON.stringify(key)} (${isDeleteMarker ? 'delete marker' : 'version'} ${versionId}): ${WORDS[difference]}${details(line)}`;
 }
 
-/** The servers of earlier releases give neither `isLoss` nor a remedy. */
-function details({ fields, reason, remedy, isLoss = true, queued, repairable }: Partial<Difference>): string {
+function details({ fields, reason, remedy, isLoss, queued, repairable }: Partial<Difference>): string {
   const repair =
     (queued ?? repairable) === false
       ? 'cannot be repaired by sending it again'

@@ -21,21 +21,17 @@ interface Prompting {
   readonly open: () => Promise<scenes.Scene> | scenes.Scene;
   /** The request that destroys. */
   readonly request?: RegExp;
-  /** The calls that release 0.5 does not have. */
-  readonly unknown?: RegExp;
   readonly codeOfNo?: number;
 }
 
 const QUARANTINE = { command: 'admin quarantine empty', open: scenes.quarantineScene };
-const RECLAIM = { command: 'cluster space', request: /reclaim-shown|dry-run=false/ };
+const RECLAIM = { command: 'cluster space', request: /reclaim-shown/ };
 
 const PROMPTING: readonly Prompting[] = [
-  { ...QUARANTINE, request: /quarantine\/(delete|empty)/ },
-  { ...QUARANTINE, variant: 'of 0.5', request: /quarantine\/empty/, unknown: /quarantine\/delete/ },
+  { ...QUARANTINE, request: /quarantine\/delete/ },
   { command: 'cluster losses', open: scenes.lossScene, request: /acknowledge/ },
   { ...RECLAIM, variant: 'with orphans', open: scenes.orphanScene },
   { ...RECLAIM, variant: 'with leftovers', open: scenes.leftoverScene },
-  { ...RECLAIM, variant: 'of 0.5', open: scenes.orphanScene, request: /dry-run=false/, unknown: /reclaim-shown/ },
   { command: 'apply', open: scenes.pruneScene, request: /remove-user/ },
   { command: 'admin replicate add', open: scenes.joinScene, request: /align\?.*dryRun=false/ },
   { command: 'admin replicate promote', open: scenes.promotionScene },
@@ -111,7 +107,6 @@ describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim
   (_, row) => {
     const open = async (): Promise<scenes.Scene> => {
       const scene = await row.open();
-      if (row.unknown) scene.proxy!.unknown = row.unknown;
       await scene.add('first');
       return scene;
     };
@@ -145,8 +140,7 @@ describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim
       };
       const { screen } = await onTerminal(words, [[QUESTION, addAndAgree]], environment);
       expect(await scene.remaining(), screen).toContain('second');
-      // A server of 0.5 cannot be told which orphans to keep, so only the command's own comparison protects them.
-      if (row.request !== undefined && !(row.unknown && row.command === 'cluster space')) {
+      if (row.request !== undefined) {
         proxy!.before = { pattern: row.request, run: () => scene.add('third') };
         // With --yes, a join may quarantine further versions, because they can be restored.
         const ended = await (row.command === 'admin replicate add'
@@ -161,25 +155,20 @@ describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim
 );
 
 describe('admin quarantine empty', () => {
-  it.each([undefined, /quarantine\/delete/])(
-    'deletes thousands of old versions, and no newer one (%s)',
-    async (old) => {
-      const scene = await scenes.quarantineScene();
-      if (old) scene.proxy!.unknown = old;
-      for (let index = 0; index < 2100; index++)
-        scenes.plantQuarantined(scene.drives.slice(0, 1), `old-${index}`, Date.now() - 8 * DAY_MS);
-      scenes.plantQuarantined(scene.drives, 'first', Date.now() - 6 * DAY_MS);
-      const { stdout } = await runMts([...scene.words, '--older-than', '7d', '--yes'], scene.environment);
-      expect([stdout, await scene.remaining()]).toEqual(['Deleted 2100 versions.\n', ['first']]);
-    },
-  );
-
-  it.each([undefined, /quarantine\/delete/])('keeps an old version of a drive that returns (%s)', async (old) => {
+  it('deletes thousands of old versions, and no newer one', async () => {
     const scene = await scenes.quarantineScene();
-    if (old) scene.proxy!.unknown = old;
+    for (let index = 0; index < 2100; index++)
+      scenes.plantQuarantined(scene.drives.slice(0, 1), `old-${index}`, Date.now() - 8 * DAY_MS);
+    scenes.plantQuarantined(scene.drives, 'first', Date.now() - 6 * DAY_MS);
+    const { stdout } = await runMts([...scene.words, '--older-than', '7d', '--yes'], scene.environment);
+    expect([stdout, await scene.remaining()]).toEqual(['Deleted 2100 versions.\n', ['first']]);
+  });
+
+  it('keeps an old version of a drive that returns', async () => {
+    const scene = await scenes.quarantineScene();
     scenes.plantQuarantined(scene.drives, 'first', Date.now() - DAY_MS);
     const run = (): void => scenes.plantQuarantined(scene.drives, 'second', Date.now() - 2 * DAY_MS);
-    scene.proxy!.before = { pattern: /quarantine\/(delete|empty)/, run };
+    scene.proxy!.before = { pattern: /quarantine\/delete/, run };
     await runMts([...scene.words, '--yes'], scene.environment);
     expect(await scene.remaining()).toContain('second');
   });

@@ -151,7 +151,7 @@ class Examination {
     ];
   }
 
-  /** MinIO and older versions of mts lack this call. */
+  /** MinIO lacks this call. */
   async #tiers(): Promise<Finding[]> {
     const calls = new (await loadTiers()).TierCalls(this.admin.s3);
     const unavailable = await orNone(calls.unavailable(this.options.timeoutMs / 2, this.#signal));

@@ -23,17 +23,17 @@ export interface DriveInfo {
   readonly freeInodes: number;
   /** `st_dev` of the path: two drives with the same value share a file system. */
   readonly deviceId: number;
-  /** The same for the datasets of a ZFS pool or the subvolumes of a Btrfs file system. Older nodes do not report it. */
+  /** The same for the datasets of a ZFS pool or the subvolumes of a Btrfs file system. */
   readonly diskId?: string | undefined;
   /** `st_ino` of the path: the same for two paths to one directory. */
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
-  /** The type of its file system, as `mount` prints it. Older nodes do not report it. */
+  /** The type of its file system, as `mount` prints it. */
   readonly fileSystem?: string | undefined;
   /** The modification time of its format.json, once it has an ID. A node of release 0.6 does not report it. */
   readonly formattedMs?: number | undefined;
-  /** Why the drive takes no writes at present. Never set by a drive that was opened read-only, or by an older node. */
+  /** Why the drive takes no writes at present. Never set by a drive that was opened read-only. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
   /**
    * Set while the file at `LIVENESS_PROBE_PATH` exists, that is, while another server asks whether the drive is in use.
@@ -57,7 +57,7 @@ export type DriveState = 'online' | 'offline' | 'faulty' | 'foreign' | 'unformat
 export interface VolumeInfo {
   readonly name: string;
   readonly createdMs: number;
-  /** The directory's mtime: when any process last created, moved or removed an entry. Undefined from older nodes. */
+  /** The directory's mtime: when any process last created, moved or removed an entry. */
   readonly modifiedMs?: number;
   /** Set if the directory's own mode lets any local user enter it. */
   readonly admitsOthers?: true;
@@ -144,7 +144,7 @@ export interface CommitOptions {
 
 export interface ListStagedOptions {
   readonly abandonedMs?: number;
-  /** The ID of the one transaction that the caller needs. Nodes of version 0.4 list the others too. */
+  /** The ID of the one transaction that the caller needs. */
   readonly only?: string;
 }
 
@@ -206,7 +206,7 @@ export interface WalkOptions {
   /**
    * What to send for each object: xl.meta unchanged (`whole`), without inline data (`records`), a summary if that
    * covers everything a listing shows (`brief`), or only its version headers (`headers`). The last two may come from a
-   * cache if the object's directory is unchanged. A node of an older release sends records for `brief`.
+   * cache if the object's directory is unchanged.
    */
   readonly detail: 'whole' | 'records' | 'brief' | 'headers';
   /** Allows the drive to leave out all but the newest versions of a long history. Not for the detail `whole`. */
@@ -216,7 +216,7 @@ export interface WalkOptions {
   readonly signal?: AbortSignal;
   /** Also measures the files of the keys after this one. Only for a recursive walk of `records` without a prefix. */
   readonly measureAfter?: string;
-  /** Called before each batch of a walk that measures, and at its end. A node of release 0.4 reports nothing. */
+  /** Called before each batch of a walk that measures, and at its end. */
   readonly onMeasured?: (measured: Measured) => void;
 }
 

@@ -3,7 +3,7 @@ import type { DriveCalls, DriveRecord } from '../../engine/drive/index.js';
 import { percentOf } from '../../engine/jobs/index.js';
 import type { DriveHealStatus } from '../../engine/store/index.js';
 import { deviceNumbers } from '../../shared/platform/index.js';
-import { refusalOf, type DriveReport } from './node-report.js';
+import type { DriveReport } from './node-report.js';
 
 /** Go's zero time; clients subtract it from now without harm. */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
@@ -21,7 +21,7 @@ interface DriveOptions {
 
 export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOptions): object {
   const { space } = drive;
-  const refusal = refusalOf(drive);
+  const refusal = drive.refusesWrites;
   return {
     endpoint: drive.endpoint,
     path: drive.path,

@@ -16,10 +16,10 @@ import {
   type SetFacts,
   type WriteRefusal,
 } from '../../shared/health/index.js';
-import { PeerError, type Peer, type PeerService } from '../../shared/net/index.js';
+import type { Peer, PeerService } from '../../shared/net/index.js';
 import type { Store } from '../../engine/store/index.js';
 import { DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
-import { hostOf, refusalOf, REPORT_MS, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
+import { hostOf, REPORT_MS, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
 
 export interface NodeHealthOptions {
   /** `host:port` of this node. */
@@ -143,7 +143,7 @@ export class NodeHealth {
           node,
           isOnline: drive.state === 'ok',
           isRebuilding: drive.isHealing,
-          refusesWrites: this.#refusal(refusalOf(drive), drive.space),
+          refusesWrites: this.#refusal(drive.refusesWrites, drive.space),
           missedWrites: missed.get(key),
           isHindered: drive.trouble !== undefined,
           remainingMs: drive.isHealing ? heal?.job?.etaMs : drive.catchUpMs,
@@ -217,14 +217,9 @@ function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
   };
 }
 
-/** A node of an older release has only the complete report. A node that is still starting has neither. */
 async function askPeer(peer: Peer): Promise<HealthReport> {
-  const ask = (operation: string): Promise<unknown> => peer.call(operation, null, { deadlineMs: REPORT_MS });
   try {
-    const report = await ask('admin.health').catch((error: unknown) => {
-      if (error instanceof PeerError && error.fault === 'unsupported') return ask('admin.report');
-      throw error;
-    });
+    const report = await peer.call('admin.health', null, { deadlineMs: REPORT_MS });
     return { ...(report as HealthReport), endpoint: peer.node };
   } catch (error) {
     return { endpoint: peer.node, state: 'offline', reason: errorMessage(error), drives: [], heals: [], journal: [] };

@@ -65,7 +65,6 @@ export interface DriveReport {
   readonly isMisplaced: boolean;
   /** Why the drive cannot be healed; `remark` says what to do. */
   readonly trouble?: DriveProblem['kind'];
-  /** Nodes of older releases report it only in `calls`: use `refusalOf`. */
   readonly refusesWrites?: DriveInfo['refusesWrites'];
   /** The estimated time until its missed writes are healed; set only while that is in progress. */
   readonly catchUpMs?: number;
@@ -77,10 +76,6 @@ export interface DriveReport {
   /** Only the drive's own node knows these two. Nodes of release 0.6 report neither. */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
-}
-
-export function refusalOf({ refusesWrites, calls }: DriveReport): DriveInfo['refusesWrites'] {
-  return refusesWrites ?? (calls?.isReadOnly === true ? 'read-only' : calls?.isFull === true ? 'full' : undefined);
 }
 
 /** The node's process and machine, as far as the operating system reports them. */
@@ -173,8 +168,8 @@ export interface NodeReport extends HealthReport {
   readonly process: ProcessReport | undefined;
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
-  /** The losses that are not on the stored list. Nodes of release 0.4 keep no list, and report only keys. */
-  readonly unreadable?: readonly (LostVersion | Pick<LostVersion, 'bucket' | 'key' | 'reason'>)[];
+  /** The losses that are not on the stored list. */
+  readonly unreadable?: readonly LostVersion[];
   readonly peerTraffic: InternodeTraffic;
 }
 

@@ -38,7 +38,7 @@ export interface TrafficReport {
   readonly buckets: Readonly<Record<string, Readonly<Record<string, OperationCounts>>>>;
   readonly rejected: Readonly<Record<Rejection, number>>;
   /** Requests refused for lack of each resource. */
-  readonly overloaded?: Readonly<Record<Resource, number>> | undefined;
+  readonly overloaded: Readonly<Record<Resource, number>>;
   /** Requests that wait for admission, or while the service is frozen. */
   readonly waiting: number;
 }
@@ -153,7 +153,7 @@ export function sumTraffic(reports: readonly TrafficReport[]): TrafficReport {
   const overloaded = noOverloads();
   for (const report of reports) {
     for (const reason of Object.keys(rejected) as Rejection[]) rejected[reason] += report.rejected[reason];
-    for (const name of Object.keys(overloaded) as Resource[]) overloaded[name] += report.overloaded?.[name] ?? 0;
+    for (const name of Object.keys(overloaded) as Resource[]) overloaded[name] += report.overloaded[name];
   }
   return {
     operations: sumOperations(reports.map(({ operations }) => operations)),

@@ -21,10 +21,8 @@ export function productOfHeaders(headers: IncomingHttpHeaders): Product {
   if (/^AmazonS3\b/.test(server)) return 'amazon';
   if (!/^[0-9A-F]{16}$/.test(requestId)) return requestId === '' ? 'unknown' : 'other';
   if (!/^[0-9a-f]{64}$/.test(text('x-amz-id-2'))) return 'unknown';
-  // MinIO and mts up to 0.5 have IDs of these forms. MinIO's request ID is its time in nanoseconds, and that of mts is random.
-  if (Math.abs(Number.parseInt(requestId, 16) / 1e6 - Date.now()) < DAY_MS) return 'minio';
-  // MinIO always sends this header, even if its clock is wrong. mts never does, but a proxy may add it.
-  return 'x-xss-protection' in headers ? 'unknown' : 'mts';
+  // MinIO's request ID is its time in nanoseconds.
+  return Math.abs(Number.parseInt(requestId, 16) / 1e6 - Date.now()) < DAY_MS ? 'minio' : 'unknown';
 }
 
 /** An error page of a proxy says nothing about the server behind it. */

@@ -146,7 +146,7 @@ export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned
   /** Data that looks orphaned, but is not proven to be unused. */
   readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;
   readonly failures: ReclaimList<string>;
-  /** Names all that a dry run has found, for the server only. Release 0.5 omits it. */
+  /** Names all that a dry run has found, for the server only. Only a dry run has it. */
   readonly shown?: string | undefined;
 }
 

@@ -180,11 +180,9 @@ describe('the advice to replace a drive', () => {
     expect(text).not.toMatch(/replace|delete files/i);
   });
 
-  it.each([
-    ['foreign', 'it belongs to deployment X; nothing is written to it: attach the correct drive or wipe this one', []],
-    ['doubled', 'it has the same drive ID as /mnt/disk2; wipe that drive to use both', [faulty, faulty]],
-  ] as const)('does not include wiping a %s drive whose data may be needed', (condition, remark, others) => {
-    const text = textOf(withDrives([{ state: 'offline', mts: { condition, remark } }, ...others]));
+  it('does not include wiping a doubled drive whose data may be needed', () => {
+    const remark = 'it has the same drive ID as /mnt/disk2; wipe that drive to use both';
+    const text = textOf(withDrives([{ state: 'offline', mts: { condition: 'doubled', remark } }, faulty, faulty]));
     expect(text).toContain(remark.slice(0, 20));
     expect(text).not.toMatch(/wipe th/);
   });

@@ -10,8 +10,7 @@ const unknownCall = (Message: string): string => JSON.stringify({ Code: 'XMinioA
 
 test.each([
   ['mts', 'mts behind a proxy', { server: 'nginx', 'x-mts-server': 'true' }],
-  ['mts', 'mts 0.5', { server: 'mts/0.5.0' }],
-  ['mts', 'mts 0.5 behind a proxy', { ...HOST, ...RANDOM_ID }],
+  ['mts', 'mts', { server: 'mts/0.6.0' }],
   ['minio', 'MinIO', { server: 'MinIO' }],
   ['minio', 'MinIO behind a proxy', { ...HOST, ...XSS, 'x-amz-request-id': timedId() }],
   ['amazon', 'Amazon S3', { server: 'AmazonS3', ...RANDOM_ID }],

@@ -31,8 +31,6 @@ interface Proxy {
   readonly alias: Record<string, string>;
   /** Runs once, before the next request that matches is passed on. */
   before?: { readonly pattern: RegExp; readonly run: () => Promise<unknown> | void } | undefined;
-  /** Requests that match are answered as unknown calls, as by an older server. */
-  unknown?: RegExp;
 }
 
 async function proxyTo(server: { url: string; accessKey: string; secretKey: string }): Promise<Proxy> {
@@ -44,12 +42,10 @@ async function proxyTo(server: { url: string; accessKey: string; secretKey: stri
       );
       incoming.pipe(outgoing.on('error', () => response.destroy()));
     };
-    const refuse = (): void => void incoming.resume().on('end', () => response.writeHead(426).end());
-    const { before, unknown } = proxy;
-    const next = unknown?.test(url) ? refuse : pass;
-    if (!before?.pattern.test(url)) return next();
+    const { before } = proxy;
+    if (!before?.pattern.test(url)) return pass();
     proxy.before = undefined;
-    void Promise.resolve(before.run()).then(next);
+    void Promise.resolve(before.run()).then(pass);
   });
   await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
   onTestFinished(() => listener.close().closeAllConnections());

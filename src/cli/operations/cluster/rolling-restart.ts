@@ -29,7 +29,7 @@ export function restartPlan(info: ServerInfo): StopDecision[] {
   if (nodes.length < 2) throw new UsageError('The server has no other nodes that could serve meanwhile.', together);
   if (!(info.servers ?? []).some(({ mts }) => mts?.started !== undefined))
     throw new UsageError(
-      'The server cannot restart single nodes: it is MinIO or an older release of mts.',
+      'The server cannot restart single nodes: it is MinIO.',
       `Its maintenance probe ignores missed writes, so a restart node by node can undo changes. ${together}`,
     );
   for (const { node, obstacles } of maintenance)

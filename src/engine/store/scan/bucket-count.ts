@@ -37,7 +37,7 @@ export interface BucketCount {
   sharesOf?: number | undefined;
   /** By slot: the space that the drive has measured up to the key `through`, or to the end. Only in a checkpoint. */
   measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
-  /** The space of the whole set. A last count for `.minio.sys` carries it, because release 0.4 expects a list of counts. */
+  /** The space of the whole set. A last count for `.minio.sys` carries it, because the stored state is a list of counts. */
   readonly space?: SpaceCount | undefined;
 }
 

@@ -49,10 +49,10 @@ export async function countSpace(
   const add = async (drive: Drive | undefined, slot: number): Promise<string | undefined> => {
     if (drive?.state !== 'online') return `it was ${drive?.state ?? 'offline'} during the scan`;
     if (set.isHealing(drive)) return 'it was being rebuilt during the scan';
-    // Release 0.4 counts versions, but not their shares.
+    // A checkpoint that release 0.4 stored counts versions, but not their shares.
     const isPartial = ({ measured, sharesOf = 0, versions }: BucketCount): boolean =>
       measured?.[slot] === undefined || measured[slot].through !== undefined || sharesOf !== versions;
-    if (counts.some(isPartial)) return 'it missed a part of the scan, or a node runs an older release';
+    if (counts.some(isPartial)) return 'it missed a part of the scan';
     const own: SpaceTally = {};
     const except = [...existing, ...nestedDrives(drive, deployment)];
     try {

@@ -116,7 +116,7 @@ export class Reclaim {
 
   async #removeUnused(set: ErasureSet): Promise<void> {
     const { context, signal } = this;
-    // A node of release 0.4 cannot sweep, and would keep its shards of the caches.
+    // Nothing is removed unless every drive can sweep: one that cannot would be left with useless shards of the caches.
     const probe = { kind: 'preview', path: 'format.json', olderThanMs: 0 } as const;
     await Promise.all(onlineDrives(set).map((drive) => sweepInto({}, drive, probe, () => undefined)));
     const lists = await Promise.all(

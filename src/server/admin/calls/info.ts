@@ -125,9 +125,8 @@ function targetStatuses(reports: readonly NodeReport[], of: 'eventTargets' | 're
     const [id = '', kind = ''] = name.split(':');
     const own = all.filter((target) => target.name === name);
     const ill = own.find(({ fault }) => fault !== undefined);
-    // A node that runs an older release does not report dead letters.
     const total = (field: 'waiting' | 'deadLetters' | 'refused'): number =>
-      own.reduce((sum, target) => sum + (target[field] || 0), 0);
+      own.reduce((sum, target) => sum + target[field], 0);
     const counts = { waiting: total('waiting'), deadLetters: total('deadLetters'), dropped: total('refused') };
     const status = {
       status: ill === undefined ? 'online' : 'offline',
@@ -208,7 +207,7 @@ function server(context: AdminContext, view: InfoView, report: NodeReport, liste
   };
 }
 
-/** The nodes as this node sees them. A node that is offline or runs an older release reports only itself. */
+/** The nodes as this node sees them. A node that is offline reports only itself. */
 function networkOf(context: AdminContext, view: InfoView, report: NodeReport): object {
   const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
   return Object.fromEntries([[nameOf(context, view, report.endpoint), report.state], ...others]) as object;

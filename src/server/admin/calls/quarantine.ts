@@ -44,7 +44,7 @@ async function deleteNamed({ healing }: AdminContext, request: AdminRequest): Pr
   return { json: { removed: await healing.quarantine.empty({ ids }) } };
 }
 
-/** For clients of release 0.5, which name no entries. */
+/** Deletes by age. The CLI does not use this call, because it could delete entries that the user was not shown. */
 async function emptyQuarantine(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const age = request.query.get('olderThanMs') ?? '';
   const olderThanMs = Number(age);

@@ -8,7 +8,6 @@ const SHOWN_BYTES_MAX = 16 * 1024 * 1024;
 export const SPACE_CALLS = [
   { method: 'GET', path: 'mts/space', name: 'Space', needs: ['DataUsageInfo'], call: space },
   { method: 'POST', path: 'mts/space/reclaim', name: 'ReclaimSpace', needs: ['Heal'], call: reclaimSpace },
-  // Release 0.5 would ignore the body of the other call, but refuses this one.
   { method: 'POST', path: 'mts/space/reclaim-shown', name: 'ReclaimShownSpace', needs: ['Heal'], call: reclaimShown },
 ];
 

@@ -76,7 +76,7 @@ const isHttp = ({ protocol }: URL): boolean => protocol === 'http:' || protocol 
 
 const isSuccess = (status: number): boolean => status >= 200 && status <= 299;
 
-/** The Authorization header, and an alternative for receivers that were set up for mts 0.1, which always sent `Bearer`. */
+/** The Authorization header, and the one to try if the receiver refuses the first. */
 function tokenForms(token: string, isVerbatim: boolean): readonly string[] {
   if (token === '') return [];
   if (/\s/.test(token)) return [token];

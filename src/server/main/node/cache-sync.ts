@@ -22,7 +22,7 @@ const POLL_MS = CACHE_AGE_MAX_MS / 2;
 const RETRY = { pauseMs: 200, rounds: 150 };
 /** How long a request waits for an overdue check, so that a hung drive does not hold up requests to other sets. */
 const WAIT_MS = 2000;
-/** The interval of full reloads, for changes that are not logged: temporary credentials, and those by older releases. */
+/** The interval of full reloads, for changes that are not logged, such as temporary credentials. */
 const RELOAD_MS = 5 * 60_000;
 
 export interface DocumentCache {

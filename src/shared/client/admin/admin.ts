@@ -3,10 +3,9 @@
  */
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs, type Confirmed } from '../../base/index.js';
 import { signJwt } from '../../encoding/index.js';
-import { isS3Error, isUnknownAdminCall } from '../errors.js';
+import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { metricsPath, type MetricsEndpoint } from '../metrics-path.js';
 import type { S3ClientResponse } from '../s3-request.js';
@@ -103,9 +102,6 @@ const OS_METRICS = 4;
 const ONE_ATTEMPT = 1;
 /** This many IDs fit into the body of one request. */
 const QUARANTINE_IDS_MAX = 2000;
-/** Release 0.5 empties the quarantine by age, and compares with its clock while it works: so much later is still safe. */
-const QUARANTINE_MARGIN_MS = 5000;
-const CHANGED = 'The server has changed meanwhile, so nothing more was removed. Run the command again';
 
 interface ReclaimPreview {
   readonly result: ReclaimResult;
@@ -403,23 +399,10 @@ export class Admin {
     return { result, olderThanMs: () => olderThanMs + monotonicMs() - beganMs };
   }
 
-  /** Reclaims only what the preview has found. Release 0.5 has no such request, so it must find no more in a second preview. */
-  async reclaimSpace({ result, olderThanMs }: Confirmed<ReclaimPreview>, signal: AbortSignal): Promise<ReclaimResult> {
-    const run = (call: string, isDryRun: boolean, body?: string): Promise<ReclaimResult> =>
-      this.#reclaim(call, { 'dry-run': isDryRun, orphans: result.orphans.count > 0 }, olderThanMs(), signal, body);
-    try {
-      if (result.shown !== undefined) return await run('reclaim-shown', false, result.shown);
-    } catch (error) {
-      if (!isUnknownAdminCall(error)) throw error;
-    }
-    const now = await run('reclaim', true);
-    const paths = new Set(result.orphans.examples.map(({ path }) => path));
-    const hasGrown = (['leftovers', 'caches', 'orphaned'] as const).some(
-      (kind) => now[kind].inodes > result[kind].inodes,
-    );
-    if (hasGrown || (paths.size === result.orphans.count && now.orphans.examples.some(({ path }) => !paths.has(path))))
-      throw new Error(CHANGED);
-    return run('reclaim', false);
+  /** Reclaims only what the preview has found. */
+  reclaimSpace({ result, olderThanMs }: Confirmed<ReclaimPreview>, signal: AbortSignal): Promise<ReclaimResult> {
+    const flags = { 'dry-run': false, orphans: result.orphans.count > 0 };
+    return this.#reclaim('reclaim-shown', flags, olderThanMs(), signal, result.shown);
   }
 
   /** The server keeps the connection alive while it works, and stops when it is closed. */
@@ -444,15 +427,11 @@ export class Admin {
 
   /** Only mts has a quarantine. */
   async listQuarantine(olderThanMs = 0): Promise<QuarantinedItem[]> {
-    const { items, nowMs } = await this.#quarantine();
-    return items.filter(({ quarantined }) => olderThanMs === 0 || nowMs - Date.parse(quarantined) >= olderThanMs);
-  }
-
-  /** `nowMs` is by the server's clock, and rounded down. */
-  async #quarantine(): Promise<{ readonly items: QuarantinedItem[]; readonly nowMs: number }> {
     const response = await this.#call('GET', 'mts/quarantine', {});
     const items = JSON.parse(await this.#text(response)) as QuarantinedItem[];
-    return { items, nowMs: Date.parse(response.headers.date ?? '') };
+    // Ages are measured by the server's clock, which also dated the entries.
+    const nowMs = Date.parse(response.headers.date ?? '');
+    return items.filter(({ quarantined }) => olderThanMs === 0 || nowMs - Date.parse(quarantined) >= olderThanMs);
   }
 
   restoreQuarantined(id: string): Promise<{ readonly id: string }> {
@@ -462,30 +441,11 @@ export class Admin {
   /** Permanently deletes these entries and no others. Returns how many were deleted. */
   async deleteQuarantined(items: Confirmed<readonly QuarantinedItem[]>): Promise<number> {
     let count = 0;
-    try {
-      for (let start = 0; start < items.length; start += QUARANTINE_IDS_MAX) {
-        const body = { ids: items.slice(start, start + QUARANTINE_IDS_MAX).map(({ id }) => id) };
-        count += (await this.#json<{ removed: number }>('POST', 'mts/quarantine/delete', { body })).removed;
-      }
-      return count;
-    } catch (error) {
-      if (!isUnknownAdminCall(error)) throw error;
-      return count + (await this.#deleteByAge(items));
+    for (let start = 0; start < items.length; start += QUARANTINE_IDS_MAX) {
+      const body = { ids: items.slice(start, start + QUARANTINE_IDS_MAX).map(({ id }) => id) };
+      count += (await this.#json<{ removed: number }>('POST', 'mts/quarantine/delete', { body })).removed;
     }
-  }
-
-  /** For release 0.5: sends the age of the newest entry, and refuses if an entry that was not shown is about as old. */
-  async #deleteByAge(shown: readonly QuarantinedItem[]): Promise<number> {
-    const ids = new Set(shown.map(({ id }) => id));
-    const newestMs = shown.reduce((ms, { quarantined }) => Math.max(ms, Date.parse(quarantined)), 0);
-    const safeMs = newestMs + QUARANTINE_MARGIN_MS;
-    let { items, nowMs } = await this.#quarantine();
-    if (nowMs < safeMs) ({ items, nowMs } = await sleep(QUARANTINE_MARGIN_MS + 1000).then(() => this.#quarantine()));
-    if (!(nowMs >= safeMs) || items.some(({ id, quarantined }) => !ids.has(id) && Date.parse(quarantined) < safeMs))
-      throw new Error(CHANGED);
-    const query = { olderThanMs: String(nowMs - newestMs) };
-    return (await this.#json<{ removed: number }>('POST', 'mts/quarantine/empty', { query, attempts: ONE_ATTEMPT }))
-      .removed;
+    return count;
   }
 
   /** @param target an ARN or `NAME:TYPE`; empty for all targets */

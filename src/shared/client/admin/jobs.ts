@@ -56,8 +56,7 @@ export class JobsClient {
     const own = await this.#own<{ readonly id: string }>('POST', 'mts/upgrade-parity', { bucket, prefix });
     if (own !== undefined) return own.id;
     throw new Error(
-      'MinIO and mts up to 0.4 cannot change the parity of a stored version. Serve the drives with this release ' +
-        'of mts, or upload the objects again',
+      'MinIO cannot change the parity of a stored version. Serve the drives with mts, or upload the objects again',
     );
   }
 

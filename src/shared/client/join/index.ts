@@ -107,7 +107,7 @@ export class Join {
       );
   }
 
-  /** Can be repeated after a failure. @param limits those of the confirmed plan; clients of release 0.5 send none */
+  /** Can be repeated after a failure. @param limits those of the confirmed plan; mc sends none */
   async align(limits: string | undefined): Promise<void> {
     for (const joiner of this.sides.joiners)
       if (joiner.history !== undefined && !isBlank(joiner)) await this.#align(joiner, false, limits);

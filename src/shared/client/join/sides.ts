@@ -16,8 +16,8 @@ export interface SiteHistory {
   /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 uses the times in this and in `removedMs`. */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
-  /** By bucket: the time from which a deletion applies to it. Release 0.5 does not send it. */
-  readonly liveMs?: Readonly<Record<string, number>>;
+  /** By bucket: the time from which a deletion applies to it. */
+  readonly liveMs: Readonly<Record<string, number>>;
 }
 
 export interface InspectedSite {

@@ -107,7 +107,7 @@ export class ReplicationAdmin {
       readonly returning?: readonly string[];
       /** Confirms that the join quarantines versions or revokes access. */
       readonly allowRemovals?: boolean;
-      /** The join stops before it removes more than this plan. Release 0.5 ignores it. */
+      /** The join stops before it removes more than this plan. */
       readonly plan?: Confirmed<{ limits(allowsMoreQuarantined: boolean): string }>;
       /** With `--yes`, further versions of a returning site may be quarantined. */
       readonly isUnattended?: boolean;

@@ -119,9 +119,8 @@ function lacking(drive: WireDrive, keepsReserve: boolean): ReturnType<typeof exh
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
   if (state === 'read-only')
     return 'the file system is read-only: check the kernel log for I/O errors, then remount it read-write or replace the drive';
-  // Release 0.5 advises wiping a foreign drive, which its own deployment may need.
   if (drive.mts?.remark !== undefined && (state !== 'denied' || drive.mts.trouble !== undefined))
-    return drive.mts.remark.replace(/ or wipe this one$/, '');
+    return drive.mts.remark;
   if (state === 'denied') return "the server may not write to .minio.sys: give the drive's files to the server's user";
   if (state === 'full' && lacking(drive, true) === 'inodes')
     return 'the file system has free space but no free inodes: delete objects with `mts rm`, or add a pool';

@@ -13,8 +13,8 @@ export interface Session {
   readonly version: string;
   /** The allowed actions among those that views check: `admin:ListUsers`. */
   readonly may: readonly string[];
-  readonly mayChangePassword?: boolean;
-  readonly hasLdap?: boolean;
+  readonly mayChangePassword: boolean;
+  readonly hasLdap: boolean;
   readonly website?: { readonly scheme: string; readonly port: number; readonly domains: readonly string[] };
 }
 
