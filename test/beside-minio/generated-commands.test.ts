@@ -130,7 +130,7 @@ class Workspace {
 }
 
 test.each(KINDS.flatMap((kind) => SEEDS.map((seed) => ({ kind, seed }))))(
-  '$kind, seed $seed',
+  'mts and mc select the same names and leave the same objects for generated `$kind` commands (seed $seed)',
   async ({ kind, seed }) => {
     const { files, lines } = scenario(kind, seed);
     const [mc, mts] = [new Workspace('mc', `${kind}${seed}`), new Workspace('mts', `${kind}${seed}`)];

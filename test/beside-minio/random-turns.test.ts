@@ -108,7 +108,7 @@ async function heal(server: ServerProcess, { manifest, drives }: Fixture): Promi
 }
 
 it.concurrent.each([...(IS_SOAK ? [{ seed: 1, driveCount: 4 }] : []), { seed: 2, driveCount: 6 }])(
-  'seed $seed, $driveCount drives: each server reads and heals what the other left',
+  'mts and MinIO each read and heal what the other wrote on $driveCount drives (seed $seed)',
   async ({ seed, driveCount }) => {
     using folder = temporaryFolder('random-turns');
     const random = randomOf(seed);

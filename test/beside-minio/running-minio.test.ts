@@ -76,7 +76,7 @@ describe.concurrent('beside a MinIO with four drives', () => {
     expect(existsSync(at('drive1/.minio.sys/mts'))).toBe(false);
   });
 
-  it('refuses one of them under another path', async () => {
+  it("refuses one of MinIO's drives under another path", async () => {
     symlinkSync(at('drive3'), at('link'));
     await expect(serve([at('fresh'), at('link')])).rejects.toThrow(`${at('link')} ${inUse(minio)}`);
     expect(existsSync(at('fresh'))).toBe(false);

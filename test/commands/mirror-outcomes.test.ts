@@ -50,7 +50,7 @@ it.each([
   ['mirror --versions loc/history t', 1, 'names no bucket'],
   ['mirror --files-from directories s t', 1, 'does not stand for its contents'],
   ['diff --exit-code --files-from absolute s t', 2, 'matched no file'],
-])('`%s` exits with %i', async (line, code, reason) => {
+])('`mts %s` exits with %i and gives the reason', async (line, code, reason) => {
   expect(await mts(line)).toMatchObject({ code, stderr: expect.stringContaining(reason) as string });
 });
 

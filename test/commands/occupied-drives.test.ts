@@ -155,7 +155,7 @@ it('recognizes a drive by the placement of its keys only if that depends on the 
   expect(await kindOf('CRCMOD', 16, 0)).toBe('unmatched');
 });
 
-it('rebuilds a whole erasure set from its own drives, but not from those with a bucket that the others lack', async () => {
+it('rebuilds the format of a whole erasure set from its own drives, but not from drives with a bucket that the other sets lack', async () => {
   const deploymentId = randomUUID();
   const sets = [1, 2].map(() => [1, 2, 3, 4].map(() => randomUUID()));
   const setIndex = setChooser('SIPMOD+PARITY', deploymentId, 2)('a');

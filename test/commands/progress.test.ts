@@ -45,25 +45,28 @@ const inTerminal = (words: readonly string[], columns = 80, rows = 24): Terminal
 test.each([
   [80, 24],
   [200, 60],
-])('at %i x %i, errors stay above the display, and one summary replaces it', async (columns, rows) => {
-  const held = hold();
-  let isDown = true;
-  rule = ({ key }) =>
-    key.endsWith('denied')
-      ? { ...held, ...DENIED }
-      : key.endsWith('mp4') && isDown && { respond: errorResponse(503, 'Down') };
-  using terminal = inTerminal(['mirror', h.path('tree'), `loc/bkt/${columns}`], columns, rows);
-  await terminal.shows([/ \/ 2\.00 MiB .*ETA/, /2 \/ 4 files.* 0 failed +[1-9]\d* retr/, /% +2\.0 MiB .*写真\.mp4/]);
-  release();
-  await terminal.shows(/^mts: <ERROR> Failed to copy .* 1 failed.*Retrying for \d+s/ms);
-  isDown = false;
-  const screen = await terminal.shows(/ended 1/);
-  expect(screen).toMatch(/^screen before\n.*<ERROR>.*Incomplete after .*retries:\n/s);
-  expect(screen).toContain(
-    '3 files copied (2.00 MiB), 0 skipped, 0 removed, 1 failed\nAfter correcting the errors, run:\n  mts mirror /',
-  );
-  expect(screen).not.toMatch(/ETA|elapsed|░/);
-});
+])(
+  'in a terminal of %i x %i, errors stay above the progress display, and one summary replaces the display',
+  async (columns, rows) => {
+    const held = hold();
+    let isDown = true;
+    rule = ({ key }) =>
+      key.endsWith('denied')
+        ? { ...held, ...DENIED }
+        : key.endsWith('mp4') && isDown && { respond: errorResponse(503, 'Down') };
+    using terminal = inTerminal(['mirror', h.path('tree'), `loc/bkt/${columns}`], columns, rows);
+    await terminal.shows([/ \/ 2\.00 MiB .*ETA/, /2 \/ 4 files.* 0 failed +[1-9]\d* retr/, /% +2\.0 MiB .*写真\.mp4/]);
+    release();
+    await terminal.shows(/^mts: <ERROR> Failed to copy .* 1 failed.*Retrying for \d+s/ms);
+    isDown = false;
+    const screen = await terminal.shows(/ended 1/);
+    expect(screen).toMatch(/^screen before\n.*<ERROR>.*Incomplete after .*retries:\n/s);
+    expect(screen).toContain(
+      '3 files copied (2.00 MiB), 0 skipped, 0 removed, 1 failed\nAfter correcting the errors, run:\n  mts mirror /',
+    );
+    expect(screen).not.toMatch(/ETA|elapsed|░/);
+  },
+);
 
 test('resizing leaves one display, and Ctrl-C a summary and a usable terminal', async () => {
   const held = hold();

@@ -50,7 +50,7 @@ it.each([
   ['tag list --json s/docs', '"team":"ops"'],
   ['retention info --default s/locked', 'GOVERNANCE'],
   ['encrypt info --json s/locked', 'AES256'],
-])('%s', async (line, expected) => {
+])('`mts %s` shows the data that was stored in format 2', async (line, expected) => {
   expect((await runAs('admin:admin123', line)).stdout).toContain(expected);
 });
 

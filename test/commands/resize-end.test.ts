@@ -118,7 +118,7 @@ it('changes no old directory that another server uses, or that is another drive 
   expect([treeOf(at('old2')), existsSync(at('old2/empty'))]).toEqual([before, true]);
 });
 
-it("adopts no drive with another deployment's data, but one that has lost only its identity", async () => {
+it("adopts no drive with another deployment's data, but adopts a drive that has lost only its format.json", async () => {
   await create(at('other{1...4}'), 'payroll');
   await create(at('d{1...4}'), 'photos');
   const request = { drives: [at('d4')], from: [at('d{1...3}')], slots: ['1/1/4'] };

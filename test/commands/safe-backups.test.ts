@@ -52,7 +52,7 @@ test.each([
   ['cp -r --files-from rules src/ dst', /matched no file/],
   ['cp --timeout soon src/a dst/a', /Invalid --timeout/],
   ['cp --dry-run src/a loc/missing/', /does not exist/],
-])('%s is refused', async (line, reason) => {
+])('`mts %s` is refused with the reason, and leaves the target unchanged', async (line, reason) => {
   link('alias', 'dst');
   h.file('rules', '+ *.tmp');
   const { code, stderr } = await run(line);
@@ -70,7 +70,7 @@ test('the retry command has the filters that came from a pipe', async () => {
   expect([(await run(retry!)).code, await h.keys('bkt', 'piped/')]).toEqual([0, ['piped/a']]);
 });
 
-test('an empty list selects nothing', async () => {
+test('an empty file list selects nothing', async () => {
   expect([(await run('rm -r --force --files-from - dst')).code, read('dst/a')]).toEqual([0, 'old']);
 });
 

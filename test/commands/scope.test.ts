@@ -36,7 +36,7 @@ test.each([
   ['share upload -r loc//bkt/', 'empty path element'],
   ['share download --version-id null loc/bkt', 'single object'],
   ['replicate remove --all --force loc//bkt', 'empty path element'],
-])('%s is rejected', async (line, reason) => {
+])('`mts %s` is rejected with the reason', async (line, reason) => {
   expect(await run(line)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) as string });
 });
 

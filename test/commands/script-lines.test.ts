@@ -27,14 +27,14 @@ test.each([
   ['tree -f --depth=-1 loc/bkt/logs', /^loc\/bkt\/logs\n└─ deep\n {3}└─ b\n$/],
   ['stat loc/bkt/report', /report-1[^]*report-2/],
   ['stat -r loc/bkt/report', /report-1[^]*report-2/],
-])('%s', async (line, output) => {
+])('`mts %s` succeeds with the output that scripts expect', async (line, output) => {
   expect(await run(line)).toMatchObject({ code: 0, stdout: expect.stringMatching(output) as string });
 });
 
 test.each([
   ['stat -r loc/bkt/missing', /does not exist/],
   ['rm -r --force --include report* --exclude * loc/bkt/', /--include 'report\*' before --exclude '\*' is ambiguous/],
-])('%s fails', async (line, message) => {
+])('`mts %s` fails with the reason', async (line, message) => {
   expect(await run(line)).toMatchObject({ code: 1, stderr: expect.stringMatching(message) as string });
 });
 

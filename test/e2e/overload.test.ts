@@ -119,20 +119,23 @@ const HANGS = sampled<[hungCount: number, driveCount: number, env: Record<string
   ],
 );
 
-it.each(HANGS)('serves with %i of %i disks hung, %j', async (hungCount, driveCount, env) => {
-  const { drives, send, refused } = await open(driveCount, env);
-  execFileSync(
-    'mkfifo',
-    drives.slice(0, hungCount).map((drive) => `${drive}.hung`),
-  );
-  const bodies = times(24, (index) => (index % 6 === 0 ? LARGE : 'small'));
-  for (const { status } of await Promise.all(bodies.map((body, index) => send('PUT', `bkt/${index}`, body))))
-    expect(status).toBe(200);
-  expect((await send('GET', 'bkt/0')).body).toEqual(LARGE);
-  expect(await send('GET', 'minio/health/cluster')).toMatchObject(OK);
-  // Metrics read files in libuv's pool.
-  expect(await refused('files')).toEqual([0]);
-});
+it.each(HANGS)(
+  'keeps serving requests while %i of %i disks hang (environment: %j)',
+  async (hungCount, driveCount, env) => {
+    const { drives, send, refused } = await open(driveCount, env);
+    execFileSync(
+      'mkfifo',
+      drives.slice(0, hungCount).map((drive) => `${drive}.hung`),
+    );
+    const bodies = times(24, (index) => (index % 6 === 0 ? LARGE : 'small'));
+    for (const { status } of await Promise.all(bodies.map((body, index) => send('PUT', `bkt/${index}`, body))))
+      expect(status).toBe(200);
+    expect((await send('GET', 'bkt/0')).body).toEqual(LARGE);
+    expect(await send('GET', 'minio/health/cluster')).toMatchObject(OK);
+    // Metrics read files in libuv's pool.
+    expect(await refused('files')).toEqual([0]);
+  },
+);
 
 it.each(sampled(['2'], ['1']))('limits a node with %s serving processes to requests_max', async (workers) => {
   const { server, begin, send, hold, set, refused, untilWaiting } = await open(1, { MTS_REQUEST_WORKERS: workers });

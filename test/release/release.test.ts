@@ -53,7 +53,7 @@ async function expectRoundTrip(
   expect(readFileSync(join(directory, 'out.bin')).equals(content)).toBe(true);
 }
 
-it('has checksums', async () => {
+it('the release files have matching checksums', async () => {
   const checked = await run('sha256sum', ['--check', 'SHA256SUMS'], released());
   expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(released()).length - 1);
 });

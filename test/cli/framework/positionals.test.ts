@@ -16,9 +16,12 @@ it.each([
     ['one', 'optional', 'optional list'],
     [1, Infinity],
   ],
-] as const)('the arguments %j allow between %j values', (counts, limits) => {
-  expect(countsOf(Object.fromEntries(counts.map((count, index) => [index, argument('', count)])))).toEqual(limits);
-});
+] as const)(
+  'positional arguments that are declared as %j accept a minimum and maximum of %j values',
+  (counts, limits) => {
+    expect(countsOf(Object.fromEntries(counts.map((count, index) => [index, argument('', count)])))).toEqual(limits);
+  },
+);
 
 it('every command declares its arguments in an unambiguous order', () => {
   for (const { id, args } of readCommands()) {

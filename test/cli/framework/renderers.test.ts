@@ -102,14 +102,14 @@ test('a usage error shows its hint', () => {
   expect(failureSentence(new UsageError('Invalid alias `1`.', 'Use letters.'))).toBe('Invalid alias `1`. Use letters.');
 });
 
-test('a missing file is named', () => {
+test('the error for a missing file names the file', () => {
   const error = Object.assign(new Error('ENOENT: x'), { code: 'ENOENT', path: '/x' });
   expect(failureSentence(new Failure('Unable to read from `x`.', error))).toBe(
     'Unable to read from `x`. Requested path `/x` not found.',
   );
 });
 
-test("tables have mc's lines", async () => {
+test('tables are drawn with the same borders as in mc', async () => {
   expect(await renderTable(['A', 'B'], [['1', '22']])).toBe('┌───┬────┐\n│ A │ B  │\n│ 1 │ 22 │\n└───┴────┘');
 });
 

@@ -97,7 +97,7 @@ it('admin heal names the offline nodes if the server cannot report its healing w
 });
 
 it.each(['format rebuild --from . --dry-run', 'rescue format --dry-run'])(
-  '%s does not take an empty argument for the working directory',
+  '`%s` does not treat an empty argument as the working directory',
   async (line) => {
     const [topic = '', command = '', ...flags] = line.split(' ');
     expect(await runMts([topic, command, '', ...flags], {})).toMatchObject({

@@ -79,7 +79,7 @@ test.each([
   ['in UTF-16', Buffer.from(`\uFEFF${config}`, 'utf16le')],
   ['in UTF-16 without a mark', Buffer.from(config, 'utf16le')],
   ['in UTF-16, high byte first', bigEndian],
-])('a file %s is read', (_, bytes) => {
+])('an alias configuration file %s is read', (_, bytes) => {
   writeFileSync(join(dir, 'config.json'), bytes);
   expect(new AliasConfig(dir).find('mine')).toMatchObject({ url: 'http://h:9000', secretKey: 'ä' });
 });
@@ -118,7 +118,7 @@ test.each([
   expect(() => aliases.find('bad')).toThrow(`The alias \`bad\` in ${join(dir, 'config.json')}`);
 });
 
-test('a numeric version is accepted', () => {
+test('a configuration file whose version is a number instead of a string is accepted', () => {
   writeFileSync(join(dir, 'config.json'), '{"version":10,"aliases":{"a":{"url":"http://h"}}}');
   expect(new AliasConfig(dir).find('a')).toMatchObject({ url: 'http://h' });
 });

@@ -25,7 +25,7 @@ test.each([
   '- a\\b',
   '- {{a)|(b}}',
   '- {{(?i)a}}',
-])('the rule %j is refused', (rule) =>
+])('the invalid filter rule %j is refused', (rule) =>
   expect(readRules({ filter: [rule] })).rejects.toThrow(`Invalid --filter (\`${rule}\`)`),
 );
 
@@ -46,7 +46,7 @@ test.each(['utf8', 'utf16le'] as const)('a list from Windows in %s is read', asy
   expect(names.unmatched()).toEqual(['missing']);
 });
 
-test('NUL-separated names are exact', async () => {
+test('names in a NUL-separated list are taken literally', async () => {
   const names = await fromFile('a\0 b\r\n\0#c', (files) => readNames({ 'files-from0': files }));
   expect(['a', ' b\r\n', '#c', 'b'].map((name) => names.selects(name))).toEqual([true, true, true, false]);
 });

@@ -45,6 +45,6 @@ it.each([
   ['starts no move that the plan refuses', 'refused', 'ready'],
   ['resumes a move that had failed, but only once', 'failed failed', 'START moving failed'],
   ['does not undo a reversal', 'moving ready', 'moving ready'],
-])('%s', async (_, states, expected) => {
+])('cluster resize --start --wait %s', async (_, states, expected) => {
   expect(await follow(states)).toBe(expected);
 });

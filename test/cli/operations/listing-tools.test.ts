@@ -69,7 +69,7 @@ test.each([
   ['', '', true],
   ['*', '', true],
   ['a*b', 'acd', false],
-])('the pattern %j against %j: %s', (pattern, text, fits) => {
+])('decides whether the pattern %j matches the name %j: %s', (pattern, text, fits) => {
   expect(matchesWildcard(pattern, text)).toBe(fits);
 });
 
@@ -108,7 +108,7 @@ test('commands are split as a shell splits them', () => {
   expect(() => splitCommand("echo 'open")).toThrow('unterminated quote');
 });
 
-test('a format keeps unknown placeholders', () => {
+test('an output format of find leaves unknown placeholders unchanged', () => {
   expect(expandFormat('{} {"base"} {nope} {', { '': 'loc/b/k', base: 'k' })).toBe('loc/b/k "k" {nope} {');
 });
 

@@ -23,7 +23,7 @@ describe('a duration', () => {
     ['7 days', 7 * DAY_MS],
     ['1 day 2 hours 30 minutes', DAY_MS + 9_000_000],
     ['45 min', 2_700_000],
-  ])('%s', (text, milliseconds) => {
+  ])('is parsed from the text %s', (text, milliseconds) => {
     expect(parseDurationMs(text)).toBe(milliseconds);
   });
 

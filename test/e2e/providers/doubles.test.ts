@@ -17,4 +17,6 @@ describe.each([
   ['Backblaze B2', BACKBLAZE_B2, { hasTags: false, hasVersions: true }],
   ['Google Cloud Storage', GOOGLE, { hasTags: false, hasVersions: true }],
   ['Alibaba OSS', ALIBABA_OSS, { hasTags: true, hasVersions: true }],
-] as const)('a double of %s', (_name, provider, features) => everydayCommands(() => startProvider(provider), features));
+] as const)('everyday commands against an imitation of %s', (_name, provider, features) =>
+  everydayCommands(() => startProvider(provider), features),
+);

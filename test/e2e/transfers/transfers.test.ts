@@ -17,7 +17,9 @@ afterAll(() => pool.stop());
 
 for (let seed = 0; seed < scaled(CI_SEEDS, 8 * ROUND_SIZE); seed++) {
   const spec = caseOf(seed);
-  test.concurrent(`seed ${seed}: ${describeCase(spec)}`, async ({ expect }) => {
+  test.concurrent(`a transfer under a fault loses and corrupts nothing, seed ${seed}: ${describeCase(spec)}`, async ({
+    expect,
+  }) => {
     const result = await pool.run(spec);
     expect(result.problems, report(spec, result)).toEqual([]);
   });

@@ -25,7 +25,7 @@ describe('parity', () => {
     ['3', undefined, 'not a valid parity'],
     ['EC:', undefined, 'not a valid parity'],
     [undefined, 'EC:x', 'not a valid parity'],
-  ])('STANDARD %s with RRS %s is refused for sets of 4', (standard, reduced, words) => {
+  ])('with the storage classes STANDARD %s and RRS %s is refused for sets of 4 drives', (standard, reduced, words) => {
     expect(() => storageClasses({ setSizes: [4], standard, reduced })).toThrow(words);
   });
 });

@@ -32,7 +32,7 @@ describe('the order of shards', () => {
     ['docs.txt', 4, [3, 4, 1, 2]],
     ['docs.txt', 6, [1, 2, 3, 4, 5, 6]],
     ['a', 5, [4, 5, 1, 2, 3]],
-  ])('of %s over %i drives is that of real servers', (name, count, order) =>
+  ])('of the key %s on %i drives is the same as in MinIO', (name, count, order) =>
     expect(hashOrder(name, count)).toEqual(order),
   );
 

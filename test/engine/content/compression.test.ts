@@ -149,7 +149,7 @@ it.each<[string, Partial<CompressionRules>, Partial<Parameters<typeof isCompress
   ['a byte more', {}, { size: 4097 }, true],
   ['an encrypted one', {}, { isEncrypted: true }, false],
   ['an encrypted one where that is wanted', { includesEncrypted: true }, { isEncrypted: true }, true],
-])('compression applies to %s', (_, rules, object, expected) => {
+])('decides whether an object is compressed, by %s', (_, rules, object, expected) => {
   expect(
     isCompressible(
       { extensions: [], types: [], includesEncrypted: false, ...rules },

@@ -68,20 +68,23 @@ it('a read gets little more than its own version from each drive', async () => {
 it.each([
   { drive: 'a drive', takesSeveral: true, transactions: 1 },
   { drive: 'a drive of release 0.6', takesSeveral: false, transactions: 12 },
-])('$drive gets 12 lost versions in $transactions transactions', async ({ takesSeveral, transactions }) => {
-  await using testSet = await TestSet.begin(4);
-  await writeHistory(testSet, 12);
-  const before = parseXlMeta(metaOn(testSet, 1));
-  rmSync(folderOn(testSet, 1), { recursive: true });
-  const drive = testSet.drives[1]!;
-  const { takesSeveral: _, ...oldInfo } = await drive.info();
-  if (!takesSeveral) vi.spyOn(drive, 'info').mockResolvedValue(oldInfo);
-  const stage = vi.spyOn(drive, 'stage');
-  expect(await heal(testSet)).toEqual(Array(12).fill('healed'));
-  expect(stage).toHaveBeenCalledTimes(transactions);
-  expect(parseXlMeta(metaOn(testSet, 1)).versions).toEqual(before.versions);
-  expect([await heal(testSet), leftovers(testSet)]).toEqual([Array(12).fill('ok'), []]);
-});
+])(
+  'a heal restores 12 missing versions of a key to $drive in $transactions transactions',
+  async ({ takesSeveral, transactions }) => {
+    await using testSet = await TestSet.begin(4);
+    await writeHistory(testSet, 12);
+    const before = parseXlMeta(metaOn(testSet, 1));
+    rmSync(folderOn(testSet, 1), { recursive: true });
+    const drive = testSet.drives[1]!;
+    const { takesSeveral: _, ...oldInfo } = await drive.info();
+    if (!takesSeveral) vi.spyOn(drive, 'info').mockResolvedValue(oldInfo);
+    const stage = vi.spyOn(drive, 'stage');
+    expect(await heal(testSet)).toEqual(Array(12).fill('healed'));
+    expect(stage).toHaveBeenCalledTimes(transactions);
+    expect(parseXlMeta(metaOn(testSet, 1)).versions).toEqual(before.versions);
+    expect([await heal(testSet), leftovers(testSet)]).toEqual([Array(12).fill('ok'), []]);
+  },
+);
 
 it('a version that cannot be rebuilt leaves no files, and the others of its transaction are healed', async () => {
   await using testSet = await TestSet.begin(4);

@@ -160,7 +160,7 @@ it('labels webhooks as MinIO does, but without the path and query of their URL',
   for (const [path, name] of series) expect(await labelsOf(path, `minio_${name}`), name).toEqual([labels]);
 });
 
-it('labels the failures of proxied requests with their bucket, as it does their totals', async () => {
+it('labels the failure counts of proxied requests with their bucket, like the total counts', async () => {
   for (const operation of ['get', 'head', 'get_tagging', 'put_tagging', 'delete_tagging']) {
     const name = `minio_bucket_replication_proxied_${operation}_requests`;
     const labels = await labelsOf(BUCKET, `${name}_failures`);

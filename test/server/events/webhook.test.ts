@@ -95,7 +95,7 @@ it.each<[string, Handler]>([
   await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
 });
 
-it('classifies failures', async () => {
+it('classifies the failures of a webhook', async () => {
   let status = 0;
   const { send } = await connect((request, response) =>
     status === 0 ? request.socket.destroy() : response.writeHead(status),

@@ -238,7 +238,7 @@ describe('an access key', () => {
     },
   );
 
-  it('is denied what its policy allows and a policy of its user denies', async () => {
+  it('is denied an action that its own policy allows but a policy of its user denies', async () => {
     expect(await rightsOf('of-max')).toBe('');
   });
 

@@ -156,32 +156,35 @@ it.each([
 it.each([
   { proxies: '', logged: ADDRESSES.proxy },
   { proxies: ADDRESSES.proxy, logged: ADDRESSES.client },
-])('trusted proxies $proxies: audit records and events name $logged', async ({ proxies, logged }) => {
-  const records: string[] = [];
-  const hook = createServer(
-    (request, response) => void text(request).then((body) => [records.push(body), response.end()]),
-  );
-  await once(hook.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void hook.close());
-  const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}`;
-  const server = await AccessServer.start({
-    MTS_TRUSTED_PROXIES: proxies,
-    MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
-    MINIO_AUDIT_WEBHOOK_ENDPOINT: url,
-    MINIO_NOTIFY_WEBHOOK_ENABLE: 'on',
-    MINIO_NOTIFY_WEBHOOK_ENDPOINT: url,
-  });
-  const rule = '<Queue>arn:minio:sqs::_:webhook</Queue><Event>s3:ObjectCreated:*</Event>';
-  await createBucket(server, 'files', {
-    '?notification': `<NotificationConfiguration><QueueConfiguration>${rule}</QueueConfiguration></NotificationConfiguration>`,
-  });
-  await server.status(ROOT, 'PUT', '/files/forwarded', { body: CONTENT, headers: FORWARDING_HEADERS[0]! });
-  const addresses = (): string[] =>
-    records
-      .filter((record) => record.includes('"forwarded"'))
-      .flatMap((record) => record.match(/(?<="(?:remotehost|sourceIPAddress)":")[^"]*/g) ?? []);
-  await expect.poll(addresses).toEqual([logged, logged]);
-});
+])(
+  'with the trusted proxies $proxies, audit records and events contain the address of: $logged',
+  async ({ proxies, logged }) => {
+    const records: string[] = [];
+    const hook = createServer(
+      (request, response) => void text(request).then((body) => [records.push(body), response.end()]),
+    );
+    await once(hook.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void hook.close());
+    const url = `http://127.0.0.1:${(hook.address() as AddressInfo).port}`;
+    const server = await AccessServer.start({
+      MTS_TRUSTED_PROXIES: proxies,
+      MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
+      MINIO_AUDIT_WEBHOOK_ENDPOINT: url,
+      MINIO_NOTIFY_WEBHOOK_ENABLE: 'on',
+      MINIO_NOTIFY_WEBHOOK_ENDPOINT: url,
+    });
+    const rule = '<Queue>arn:minio:sqs::_:webhook</Queue><Event>s3:ObjectCreated:*</Event>';
+    await createBucket(server, 'files', {
+      '?notification': `<NotificationConfiguration><QueueConfiguration>${rule}</QueueConfiguration></NotificationConfiguration>`,
+    });
+    await server.status(ROOT, 'PUT', '/files/forwarded', { body: CONTENT, headers: FORWARDING_HEADERS[0]! });
+    const addresses = (): string[] =>
+      records
+        .filter((record) => record.includes('"forwarded"'))
+        .flatMap((record) => record.match(/(?<="(?:remotehost|sourceIPAddress)":")[^"]*/g) ?? []);
+    await expect.poll(addresses).toEqual([logged, logged]);
+  },
+);
 
 it('the front ends in this test include every listener of the server', () => {
   expect(sourcesMatching('src/server', /\b(?:listen\(\{|bind\(server)/)).toEqual([

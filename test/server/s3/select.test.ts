@@ -94,7 +94,7 @@ it.each<[string, string, Partial<SelectObjectContentCommandInput>]>([
     { ScanRange: { Start: 1 }, InputSerialization: { CSV, CompressionType: 'GZIP' } },
   ],
   ['NoSuchKey', 'SELECT * FROM S3Object', { Key: 'absent.csv' }],
-])('reports %s', async (name, expression, options) => {
+])('reports an invalid query with the error code %s', async (name, expression, options) => {
   await expect(select(expression, options)).rejects.toMatchObject({ name });
 });
 

@@ -26,7 +26,7 @@ it.each([
   ['SELECT v.n FROM S3Object[*].users.* v', '{"users":{"a":{"n":1},"b":{"n":2}}}', '{"n":1} {"n":2}'],
   ['SELECT SUM(n) FROM S3Object[*][*] n', '[1,2] [] [3]', '{"_1":6}'],
   ['SELECT s."a", s[\'B\'] FROM S3Object s', '{"A":1,"B":2}', '{"B":2}'],
-])('%s', async (expression, content, rows) => {
+])('the query %s returns the expected rows from JSON input', async (expression, content, rows) => {
   expect((await query(expression, content, JSON_TO_JSON)).trim().replaceAll('\n', ' ')).toBe(rows);
 });
 

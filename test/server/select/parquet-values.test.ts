@@ -56,7 +56,7 @@ it.each([
   ['{"id":1234567890123456789,"2":[{"é":null}]}', json('{"id": 1234567890123456789, "2": [{"é": null}]}')],
   ['{"k":[7,"x"]}', variant('010100016b', '0201000009' + '03020002040c070578')],
   ['{"type":"Point","coordinates":[0,0]}', geo('{"columns":{"a":{"encoding":"WKB"}}}', POINT)],
-])('reads %s', async (expected, file) => {
+])('reads a structured Parquet value as the JSON %s', async (expected, file) => {
   expect(await query(ALL, file, OPTIONS)).toBe(`{"a":${expected}}\n`);
 });
 

@@ -86,7 +86,7 @@ describe('values', () => {
     ["TO_STRING(`1969-07-20T20:18Z`, 'MMMM d, y h:m a')", '"July 20, 1969 8:18 PM"'],
     ["TO_STRING(`1969-07-20T20:18+08:00`, 'y-MM-dd''T''H:m:ssXXXXX')", '"1969-07-20T20:18:00+08:00"'],
     ["TO_STRING(`1969-07-20T20:18:01.123456Z`, 'SSSS n X xx')", '"1234 123456000 Z +0000"'],
-  ])('%s is %s', async (expression, value) => {
+  ])('of the expression %s evaluate to %s', async (expression, value) => {
     expect(await valueOf(expression)).toBe(value);
   });
 
@@ -145,7 +145,7 @@ describe('queries', () => {
     ["SELECT SUBSTRING(city FROM 1 FOR 3) || '.', EXTRACT(YEAR FROM joined) FROM S3Object LIMIT 1", 'Lon.,2020\n'],
     ["SELECT DATE_DIFF(day, joined, '2020-01-05T03:04:05Z') FROM S3Object LIMIT 1", '3\n'],
     ['SELECT COUNT(*) FROM S3Object WHERE joined < UTCNOW() OR joined >= UTCNOW()', '4\n'],
-  ])('%s', async (expression, rows) => {
+  ])('return the expected rows for %s', async (expression, rows) => {
     expect(await query(expression, PEOPLE)).toBe(rows);
   });
 

@@ -107,7 +107,7 @@ function openLogins(authorities: KeyObject[] = [], keys: SshKey[] = []): Logins 
   return new Logins({ authorities, signatureAlgorithms: [...SIGNATURE_ALGORITHMS.keys()] }, tools);
 }
 
-it('covers every login method', () => {
+it('the cases in this test include every login method of the server', () => {
   const methods = Object.getOwnPropertyNames(Logins.prototype).filter((name) => name.startsWith('by'));
   expect(methods).toEqual(['byPassword', 'byKey']);
 });

@@ -15,7 +15,7 @@ function use(pool: SharedMemory, count: number, size: number): Set<ArrayBufferLi
 
 const countCommon = <T>(a: Set<T>, b: Set<T>): number => [...a].filter((one) => b.has(one)).length;
 
-it('keeps at most 64 MiB', () => {
+it('the pool of shared buffers keeps at most 64 MiB', () => {
   const pool = new SharedMemory();
   expect(countCommon(use(pool, 40, 4 * MIB), use(pool, 40, 3 * MIB))).toBe(16);
 });

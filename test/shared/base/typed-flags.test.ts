@@ -27,11 +27,11 @@ test.each([
   ['--print Enable', '--print Enable'],
   ['--print --state=ENABLE', '--print --state=ENABLE'],
   ['-- --state ENABLE', '-- --state ENABLE'],
-])('%s means %s', (typed, meant) => {
+])('the flags %s are interpreted as %s', (typed, meant) => {
   expect(spellValues(typed.split(' '), flags).join(' ')).toBe(meant);
 });
 
-test.each(['--force=maybe', '--force=', '-r=no'])('%s is refused', (typed) => {
+test.each(['--force=maybe', '--force=', '-r=no'])('the invalid flag value in %s is refused', (typed) => {
   expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);
 });
 

@@ -28,7 +28,7 @@ it.each([
   [both('COMPLETED', EARLY, LATE), 'REPLICA'],
   [both('COMPLETED', LATE, EARLY), 'COMPLETED'],
   [both('FAILED', EARLY, LATE), 'FAILED'],
-])('the status of %j is %s', (internal, status) => {
+])('the overall replication status for the target states %j is %s', (internal, status) => {
   expect(replicationStatus(version(internal))).toBe(status);
 });
 

@@ -60,6 +60,6 @@ it.each([
   { kms: ['a/photos='] },
   { customer: ['a/photos=c2hvcnQ'] },
   { customer: ['a/photos'] },
-])('%o is refused', (wrong) => {
+])('the invalid encryption flags %o are refused', (wrong) => {
   expect(() => new Encryption({ s3: [], kms: [], customer: [], ...wrong })).toThrow();
 });

@@ -22,6 +22,6 @@ test.each([
   ['plain =?iso-8859-1?Q?na=EFve?= text', 'plain naïve text'],
   ['=?no-such-charset?B?5pel?=', '=?no-such-charset?B?5pel?='],
   ['caf\u00e9 in Latin-1', 'café in Latin-1'],
-])('%s reads %s', (header, text) => {
+])('the header value %s is decoded as %s', (header, text) => {
   expect(fromHeader(header)).toBe(text);
 });

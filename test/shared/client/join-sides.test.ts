@@ -36,9 +36,12 @@ it.each<[string, Record<string, Facts>, string[]?]>([
     'b, a, returning c',
     { a: { group: 'ab', isMinio: true }, b: { group: 'ab', peers: { x: 'stayed' } }, c: { peers: { x: 'left' } } },
   ],
-])('chooses %s (%#)', (expected, facts, returning = []) => {
-  expect(sidesOf(facts, returning)).toBe(expected);
-});
+])(
+  'assigns the sites of a join their roles (existing, new or returning): %s (case %#)',
+  (expected, facts, returning = []) => {
+    expect(sidesOf(facts, returning)).toBe(expected);
+  },
+);
 
 it.each<[string, Record<string, Facts>]>([
   ['unclear', { a: { peers: { b: '' } }, b: { peers: { a: '' } } }],

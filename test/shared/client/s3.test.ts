@@ -299,7 +299,7 @@ test.each([
   ['https://s3.amazonaws.com', 'on', 'https://s3.amazonaws.com/bkt/k'],
   ['https://h:9000', 'auto', 'https://h:9000/bkt/k'],
   ['https://h:9000', 'dns', 'https://bkt.h:9000/k'],
-] as const)('%s with path style %s addresses %s', (url, path, expected) => {
+] as const)('the endpoint %s with the path style %s gives the object URL %s', (url, path, expected) => {
   const s3 = new S3({ name: 'x', url, accessKey: 'a', secretKey: 's', api: 's3v4', path, source: '' });
   expect(s3.presign('GET', 'bkt', 'k', 60).split('?')[0]).toBe(expected);
   expect(s3.plainUrl('bkt', 'k')).toBe(expected);

@@ -37,13 +37,16 @@ it.each([
   [400, 'KeyTooLongError', 1],
   [404, 'NoSuchBucket', 1],
   [503, 'SlowDown', 1],
-])('fails with %i %s after %i attempts if no feature is the cause, and learns nothing', async (status, Code, count) => {
-  const [support, error] = [new Support(), new S3Error(status, { Code, Message: '' } as never)];
-  let attempts = 0;
-  await expect(support.attempt('b', WANTED, () => (attempts++, Promise.reject(error)))).rejects.toBe(error);
-  expect([attempts, support.lacks('b', 'conditional writes'), error.message]).toEqual([
-    count,
-    false,
-    `The server answered ${Code}`,
-  ]);
-});
+])(
+  'the error %i %s, which no optional feature has caused, fails after %i attempts and marks no feature as unsupported',
+  async (status, Code, count) => {
+    const [support, error] = [new Support(), new S3Error(status, { Code, Message: '' } as never)];
+    let attempts = 0;
+    await expect(support.attempt('b', WANTED, () => (attempts++, Promise.reject(error)))).rejects.toBe(error);
+    expect([attempts, support.lacks('b', 'conditional writes'), error.message]).toEqual([
+      count,
+      false,
+      `The server answered ${Code}`,
+    ]);
+  },
+);

@@ -139,7 +139,7 @@ describe('the S3 client behind a forwarding proxy', () => {
     expect(headers['x-seen']).toBe(directive);
   });
 
-  test("does not take the proxy's error page for a response of the server", async () => {
+  test("does not mistake the proxy's error page for a response of the server", async () => {
     const page = { 'content-type': 'text/html' };
     await expect(sendThrough((_request, response) => response.writeHead(403, page).end(), 'GET')).rejects.toThrow(
       /through the proxy 127.0.0.1:\d+: .*HTTP 403.*NO_PROXY/,

@@ -79,7 +79,7 @@ it.each<[string, string, unknown, string]>([
   ['StringSimilarIfExists', 'aws:username', 'a', 'unknown condition operator'],
   ['ArnLike', 'aws:username', 'a', 'unknown condition operator'],
   ['StringEquals', 'aws:SourceArn', 'a', 'unknown condition key'],
-])('refuses %s on %s with %j', (operator, key, wanted, message) => {
+])('refuses the condition operator %s on the key %s with the values %j', (operator, key, wanted, message) => {
   expect(() => parsePolicy({ Statement: [statement('Allow', operator, key, wanted)] })).toThrow(message);
 });
 

@@ -93,7 +93,7 @@ it.each<[string, object, object, boolean, Partial<Comparison>?]>([
   ['all actions on a bucket and a KMS key', allow('*', `a ${KEY}k`), ALL, false],
   ['all KMS keys under one key', allow('kms:CreateKey'), allow('kms:*', `${KEY}k`), false],
   ['a KMS key under all keys', allow('kms:CreateKey', `${KEY}k`), allow('kms:*', `${KEY}*`), true],
-])('compares %s', (_, inner, outer, expected, comparison) => {
+])('decides whether one policy grants no more than another: %s', (_, inner, outer, expected, comparison) => {
   expect(isWithin([layer(inner)], [layer(outer)], { isSameUser: true, rules: 'aws', ...comparison })).toBe(expected);
 });
 

@@ -58,7 +58,7 @@ it.each([
   ['${*}', '*', 'a'],
   ['${?}', '?', 'a'],
   ['${$}', '$', 'a'],
-])('substitutes %s in a Deny', (variable, denied, allowed) => {
+])('substitutes the policy variable %s in a Deny', (variable, denied, allowed) => {
   const statements = [ADMINISTRATOR, { Effect: 'Deny', Action: 's3:*', Resource: `${S3}a/${variable}` }];
   expect([denied, allowed].map((key) => isAllowed(statements, 's3:GetObject', `a/${key}`))).toEqual([false, true]);
 });

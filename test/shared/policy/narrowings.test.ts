@@ -138,15 +138,18 @@ it('reports a statement with an admin action whose single S3 action reached all 
   expect(found?.text).toContain('it applies only to the buckets that it names');
 });
 
-it('does not report the buckets of a statement with an admin action if one of its resources is all of them', () => {
+it('does not report a statement with an admin action as granting less than on MinIO if its resources include all buckets', () => {
   expect(narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/* *')] })).toEqual([]);
 });
 
 it.each([
   ['s3:max-keys', 0],
   ['s3:prefix', 1],
-])('takes a Null condition on %s into account for a Deny on an absent s3:max-keys', (key, count) => {
-  const Condition = { NumericNotEquals: { 's3:max-keys': ['10'] }, Null: { [key]: ['false'] } };
-  const found = narrowingsOf({ Statement: [deny('s3:ListBucket', 'a', { Condition })] });
-  expect(found.filter(({ text }) => text.includes('NumericNotEquals on s3:max-keys'))).toHaveLength(count);
-});
+])(
+  'considers a Null condition on %s when deciding whether a Deny newly applies to requests without s3:max-keys',
+  (key, count) => {
+    const Condition = { NumericNotEquals: { 's3:max-keys': ['10'] }, Null: { [key]: ['false'] } };
+    const found = narrowingsOf({ Statement: [deny('s3:ListBucket', 'a', { Condition })] });
+    expect(found.filter(({ text }) => text.includes('NumericNotEquals on s3:max-keys'))).toHaveLength(count);
+  },
+);

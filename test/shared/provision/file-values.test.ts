@@ -56,7 +56,7 @@ it.each<[string, object, Record<string, string>?]>([
   ['users[0].secretKey', user({ secretKey: { value: 'long secret' } })],
   ['ExcludeFolders', bucket({ versioning: { Status: 'Enabled', ExcludeFolders: 'no' } })],
   ['expected', [user({})]],
-])('refuses a file with "%s" (%#)', async (message, content, variables) => {
+])('refuses an invalid provisioning file with the message "%s" (case %#)', async (message, content, variables) => {
   await expect(fileOf(content, variables)).rejects.toMatchObject({
     name: 'UsageError',
     message: expect.stringContaining(message) as string,
@@ -83,7 +83,7 @@ it.each<[object, object]>([
   [key({ expiration: 'never', policy: {} }), { user: 'ann', expiration: 'never', policy: {} }],
   [key({ policy: policyOf({ ...READ, Action: '$(env:ACTIONS)' }) }), { user: 'ann', policy: policyOf(READ) }],
   [key({ policy: policyOf({ ...READ, Action: '$(env:ACTION)' }) }), { user: 'ann', policy: policyOf(READ) }],
-])('reads %j', async (content, entry) => {
+])('parses the valid provisioning file %j', async (content, entry) => {
   const variables = { NAME: 'team', LIST: '[b, a, b]', ACTION: 's3:GetObject', ACTIONS: '["s3:GetObject"]' };
   const { declared } = await fileOf(content, variables);
   expect(Object.values(declared).flatMap((entries) => [...entries.values()])).toEqual([entry]);

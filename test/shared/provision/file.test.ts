@@ -48,7 +48,7 @@ it.each([
   ['$$(env:ODD)', '$(env:ODD)'],
   ['$(base64Decoder:$(base64Encoder:pässword))', 'pässword'],
   ['$(urlDecoder:a+b%2F)$(urlEncoder:a b/*~)', 'a b/a+b%2F%2A~'],
-])('reads the secret key %s', async (written, secretKey) => {
+])('reads the secret key %s as text, and resolves its references', async (written, secretKey) => {
   const variables = { ODD: '"a": [b] #c $(env:D)', FILE: save('secret', '\uFEFFfrom a file\r\n') };
   expect((await read(withSecret(written), variables)).users.get('app')).toEqual({ secretKey });
 });

@@ -21,7 +21,7 @@ it.each([
   ['the other files if one fails', ['failed', 'passed'], false, ['test/b.test.ts']],
   ['no file if the run fails outside its tests', ['passed', 'passed'], false, []],
   ['no file that did not run', ['passed'], true, ['test/a.test.ts']],
-])('records %s', (_, statuses, isSuccess, expected) => {
+])('records as passed: %s', (_, statuses, isSuccess, expected) => {
   const files = ['test/a.test.ts', 'test/b.test.ts'];
   const testResults = statuses.map((status, index) => ({ name: `/checkout/${files[index]}`, status }));
   expect(passedFiles({ name: 'test', files }, { testResults }, isSuccess)).toEqual(expected);

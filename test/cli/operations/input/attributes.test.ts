@@ -15,7 +15,7 @@ describe('--attr', () => {
     [`by=O'Brien;motto="I say; you say"`, { 'x-amz-meta-by': "O'Brien", 'x-amz-meta-motto': 'I say; you say' }],
     ['artist=Björk 日本;empty=;', { 'x-amz-meta-artist': 'Björk 日本', 'x-amz-meta-empty': '' }],
     ['X-Amz-Meta-Artist=as stat shows it', { 'x-amz-meta-artist': 'as stat shows it' }],
-  ])('%s', (text, headers) => {
+  ])('%s is parsed into headers', (text, headers) => {
     expect(parseAttributes([text])).toEqual(headers);
   });
 

@@ -203,21 +203,24 @@ describe('--update', () => {
   it.each([
     [10_200, 10_700, ''],
     [10_700, 10_200, '+y/b/f'],
-  ])('distinguishes uploads at %i and %i ms, although HEAD has whole seconds', async (fromMs, toMs, expected) => {
-    const scene = new Scene();
-    for (const [s3, timeMs] of [
-      [scene.x, fromMs],
-      [scene.y, toMs],
-    ] as const) {
-      const { head } = s3;
-      s3.set('b/f', s3.name, { modifiedAt: new Date(timeMs) });
-      vi.spyOn(s3, 'head').mockImplementation(async (...call) => ({
-        ...(await head(...call)),
-        modifiedAt: new Date(10_000),
-      }));
-    }
-    expect(await mirror(scene, 'x/b y/b', UPDATE)).toBe(expected);
-  });
+  ])(
+    'distinguishes objects uploaded at %i ms and %i ms, although HEAD reports only whole seconds',
+    async (fromMs, toMs, expected) => {
+      const scene = new Scene();
+      for (const [s3, timeMs] of [
+        [scene.x, fromMs],
+        [scene.y, toMs],
+      ] as const) {
+        const { head } = s3;
+        s3.set('b/f', s3.name, { modifiedAt: new Date(timeMs) });
+        vi.spyOn(s3, 'head').mockImplementation(async (...call) => ({
+          ...(await head(...call)),
+          modifiedAt: new Date(10_000),
+        }));
+      }
+      expect(await mirror(scene, 'x/b y/b', UPDATE)).toBe(expected);
+    },
+  );
 
   it.each([
     [1, ''],

@@ -366,7 +366,7 @@ describe('a reader of a range', () => {
     await expect(reader.segments()).rejects.toThrow('before it had received all');
   });
 
-  it('does not take an interrupted stream for a complete one', async () => {
+  it('does not mistake an interrupted stream for a complete one', async () => {
     const stop = new AbortController();
     const ending = (): Readable => Readable.from([]).on('end', () => stop.abort());
     await expect(readerOf(ending, { signal: stop.signal }).reader.blocks(vi.fn())).rejects.toThrow('aborted');
@@ -543,12 +543,15 @@ it.each([
   ['md5', 128 * MIB + 1, true, true],
   ['sha256', 8 * MIB, true, true],
   ['crc32', 8 * MIB, false, false],
-] as const)('computes the %s of %i bytes (in blocks: %s) in a thread: %s', (name, size, takesBlocks, isThreaded) => {
-  const ranges = [{ first: 0, last: size - 1 }];
-  const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
-  digest.close();
-  expect(digest.isThreaded).toBe(isThreaded);
-});
+] as const)(
+  'decides whether to compute the %s of %i bytes (read in blocks: %s) in a separate thread: %s',
+  (name, size, takesBlocks, isThreaded) => {
+    const ranges = [{ first: 0, last: size - 1 }];
+    const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
+    digest.close();
+    expect(digest.isThreaded).toBe(isThreaded);
+  },
+);
 
 it('reuses the memory of a block that was dropped, and of a file that was read', async () => {
   const offsets: number[] = [];

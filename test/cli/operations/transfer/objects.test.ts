@@ -35,7 +35,7 @@ describe.each(['12', 'LARGE'])('a file or object with the content %s', (name) =>
     }
   });
 
-  it.each(routes)('of %s does not replace %s if existing targets are kept', async (from, to) => {
+  it.each(routes)('at %s does not replace the existing target %s with --no-overwrite', async (from, to) => {
     const scene = new Scene(`${from}=${content} ${to}=old`);
     const before = stateOf(scene);
     for (const isMove of [false, true])
@@ -158,7 +158,7 @@ describe('metadata', () => {
     ['x/b/l', {}, {}],
     ['x/b/k', {}, { ...kept, ...REPLACE }],
     ['x/b/l', CHANGES, { ...changed, ...REPLACE, 'x-amz-tagging-directive': 'REPLACE' }],
-  ])('reaches %s with the changes %j', async (target, changes, expected) => {
+  ])('is sent with the expected headers in a copy to %s with the options %j', async (target, changes, expected) => {
     const scene = new Scene();
     Object.assign(scene.x, { product: 'amazon' }).set('b/k', '1', { headers });
     await run(scene, 'x/b/k', target, changes);
@@ -382,21 +382,24 @@ it.each([
   ['x/b/k x/b/l', {}, 'head copy'],
   ['x/b/parts g', {}, 'get head'],
   ['x/b/parts y/b/k', {}, 'head head get'],
-])('copies a listed object, %s with %j, with the requests: %s', async (route, context, expected) => {
-  const scene = new Scene('x/b/k=12345');
-  scene.x.set('b/parts', '12345', { parts: [3, 2], etag: 'opaque-2' });
-  const [from = '', to = ''] = route.split(' ');
-  const planned = await currentState(scene.x.at(from.slice(2)), scene.context().signal);
-  const spies = (['head', 'get', 'copy'] as const).map((name) => [name, vi.spyOn(scene.x, name)] as const);
-  await run(scene, from, to, { planned }, context);
-  const calls = spies.flatMap(([name, spy]) => spy.mock.invocationCallOrder.map((order) => ({ name, order })));
-  expect(
-    calls
-      .sort((a, b) => a.order - b.order)
-      .map(({ name }) => name)
-      .join(' '),
-  ).toBe(expected);
-});
+])(
+  'a copy of an already listed object (%s, options: %j) needs only the requests: %s',
+  async (route, context, expected) => {
+    const scene = new Scene('x/b/k=12345');
+    scene.x.set('b/parts', '12345', { parts: [3, 2], etag: 'opaque-2' });
+    const [from = '', to = ''] = route.split(' ');
+    const planned = await currentState(scene.x.at(from.slice(2)), scene.context().signal);
+    const spies = (['head', 'get', 'copy'] as const).map((name) => [name, vi.spyOn(scene.x, name)] as const);
+    await run(scene, from, to, { planned }, context);
+    const calls = spies.flatMap(([name, spy]) => spy.mock.invocationCallOrder.map((order) => ({ name, order })));
+    expect(
+      calls
+        .sort((a, b) => a.order - b.order)
+        .map(({ name }) => name)
+        .join(' '),
+    ).toBe(expected);
+  },
+);
 
 it('asks a server that rejects requests for checksums only once', async () => {
   const scene = new Scene('x/b/k');

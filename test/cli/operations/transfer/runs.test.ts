@@ -47,9 +47,12 @@ it.each<[number, Partial<RunOptions>, number]>([
   [SMALL_BYTES_MAX, KEEP, 32],
   [SMALL_BYTES_MAX + 1, KEEP, 10],
   [SMALL_BYTES_MAX + 1, { itemParallel: 20, ...KEEP }, 16],
-])('starts items of %i bytes with %j, %i at once', async (sizeBytes, options, expected) => {
-  expect(Math.max(...(await inFlight(new Scene(), sizeBytes, options)).slice(0, 40))).toBe(expected);
-});
+])(
+  'for items of %i bytes with the options %j, a run starts %i copies at once',
+  async (sizeBytes, options, expected) => {
+    expect(Math.max(...(await inFlight(new Scene(), sizeBytes, options)).slice(0, 40))).toBe(expected);
+  },
+);
 
 it.each(['x', 'y'] as const)('starts fewer items at once while server %s throttles requests', async (name) => {
   const scene = new Scene();

@@ -237,20 +237,23 @@ it.each<[string, string, Partial<CopyPlanOptions>, string | RegExp]>([
   ['x/c/', 'g', ALL, 'x/c/e>g/e'],
   ['x', 'y', { ...ALL, ...excluding('b/*') }, 'x/c/e>y/c/e'],
   ['x/c', 'g', { ...ALL, versionId: '1' }, /^!A version ID/],
-])('plans %s to %s with %j as %s', async (sources, target, options, expected) => {
-  const scene = new Scene(`${FILES} y/k/e/ y/m/e/ n/e= o/e= l/to>../d/e ${OBJECTS} y/b/p/.. y/b/k y/b/kk`);
-  const plan = planCopies(
-    sources.split(' ').map((name) => scene.at(name)),
-    scene.at(target),
-    { isRecursive: false, signal, ...options },
-  );
-  const text = await scene.list(
-    plan,
-    (item) =>
-      `${item.source.text}${item.versionId ? `@${item.versionId}` : ''}>${item.target.text}${item.refusal ? '!' : ''}`,
-  );
-  expect(text.replace(scene.root, '.')).toMatch(matching(expected));
-});
+])(
+  'a copy of %s to %s with the options %j is planned as the source>target pairs %s',
+  async (sources, target, options, expected) => {
+    const scene = new Scene(`${FILES} y/k/e/ y/m/e/ n/e= o/e= l/to>../d/e ${OBJECTS} y/b/p/.. y/b/k y/b/kk`);
+    const plan = planCopies(
+      sources.split(' ').map((name) => scene.at(name)),
+      scene.at(target),
+      { isRecursive: false, signal, ...options },
+    );
+    const text = await scene.list(
+      plan,
+      (item) =>
+        `${item.source.text}${item.versionId ? `@${item.versionId}` : ''}>${item.target.text}${item.refusal ? '!' : ''}`,
+    );
+    expect(text.replace(scene.root, '.')).toMatch(matching(expected));
+  },
+);
 
 it.each([
   ['a/', 0, undefined],

@@ -49,7 +49,7 @@ it.each([
   expect(evidence?.targetState).toBe(stateOf(fs.statSync(scene.path('g'), { bigint: true })));
 });
 
-it('runs one early sync at a time, and reports its failure in the last one', async () => {
+it('a download runs one background sync at a time, and reports a failed one in its final sync', async () => {
   const ends: ((error: Error | null) => void)[] = [];
   onBuiltin(vi.spyOn(fs, 'fdatasync')).mockImplementation((_, done) => void ends.push(done));
   const writer = new BlockWriter(-1);

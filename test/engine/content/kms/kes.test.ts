@@ -59,7 +59,7 @@ it('a data key is requested once, and decrypts only in its own context', async (
   await Promise.all([writer.close(), reader.close()]);
 });
 
-it('connections are reused', async () => {
+it('connections to KES are reused', async () => {
   const kms = await client();
   const before = kes.connections;
   for (let i = 0; i < 20; i++) await kms.newDataKey(context);

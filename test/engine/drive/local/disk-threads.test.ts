@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { DiskThreads, LocalDrive } from '../../../../src/engine/drive/index.js';
 
-it('drives of one disk respond independently, including one created later and an unannounced one', async () => {
+it('drives that share the threads of one disk respond independently, including drives that did not exist or were not listed at the start', async () => {
   const root = mkdtempSync(join(tmpdir(), 'mts-disk-'));
   const [there, later, guest] = ['there', 'later/deep', 'guest'].map((name) => join(root, name)) as [
     string,

@@ -393,22 +393,25 @@ describe('LocalDrive', () => {
     it.each([
       [0, 'SIGTERM'],
       [1, 'SIGKILL'],
-    ])('does not prevent process exit while a call hangs: exit code %i is %s', (code, signal) => {
-      execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
-      const program = `
+    ])(
+      'does not keep the process alive while a call hangs: an exit with code %i becomes the signal %s',
+      (code, signal) => {
+        execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
+        const program = `
         import { LocalDrive } from ${JSON.stringify(new URL('../../../../dist/src/engine/drive/index.js', import.meta.url).href)};
         process.on('SIGTERM', () => {});
         const drive = new LocalDrive(${JSON.stringify(root)}, { deadlineMs: 300 });
         await drive.readFile('bucket', 'fifo').catch(({ code }) => console.log(code));
         await drive.close();
         process.exitCode = ${code};`;
-      const ended = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
-        encoding: 'utf8',
-        timeout: 20_000,
-        killSignal: 'SIGINT',
-      });
-      expect(ended).toMatchObject({ stdout: 'drive-timeout\n', signal });
-    });
+        const ended = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
+          encoding: 'utf8',
+          timeout: 20_000,
+          killSignal: 'SIGINT',
+        });
+        expect(ended).toMatchObject({ stdout: 'drive-timeout\n', signal });
+      },
+    );
 
     it('is permanently faulty when its thread dies, and fails all calls in progress', async () => {
       const worker = new Worker(

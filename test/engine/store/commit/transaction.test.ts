@@ -104,7 +104,7 @@ describe('a failed commit', () => {
     [2, false, [3], 'stage, commit, commit'],
     [1, true, [3], 'stage, commit'],
   ])(
-    'is repeated once while the lock is held (%i failures, lost lock: %s)',
+    'is retried once on a drive, but only while the lock is held (failures: %i, lock lost: %s)',
     async (count, aborted, missed, changes) => {
       const writer = new Writer();
       writer.last.failures['commit'] = Array.from({ length: count }, () => 'drive-faulty');

@@ -95,7 +95,7 @@ describe('an emptied drive', () => {
     expect(store.healing.driveHeals()[0]).toMatchObject({ itemsFailed: 0 });
   });
 
-  it('is marked as healed on all other servers before its own reports it', async () => {
+  it('is marked as healed on all other servers before its own server reports it as healed', async () => {
     await using testSet = await TestSet.begin(4);
     await populated(testSet);
     await replaceDrive(testSet);

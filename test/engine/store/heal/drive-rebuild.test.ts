@@ -160,7 +160,7 @@ it('heals the uploads that a quorum has or may have, and keeps the last hundred 
 it.each([
   ['b', 'drive-full', 'full', 'ran out of space', 'a'],
   [BUCKET, 'file-access-denied', 'denied', '', ''],
-])('stops and reports the drive if %s fails with %s', async (name, code, kind, reason, object) => {
+])('a rebuild stops and reports the drive if %s fails with %s', async (name, code, kind, reason, object) => {
   const { heal, run, problems, log } = rebuildOf({ [name]: () => item('failed', code) });
   expect(await run()).toMatch(/^false: document bucket( a b( c)?)?$/);
   expect(problems.of(drive)).toMatchObject({

@@ -57,7 +57,7 @@ it.each([
   { versioning: 'enabled', what: 'data', destroy: dataOf, remove: false },
   { versioning: 'enabled', what: 'directory', destroy: allOf, remove: true },
 ] as const)(
-  'a version that lost its $what leaves the list when it is deleted (versioning: $versioning, quarantined: $remove)',
+  'a version that lost its $what is no longer listed as lost once it is deleted (versioning: $versioning, quarantined: $remove)',
   async ({ versioning, destroy, remove }) => {
     await using scene = await lossScene(versioning);
     destroy(scene, await scene.put('key', LOST));

@@ -102,7 +102,7 @@ const WRITES = {
 };
 
 it.each(MODES.flatMap((mode) => Object.entries(WRITES).map(([name, write]) => ({ mode, name, write }))))(
-  '$name goes to the pool with space, and the old data is never read again ($mode)',
+  '$name of a key in a full pool goes to the pool with space, and the old data is never read again ($mode)',
   async ({ mode, write }) => {
     await using pools = await begin(mode);
     const { store } = pools;

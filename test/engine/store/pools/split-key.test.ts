@@ -151,7 +151,7 @@ const idsOf = async ({ store }: TwoPools): Promise<string[]> =>
   (await store.keyVersions(BUCKET, 'key')).map(({ header }) => header.versionId);
 
 it.each([0, 1].flatMap((source) => [0, 1].map((deleted) => ({ source, deleted }))))(
-  'after a killed batch out of pool $source and $deleted deletions, a change of the latest version exposes no older one',
+  'after a move of several versions out of pool $source was killed and $deleted versions were deleted, a change of the latest version exposes no older one',
   async ({ source, deleted }) => {
     await using pools = await begin([1, 2, 3], source);
     await killBeforeRemoval(pools, source);

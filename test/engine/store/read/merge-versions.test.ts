@@ -62,7 +62,7 @@ describe('merging the versions of a key from several drives', () => {
     expect(ids(mergeVersions([[young], [young], [old], [old]]))).toEqual(['null@2']);
   });
 
-  it('shows what was acknowledged and nothing of what was acknowledged as removed, whichever minority of drives missed it', () => {
+  it('shows every acknowledged write and no version whose deletion was acknowledged, whichever minority of drives missed them', () => {
     const history = fc.record({
       size: fc.integer({ min: 2, max: 16 }),
       changes: fc.array(

@@ -96,8 +96,11 @@ it.each([
   ['is unreachable', new StorageError('tier-away', 'no response'), 1, 0],
   ['fails unexpectedly', new TypeError('a bug'), 1, 1],
   ['was removed', new StorageError('object-on-tier', 'no such tier'), 0, 0],
-])('for a tier that %s (%s), %i entries remain and %i failures are reported', async (_, error, entries, failures) => {
-  await using scene = await begin('bucket', 0);
-  scene.tiers.target = () => Promise.reject(error);
-  expect([await scene.sweep(), scene.failures.length]).toEqual([[0, entries], failures]);
-});
+])(
+  'after a sweep of the journal for a tier that %s (%s), %i entries remain and %i failures are reported',
+  async (_, error, entries, failures) => {
+    await using scene = await begin('bucket', 0);
+    scene.tiers.target = () => Promise.reject(error);
+    expect([await scene.sweep(), scene.failures.length]).toEqual([[0, entries], failures]);
+  },
+);

@@ -11,16 +11,19 @@ it.each([
   ['auto', 3, 25],
   ['64MiB', 1, 64],
   ['300MiB', 2, 100],
-])('a budget of %s with %i workers in 600 MiB gives each process %i MiB', (text, workerCount, expected) => {
-  expect(processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toBe(expected * MIB);
-});
+])(
+  'a memory budget of %s with %i workers on a machine with 600 MiB gives each process %i MiB',
+  (text, workerCount, expected) => {
+    expect(processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toBe(expected * MIB);
+  },
+);
 
 it.each([
   ['512', 1, 'each server process needs 16 MiB'],
   ['40MiB', 2, 'each server process needs 16 MiB'],
   ['1GiB', 1, 'has only 600 MiB'],
   ['much', 1, 'MTS_MEMORY_BUDGET'],
-])('a budget of %s with %i workers is refused', (text, workerCount, message) => {
+])('a memory budget of %s with %i workers is refused', (text, workerCount, message) => {
   expect(() => processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toThrow(message);
 });
 

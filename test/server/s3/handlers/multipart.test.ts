@@ -340,7 +340,7 @@ onEachStore((backend) => {
       ['CRC64NVME', 'COMPOSITE'],
       ['CRC32', 'PARTIAL'],
       ['MD5', 'COMPOSITE', 'InvalidArgument'],
-    ])('cannot be %s of type %s', async (algorithm, type, code = 'InvalidRequest') => {
+    ])('are refused with the algorithm %s and the type %s', async (algorithm, type, code = 'InvalidRequest') => {
       const headers = { 'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': type };
       expect(
         await request(api.port, {

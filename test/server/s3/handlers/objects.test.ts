@@ -128,7 +128,7 @@ onEachStore((backend) => {
       ['bytes=-2', '89', 'bytes 8-9/10'],
       ['bytes=-100', '0123456789', 'bytes 0-9/10'],
       ['bytes=5-100', '56789', 'bytes 5-9/10'],
-    ])('%s gives %s', async (Range, body, contentRange) => {
+    ])('%s returns the bytes %s', async (Range, body, contentRange) => {
       const got = await s3.send(new GetObjectCommand({ Bucket, Key: 'ten', Range }));
       expect(await got.Body?.transformToString()).toBe(body);
       expect(got).toMatchObject({
@@ -204,7 +204,7 @@ onEachStore((backend) => {
       expect((await failureOf(get({ IfModifiedSince: modified }))).status).toBe(304);
     });
 
-    it('guard writes', async () => {
+    it('are enforced for writes', async () => {
       expect(await failureOf(put('cond', 'y', { IfNoneMatch: '*' }))).toEqual({
         code: 'PreconditionFailed',
         status: 412,
@@ -218,7 +218,7 @@ onEachStore((backend) => {
       await put('fresh', 'y', { IfNoneMatch: '*' });
     });
 
-    it('guard deletions', async () => {
+    it('are enforced for deletions', async () => {
       const { ETag: etag } = await put('guarded', 'z');
       expect(
         (await failureOf(s3.send(new DeleteObjectCommand({ Bucket, Key: 'guarded', IfMatch: '"other"' })))).status,

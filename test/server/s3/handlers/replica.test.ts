@@ -294,7 +294,7 @@ describe('a replicated deletion', () => {
   });
 });
 
-it('the replication check changes nothing', async () => {
+it("MinIO's replication permission check stores and deletes nothing", async () => {
   const target = await Target.start();
   await target.put(ONE, 'words');
   const check = { 'x-minio-source-replication-check': 'true' };

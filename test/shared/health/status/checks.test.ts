@@ -47,7 +47,7 @@ it('names the disk that has repeated errors, and advises a deep heal before its 
 it.each([
   ['a few errors', withErrors({ corruptShards: 2, ioErrors: 2, timeouts: 9 })],
   ['errors that ended a month ago', withErrors({ corruptShards: 12 }, -31)],
-])('lists %s only with --all', (_, drive) => {
+])('a drive with %s counts as healthy, and its errors are shown only with --all', (_, drive) => {
   expect(textOf([], [drive])).toMatch(/^HEALTHY/);
   expect(screenOf(infoOf([], [drive]), true)).toMatch(/ZL2K0ABC; \d+ corrupt shards/);
 });
@@ -76,7 +76,7 @@ it('advises more space if all drives of a set are nearly full, and looks for oth
   expect(textOf([], [nearlyFull])).toMatch(/^(?!.*add a pool).*disk1 is 93% full.* It holds 4.9 TiB more/);
 });
 
-it('does not take the data of a drive on the same file system for other files', () => {
+it('does not count the data of another drive on the same file system as unrelated files', () => {
   const shared = { ...nearlyFull, major: 8, minor: 1 };
   expect(textOf([], [shared, shared])).toContain('Delete objects or add a pool');
 });
