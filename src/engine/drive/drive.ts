@@ -23,13 +23,15 @@ export interface DriveInfo {
   readonly freeInodes: number;
   /** `st_dev` of the path: two drives with the same value share a file system. */
   readonly deviceId: number;
-  /** The same for the datasets of a ZFS pool or the subvolumes of a Btrfs file system. */
+  /**
+   * Equal for the datasets of one ZFS pool and the subvolumes of one Btrfs file system, which share their free space.
+   */
   readonly diskId?: string | undefined;
   /** `st_ino` of the path: the same for two paths to one directory. */
   readonly folderInode: number;
   /** True if the path is on the same device as `/`, as an empty mount point would be. */
   readonly isRootDevice: boolean;
-  /** The type of its file system, as `mount` prints it. */
+  /** The type of the drive's file system, as `mount` prints it. */
   readonly fileSystem?: string | undefined;
   /** The modification time of its format.json, once it has an ID. A node of release 0.6 does not report it. */
   readonly formattedMs?: number | undefined;
@@ -234,9 +236,9 @@ export interface WalkEntry {
 
 /** Adjacent frames of a part file; see docs of bitrot in src/shared/format. */
 export interface FrameRun {
-  /** Of the whole part file. */
+  /** The size of the whole part file. */
   readonly fileSizeBytes: number;
-  /** Of a piece without its hash; the last one of the file may be shorter. */
+  /** The size of a piece without its hash; the last one of the file may be shorter. */
   readonly pieceSizeBytes: number;
   /** From 0. */
   readonly firstFrame: number;
@@ -330,7 +332,6 @@ export interface Drive {
   /** `remove` for some hundred files of one directory. Missing ones are ignored. */
   removeFiles(volume: string, directory: string, names: readonly string[]): Promise<void>;
 
-  /** The object's xl.meta. */
   readXlMeta(volume: string, path: string, options: ReadMetaOptions): Promise<Uint8Array>;
 
   /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */

@@ -52,7 +52,6 @@ function pathsOf(error: unknown): string[] {
   return [dest, path].filter((one) => typeof one === 'string');
 }
 
-/** True if the error is one of these errnos. */
 export function isErrno(error: unknown, ...names: readonly string[]): boolean {
   const name = errnoOf(error);
   return name !== undefined && names.includes(name);

@@ -194,7 +194,6 @@ export function underLock(context: StoreContext, outer: Guard): StoreContext {
 /** The name of the lock on a bucket's directories and settings. */
 export const bucketLock = (bucket: string): string => `${SYSTEM_VOLUME}/buckets/${bucket}`;
 
-/** The name of an object's lock. */
 export function lockName(ref: ObjectRef): string {
   return `${ref.bucket}/${ref.path}`;
 }

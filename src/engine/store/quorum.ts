@@ -308,7 +308,7 @@ function quorumsOf(
   const { dataShards, parityShards } = version.erasure;
   const write = writeQuorum(dataShards, parityShards);
   if (version.size === 0) return { read: half, write };
-  // Deleted, tiered and empty versions need no shards, so fewer drives are enough to read them.
+  // Deleted and tiered versions need no shards, so fewer drives are enough to read them.
   const enough = isPurged(version.metaSys) ? half : tierOf(version) === undefined ? setSize : deleteQuorum(setSize);
   return { read: Math.min(readQuorum(dataShards), enough), write };
 }

@@ -54,7 +54,7 @@ export interface StoreOptions
     Pick<StoreContext, 'deployment' | 'locker' | 'clock' | 'random' | 'log' | 'isIsolated'> {
   /** Notifies other servers on the same drives that a bucket changed. Resolves when all reachable ones know. */
   readonly announceBucket?: (bucket: string) => Promise<void>;
-  /** The same for a drive that has been healed. */
+  /** Notifies the other servers that a drive has been healed. */
   readonly announceDrives?: () => Promise<void>;
   /** Makes the other processes reload the state of the pools. False if one of them did not confirm it. */
   readonly announcePools?: (() => Promise<boolean>) | undefined;
@@ -118,7 +118,7 @@ export interface Store extends ObjectStore {
   importBucket(bucket: string, settings: BucketSettings): Promise<void>;
   /** Stores a version with its ID, time, parts and metadata, and verifies the copy. */
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
-  /** The same for versions of one key that the store lacks, in one transaction. */
+  /** Like `importVersion`, for several versions of one key that the store lacks, in one transaction. */
   importVersions(sources: readonly VersionSource[]): Promise<void>;
   /** The endpoints of the drives that an upload in this process is being written without. */
   skippedDrives(): string[];

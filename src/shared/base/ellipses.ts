@@ -12,7 +12,6 @@ const SYNTAX_HINT = 'write a range as {N...M} with three dots and N no greater t
 
 interface Expansion {
   readonly labels: readonly string[];
-  /** Length of the leftmost range. */
   readonly leftmostLength: number;
 }
 

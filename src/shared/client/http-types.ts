@@ -18,7 +18,7 @@ export interface ConnectionOptions {
   readonly createConnection?: () => Duplex;
   /** Replaces the time after which a silent server fails a request. */
   readonly idleTimeoutMs?: number | undefined;
-  /** The same while the server copies or assembles data. */
+  /** Replaces that time for requests during which the server copies or assembles data. */
   readonly slowTimeoutMs?: number | undefined;
   /** Includes the TLS handshake. Each of the three is off if 0. */
   readonly connectTimeoutMs?: number | undefined;

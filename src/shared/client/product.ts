@@ -4,7 +4,7 @@ import type { IncomingHttpHeaders } from 'node:http';
 /** `other` is a service that has shown itself to be none of the first three. `unknown` can be any of them. */
 export type Product = 'mts' | 'minio' | 'amazon' | 'other' | 'unknown';
 
-/** These behave as S3 documents it. The answers of other services need more checks, such as of the tags of a copy. */
+/** True for servers that behave as S3 documents. Other services need more checks, such as of the tags of a copy. */
 export const isStandard = ({ product }: { readonly product: Product }): boolean =>
   product === 'mts' || product === 'minio' || product === 'amazon';
 

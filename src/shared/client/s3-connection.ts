@@ -77,7 +77,7 @@ interface FinishedAnswer {
 }
 
 export interface S3Options extends ConnectionOptions {
-  /** They are sent with every request. */
+  /** Headers that are sent with every request. */
   readonly headers?: Readonly<Record<string, string>>;
   /** From `--enc-s3`, `--enc-kms` and `--enc-c`. */
   readonly encryption?: Encryption | undefined;
@@ -250,7 +250,7 @@ export class S3Connection {
     return (await this.answered(request, ...names)).root;
   }
 
-  /** The same, with the headers. */
+  /** Like `document`, but also returns the headers. */
   protected async answered(
     request: S3Request,
     ...names: readonly string[]

@@ -47,7 +47,6 @@ export interface ListOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** A bucket's default encryption. */
 export interface BucketEncryption {
   /** `AES256` or `aws:kms`. */
   readonly algorithm: string;

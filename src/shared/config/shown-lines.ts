@@ -13,7 +13,6 @@ export const shownTarget = (settings: Settings, configTarget: ConfigTarget): str
 export const exportedTarget = (settings: Settings, configTarget: ConfigTarget): string =>
   linesOf(settings, configTarget, true);
 
-/** Exports all stored settings. */
 export function exportedLines(settings: Settings): string {
   return SUBSYSTEMS.flatMap((subsystem: Subsystem) => {
     if (subsystem.isFormer === true && !isStored(settings, subsystem.name)) return [];

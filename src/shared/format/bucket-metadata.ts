@@ -79,7 +79,6 @@ export interface BucketMetadata {
   readonly unknown?: ReadonlyMap<string, Uint8Array>;
 }
 
-/** True for the name of one of the documents. */
 export function isBucketDocumentName(name: string): name is BucketDocumentName {
   return DOCUMENT_NAMES.has(name);
 }

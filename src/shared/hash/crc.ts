@@ -30,7 +30,6 @@ export function createCrc(name: CrcName): Crc {
   return name === 'crc32' ? new ZlibCrc() : new WasmCrc(name);
 }
 
-/** The CRC of `data`. */
 export function crc(name: CrcName, data: Uint8Array): Uint8Array {
   return name === 'crc32' ? writeWord(crc32(data)) : hashers[name].init().update(data).digest('binary');
 }

@@ -23,7 +23,7 @@ export interface SetFacts {
   /** Zero-based. */
   readonly pool: number;
   readonly set: number;
-  /** Of the STANDARD storage class. */
+  /** The parity of the STANDARD storage class. */
   readonly parity: number;
   /** Absent if the server does not report it. */
   readonly stored?: StoredParity | undefined;
@@ -40,13 +40,13 @@ export interface NodeFacts {
   readonly isOnline: boolean;
   /** The nodes that it has no connection to. */
   readonly unreachableNodes?: readonly string[] | undefined;
-  /** Endpoints of other nodes' drives that it takes for offline or rebuilding. */
+  /** Endpoints of other nodes' drives that this node considers offline or rebuilding. */
   readonly unusedDrives?: readonly string[] | undefined;
-  /** Endpoints of the drives that its running uploads are written without. */
+  /** Endpoints of the drives that this node's running uploads are not writing to. */
   readonly skippedDrives?: readonly string[] | undefined;
   /** `skippedDrives` may be incomplete. */
   readonly hasUnknownUploads?: boolean | undefined;
-  /** What it did not report, such as `missed writes`. */
+  /** The information that the node failed to report, such as `missed writes`. */
   readonly unreported?: string | undefined;
 }
 

@@ -52,8 +52,9 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
 }
 
 /**
- * A change to an existing version needs a write quorum of drives that have it. The objects that a drive lacks are
- * unknown, so only current drives count, and they must be enough in the view of every remaining node.
+ * Checks that the set keeps its quorum without the node. Changing a version needs a write quorum of drives that have
+ * it. It is unknown which objects a drive has missed, so only fully current drives count, and every remaining node must
+ * be able to use enough of them.
  */
 function quorumObstacles(
   set: SetFacts,
@@ -75,7 +76,7 @@ function quorumObstacles(
         : `; its versions with EC:${parity} need "mts admin heal --upgrade-parity"`);
     return [{ kind: 'layout', reason }];
   }
-  // A set that is already full has no uploads to lose.
+  // If the set already takes no writes, count full drives too: stopping the node cannot make any more uploads fail.
   const takesWrites = setTolerance(set).writeFailuresLeft < 0 ? isWritableOrFull : isWritable;
   // The drives of a starting or stopping node respond, but cannot be relied on.
   const down = new Set(others.flatMap(({ name, isOnline }) => (isOnline ? [] : name)));
@@ -138,8 +139,8 @@ function unknowns(nodes: readonly NodeFacts[]): Obstacle[] {
 }
 
 /**
- * A node that did not respond, but that another one is connected to, is starting or already serves. It may still take a
- * drive for offline or rebuilding, and then lack a quorum.
+ * Obstacles for nodes that did not report, although another node is connected to them. Such a node is starting or
+ * already serving. It may still consider a drive offline or rebuilding, and so lose its quorum when another node stops.
  */
 function unreportedViews(nodes: readonly NodeFacts[]): Obstacle[] {
   const isRunning = (name: string): boolean => nodes.some((viewer) => viewer.isOnline && !cannotReach(viewer, name));

@@ -28,7 +28,7 @@ export interface ClusterHealth {
   readonly health: Health;
   readonly canRead: boolean;
   readonly canWrite: boolean;
-  /** Of the worst set that requests depend on. */
+  /** The further drive failures that the worst set in use tolerates. */
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   /** Writes fail, and free space would restore them. */
@@ -49,8 +49,8 @@ export function quorumsOf({ drives, parity }: Drives): Pick<SetTolerance, 'readQ
 }
 
 /**
- * Missed writes, broken links and versions with less parity use up the tolerance, but never make it negative: the
- * affected objects and nodes are only some of all, and the others are still served.
+ * Missed writes, broken links and versions with less parity reduce the tolerance, but never below zero: they affect
+ * only some objects or nodes, and the rest are still served.
  */
 export function setTolerance(set: Drives, nodes: readonly NodeFacts[] = []): SetTolerance {
   const { drives } = set;

@@ -15,13 +15,12 @@ export interface Subjects {
   /** The client's IP address. */
   readonly address?: string | undefined;
   readonly bucket?: string | undefined;
-  /** Of deletions: what all deleted keys start with. For a single key, that key. */
+  /** For deletions: the prefix that all deleted keys share. For a single key, that key. */
   readonly prefix?: string | undefined;
   /** `host:port`: the node that the event is about, or that served the request. */
   readonly node?: string | undefined;
   /** The drive's endpoint: a path, or a URL in a cluster. */
   readonly drive?: string | undefined;
-  /** The job's ID. */
   readonly job?: string | undefined;
 }
 
@@ -49,10 +48,10 @@ export interface ProblemFacts extends Subjects {
 
 export interface NodeFacts extends Subjects {
   readonly kind: 'node';
-  /** `unclean-end` has the time of the start that found it. */
+  /** An `unclean-end` event has the time of the next start, which detected it. */
   readonly action: 'start' | 'stop' | 'unclean-end';
   readonly version: string;
-  /** Of `unclean-end`: the time of the node's last entry, after which it ended. */
+  /** For `unclean-end`: the time of the node's last entry before it ended. */
   readonly lastSeenMs?: number | undefined;
 }
 
@@ -61,7 +60,7 @@ export interface JobFacts extends Subjects {
   readonly jobKind: string;
   readonly description: string;
   readonly state: 'running' | 'completed' | 'failed' | 'canceled';
-  /** Versions. */
+  /** Counts versions. */
   readonly done?: number | undefined;
   readonly failed?: number | undefined;
   readonly bytes?: number | undefined;
@@ -97,9 +96,9 @@ interface Occurrence {
   readonly endMs?: number | undefined;
   /** The problem was gone when its node started again, so it ended at `endMs` or earlier. */
   readonly isEndUnobserved?: true | undefined;
-  /** Deleted objects or versions. For other kinds, how often it happened: more than 1 if a flood was summed. */
+  /** Deleted objects or versions. For other kinds, how often it happened, which is 1 unless `isSummed`. */
   readonly count: number;
-  /** A flood was summed. Fields and details that differed are left out. */
+  /** Many similar events in a short time were merged into this one. Fields and details that differed are left out. */
   readonly isSummed?: true | undefined;
 }
 

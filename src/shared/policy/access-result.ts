@@ -53,7 +53,7 @@ export function lostDocumentMessage(path: string): string {
 export interface CitedStatement {
   /** `policy` for a named policy, `session` for that of an access key or session, or `bucket`. */
   readonly kind: string;
-  /** Of the policy, access key or bucket. */
+  /** The name of the policy, access key or bucket. */
   readonly name: string;
   /** The position in `Statement`, from 0. */
   readonly position: number;

@@ -82,7 +82,6 @@ const ROWS = TABLE.flatMap(([actions, { keys = [], unlisted = [], absent = [] }]
   })),
 );
 
-/** The keys of the table by action. */
 export const KEYS_OF_ACTION: ReadonlyMap<string, readonly string[]> = new Map(
   ROWS.map(({ action, existing }) => [action, existing]),
 );

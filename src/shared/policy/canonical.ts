@@ -1,11 +1,13 @@
 /** Comparison of documents that two servers store in different spellings. */
 import { comparablePolicy } from './minio-form.js';
 
-/** The same text for a policy and for the form in which MinIO is sent it. */
+/** A text that is equal for a policy and for the rewritten form that is sent to MinIO. */
 export const canonicalPolicy = (document: unknown, isOfBucket = false): string =>
   canonicalJson(comparablePolicy(document, isOfBucket));
 
-/** The same text for policies that differ in order, in empty members, or in a single value against a list of one. */
+/**
+ * A text that is equal for policies that differ only in order, empty members, or a single value versus a list of one.
+ */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) {
     const items = [...new Set(value.map(canonicalJson))].sort();

@@ -74,7 +74,7 @@ export class Correction {
       const { actions: listed, principals, conditions } = this.statement;
       if (listed.some((one) => /[*?]/.test(one)) && (principals !== undefined || conditions.length > 0)) this.giveUp();
     }
-    // These cannot be denied for one operation and allowed for another.
+    // These actions authorize several operations, and cannot be denied for one and allowed for another.
     if (
       actions.some(
         (action) =>

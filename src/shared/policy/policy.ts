@@ -13,7 +13,7 @@ export interface Statement {
   readonly family: ActionFamily;
   readonly actions: readonly string[];
   readonly notActions: readonly string[];
-  /** Those of Action or NotAction, in lower case. */
+  /** The actions of Action or NotAction, in lower case. */
   readonly foldedActions: readonly string[];
   readonly resources: readonly Resource[];
   readonly notResources: readonly Resource[];

@@ -35,7 +35,6 @@ interface Nodes {
   readonly nodeOf: (url: DriveUrl) => NodeAddress;
 }
 
-/** A node and its resolved addresses. */
 interface ResolvedNode {
   readonly node: NodeAddress;
   readonly addresses: readonly string[];

@@ -48,7 +48,7 @@ export interface WaitingState {
   readonly obstacles: readonly string[];
   /** In the order of the arguments. */
   readonly drives: readonly WaitingDrive[];
-  /** Of the STANDARD storage class, without the stored settings. */
+  /** The parity of the STANDARD storage class, without regard to the stored settings. */
   readonly parity: number;
 }
 

@@ -248,7 +248,6 @@ export class PoolDrives {
     return remade.includes(true);
   }
 
-  /** The drive with this name. */
   find(name: string): Drive | undefined {
     return this.drives[this.#named.drives.indexOf(name)];
   }

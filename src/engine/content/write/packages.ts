@@ -13,7 +13,6 @@ import {
   type PackagePosition,
 } from '../dare.js';
 
-/** For a new stream. */
 export function newStreamNonce(): Uint8Array {
   return streamNonceOf(randomBytes(HEADER_BYTES));
 }

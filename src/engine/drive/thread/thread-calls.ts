@@ -42,7 +42,6 @@ import { Walks } from './walk/walks.js';
 import { Orphans } from './space/orphans.js';
 import { Sweeps } from './space/sweeps.js';
 
-/** Calls that write part files. */
 const WRITING_PARTS = new Set<CallName>(['writePart', 'closePart', 'abortPart']);
 
 /** Calls that change what is on the drive. */

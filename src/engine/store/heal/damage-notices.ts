@@ -13,7 +13,6 @@ export interface DamagedObject {
   readonly set: ErasureSet;
   readonly volume: string;
   readonly path: string;
-  /** The scan mode for the heal. */
   scan: HealScan;
   /** True if a request waits for the heal. */
   readonly isUrgent?: boolean;

@@ -41,7 +41,6 @@ export class DriveProblems {
     }
   }
 
-  /** Records the result of one heal attempt on the drive. */
   recordAttempt(drive: Drive, name: string, failure: Pick<HealDrive, 'code' | 'reason'> | undefined): void {
     const failed = this.#failed.get(drive) ?? new Map<string, ObjectFailure>();
     if (failure?.code === undefined) {

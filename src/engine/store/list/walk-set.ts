@@ -20,7 +20,7 @@ export interface WalkedKey {
 }
 
 export interface SetWalk {
-  /** They are walked in the order of bucket and prefix. */
+  /** The ranges are walked in the order of bucket and prefix. */
   readonly ranges: readonly WalkRange[];
   /** A task that walks more than once numbers its walks from 0. A walk before the checkpoint's returns at once. */
   readonly pass?: number;

@@ -44,7 +44,6 @@ export interface Upload {
   readonly info: UploadInfo;
 }
 
-/** Name of the lock on an upload. */
 export function uploadLock(upload: Pick<Upload, 'directory'>): string {
   return `${SYSTEM_VOLUME}/${upload.directory}`;
 }

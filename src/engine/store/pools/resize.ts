@@ -120,7 +120,7 @@ function choosersOf(context: MoveContext, request: ResizeRequest): SetChooser[] 
   return pools.map((sets) => setChooser('SIPMOD+PARITY', context.deployment.id, sets.length));
 }
 
-/** Warns about drives that take no writes. A job that waits for them may be unable to store that reason itself. */
+/** Warns about offline and full drives. A job that waits for them may be unable to store that reason itself. */
 function driveWarnings(sets: readonly PlannedSet[]): string[] {
   return sets
     .flatMap(({ drives }) => drives)

@@ -45,7 +45,7 @@ export async function completeInterrupted(set: ErasureSet, { volume, path }: Cha
  * enough, because the version that it replaced may exist nowhere else. A removal needs more, because an object can be
  * absent for other reasons: the drives without it and those that staged the removal must form a majority.
  *
- * Dropped: no offline drive can have committed it, or a majority agrees on a state without it and can read the version
+ * `dropped`: no offline drive can have committed it, or a majority agrees on a state without it and can read the version
  * that it would replace. Otherwise it stays open: offline drives may have replaced that version, so that dropping the
  * change could leave too few shards of either version.
  */

@@ -16,7 +16,6 @@ const SLICE_BYTES = 1024 * 1024;
 
 const SAMPLE_BYTES = 1024;
 
-/** A block of a part. */
 export interface PartBlock extends Block {
   readonly partNumber: number;
 }

@@ -3,7 +3,6 @@ import { encodeVersion, type ObjectVersion, type PartMeta } from '../../../share
 import type { ErasureSet } from '../../cluster/index.js';
 import { indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.js';
 
-/** Where the files of a part are. */
 export interface PartFiles extends Pick<StoredVersion, 'volume' | 'path'> {
   readonly dataDir: string;
   readonly set: ErasureSet;

@@ -15,7 +15,6 @@ import { driveState, type MetaResponse } from './object-state.js';
 import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import type { HealDrive, HealItem, HealOutcome } from './types.js';
 
-/** The heal result of one version. */
 export interface VersionResult {
   readonly outcome: HealOutcome;
   readonly reason: string;

@@ -73,5 +73,4 @@ export interface Remnant extends Pick<DanglingVersion, 'subject' | 'lock' | 'res
   readonly holders: readonly number[];
 }
 
-/** The options while the object's lock is held. */
 export type LockedHealOptions = ObjectHealOptions & { readonly lock: Held };

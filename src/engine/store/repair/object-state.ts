@@ -113,7 +113,7 @@ export interface PartShape {
   readonly number: number;
   readonly fileSizeBytes: number;
   readonly pieceSizeBytes: number;
-  /** Of a file that is not in frames. */
+  /** The hash of the whole file, if it has no bitrot frames. */
   readonly fileHash?: FileHash | undefined;
 }
 

@@ -148,7 +148,7 @@ async function rebuildStripe(
   }
 }
 
-/** The same part on every target; one that fails is left out from then on. */
+/** Writes the same part on every target drive. A drive that fails is left out from then on. */
 class PartTargets {
   readonly #writers = new Map<number, ShardWriter>();
 

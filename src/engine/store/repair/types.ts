@@ -73,11 +73,11 @@ export interface HealItem {
   readonly isOnTier?: boolean;
   /** No heal can bring it back, and it is or was on the list of lost versions. */
   readonly isLost?: boolean;
-  /** It has left that list, because it was restored or its loss was acknowledged. */
+  /** The version has left the list of lost versions, because it was restored or its loss was acknowledged. */
   readonly isAccepted?: boolean;
-  /** It is what a deletion or a failed write has left on a few drives, certainly or probably. */
+  /** The version is, certainly or probably, what a deletion or a failed write has left on a few drives. */
   readonly isRemains?: boolean;
-  /** It is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
+  /** The version is unreadable, and whether it is lost depends on offline drives or on an interrupted write. */
   readonly isUndecided?: boolean;
   /** By slot; for a bucket, the drives of all sets. */
   readonly drives: readonly HealDrive[];

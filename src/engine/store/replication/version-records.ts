@@ -25,7 +25,7 @@ interface Update {
 type WaitingUpdate = Waiting<Update, void>;
 
 export interface VersionRecords {
-  /** Of all pools, newest first, without free versions. Throws read-quorum. */
+  /** The key's versions in all pools, newest first, without free versions. Throws read-quorum. */
   ofKey(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
   /** One version, of any pool. Throws read-quorum. */
   find(bucket: string, key: string, versionId: string): Promise<Version | undefined>;

@@ -104,7 +104,7 @@ export class ChangeRecorder {
     return marked === after ? after : this.#track(settings, before, marked);
   }
 
-  /** Like the previous method, for a change that a replication source has sent. */
+  /** Like `updated`, for a change that a replication source has sent. */
   async received(before: ObjectVersion, after: ObjectVersion): Promise<ObjectVersion> {
     const marked = afterReplicaUpdate(before, after);
     const settings = marked === after ? undefined : await this.#settings();

@@ -41,7 +41,7 @@ export interface PrimaryStatus {
 export interface PromotionPlan {
   /** The promoted site. */
   readonly site: string;
-  /** The same site, unless MinIO is a member. */
+  /** The new primary: the promoted site, unless MinIO is a member. */
   readonly primary: string;
   readonly term: number;
   readonly needsForce: boolean;

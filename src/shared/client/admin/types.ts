@@ -107,7 +107,7 @@ export interface WireScanner {
 export interface WireScannerMetrics {
   /** Year 1 if no cycle is running. */
   readonly current_started?: string;
-  /** Of recent cycles, newest last. */
+  /** When recent cycles were completed, newest last. */
   readonly cycle_complete_times?: readonly string[] | null;
   /** By operation, since the servers started. */
   readonly life_time_ops?: Readonly<Record<string, number>>;
@@ -246,7 +246,7 @@ export interface ServerInfo {
   readonly region?: string;
   /** Only from an mts server. */
   readonly mts?: {
-    /** Its drives were used with --isolated. */
+    /** True if the server's drives were used with --isolated. */
     readonly isolated?: boolean;
     readonly history?: RecentHistory;
     readonly warnings?: readonly string[];

@@ -19,7 +19,7 @@ const PROBED_POLICY = 'consoleAdmin';
 export interface PeerReach {
   /** The names of the other sites. Empty for mts, which repeats each change until its peers have it. */
   readonly peers: readonly string[];
-  /** Those of them that MinIO cannot reach, if that is known. */
+  /** The peers that MinIO cannot reach, if that is known. */
   readonly offline?: readonly string[];
   /** Why a change may not reach all of them now. */
   readonly obstacle?: string | undefined;

@@ -7,7 +7,7 @@ import type { InspectedSite, Joiner, Sides } from './sides.js';
 export interface IdentityPlan {
   /** The identities of the joining site that stay as they are, as `KIND NAME`. */
   readonly kept: ReadonlySet<string>;
-  /** Those of them that the members have too. */
+  /** The kept identities that the members have too. */
   readonly common: ReadonlySet<string>;
 }
 

@@ -40,7 +40,7 @@ export interface XmlElement {
 export interface XmlLimits {
   readonly depth: number;
   readonly elements: number;
-  /** Of the text in one element. */
+  /** The limit for the text in one element. */
   readonly textLength: number;
 }
 

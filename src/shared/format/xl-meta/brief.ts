@@ -63,7 +63,6 @@ export function briefOf(xlMeta: Uint8Array): Uint8Array | undefined {
   ]);
 }
 
-/** True for a record in brief form. */
 export function isBrief(record: Uint8Array): boolean {
   return record[0] === MARK;
 }

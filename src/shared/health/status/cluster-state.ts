@@ -104,7 +104,7 @@ export function summarize(
   const { health, isOutOfSpace, readFailuresLeft, writeFailuresLeft } = lacksLocks
     ? { ...ofDrives, health: 'no-writes' as const, writeFailuresLeft: -1 }
     : ofDrives;
-  // These need attention, but do not change what the sets tolerate.
+  // These conditions need attention, but do not change what the sets tolerate.
   const hasWarning =
     parts.nodes.some(({ reason, certificate }) => reason !== '' || (certificate?.leftMs ?? 1) <= 0) ||
     parts.kms?.every(({ isOffline }) => isOffline) === true ||

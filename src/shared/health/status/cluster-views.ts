@@ -46,7 +46,7 @@ export interface DriveView {
   readonly state: DriveState;
   /** The drive accepts writes. */
   readonly isWritable: boolean;
-  /** Why it does not, although it is online. */
+  /** Why an online drive accepts no writes. */
   readonly refusesWrites?: WriteRefusal;
   /** The drive is online and has the data it should have. */
   readonly isReadable: boolean;
@@ -106,7 +106,7 @@ export interface NodeView {
   readonly offlineMs?: number;
   /** The node's clock minus the queried node's; undefined if not measured. */
   readonly clockOffsetMs: number | undefined;
-  /** The offset is what `reason` reports. */
+  /** True if `reason` is about this clock offset. */
   readonly isClockSkewed?: true;
   /** The first of its TLS certificates to expire; absent if it reports none. */
   readonly certificate?: CertificateView;
@@ -125,7 +125,7 @@ export interface ClusterState {
   readonly drivesOnline: number;
   readonly drivesOffline: number;
   readonly health: SetHealth;
-  /** Of the worst set that requests depend on. */
+  /** The further drive failures that the worst set in use tolerates. */
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   /** Whether each online node can be stopped. Absent without several nodes. */
@@ -142,9 +142,9 @@ export interface ClusterState {
   readonly waitingFor?: readonly string[];
   /** Present if the server is isolated. */
   readonly isIsolated?: true;
-  /** About the configuration; they do not affect `health`. Absent where there are none. */
+  /** Warnings about the configuration, which do not affect `health`. Absent if there are none. */
   readonly warnings?: readonly string[];
-  /** It does not affect `health` either. Absent where no bucket is replicated. */
+  /** The replication backlog, which does not affect `health`. Absent if no bucket is replicated. */
   readonly replication?: NonNullable<ServerInfo['mts']>['replication'];
   /** Absent without a KMS. */
   readonly kms?: readonly { readonly endpoint: string; readonly isOffline: boolean; readonly reason: string }[];

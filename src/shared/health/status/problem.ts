@@ -8,9 +8,9 @@ export interface Problem {
   readonly severity: 'critical' | 'warning';
   /** The endpoints of its nodes and drives, or the names of its sets, objects or targets. */
   readonly subjects: readonly string[];
-  /** The drive failures that its worst set still tolerates, by which problems of one severity are ordered. */
+  /** The drive failures that the worst affected set still tolerates. It orders the problems of one severity. */
   readonly failuresLeft: number;
-  /** A clause. */
+  /** A clause that says what is wrong. */
   readonly cause: Phrase;
   /** The server's explanation, which is always in English; empty if there is none. */
   readonly detail: string;
@@ -18,7 +18,7 @@ export interface Problem {
   readonly isExplained?: boolean;
   readonly effects: readonly Phrase[];
   readonly remedy?: Phrase | undefined;
-  /** Limits the remedy, whether that is the server's or the general one. */
+  /** A warning that applies to either remedy: the one in `detail`, or `remedy`. */
   readonly caution?: Phrase | undefined;
   /** The command that shows or starts the healing. */
   readonly followUp?: Phrase | undefined;
@@ -56,7 +56,7 @@ interface ProblemText {
   readonly advice: string;
 }
 
-/** A translation keeps the general remedy, because its reader may not understand the server's. */
+/** The problem as text. A translation always includes `remedy`, because the server's own remedy is only in English. */
 export function problemText(shown: Problem, texts?: Translation): ProblemText {
   const { cause, detail, isExplained, effects, remedy, caution, followUp } = shown;
   const steps = [isExplained === true && texts === undefined ? undefined : remedy, caution, followUp];

@@ -5,10 +5,12 @@ import { isOnline } from './health-facts.js';
 
 type StoredSet = Pick<SetView, 'size' | 'parity' | 'stored' | 'drives' | 'isRetired'>;
 
-/** The end of a remark that advises giving up a drive's data. A server writes it without regard to the other drives. */
+/** Matches a server's advice to give up a drive's data. The server gives it without regard to the other drives. */
 export const DISCARD_ADVICE = /(?:,? or |; )[a-z ]*\b(?:replace|recreate|wipe) [a-z ]*$/;
 
-/** An operator may replace all of these drives at once, although their faults differ. */
+/**
+ * True for a drive that an operator might replace. All such drives could be replaced at once, whatever their faults.
+ */
 export const isFailing = (drive: DriveView): boolean =>
   !isOnline(drive) || drive.isHindered || drive.state === 'read-only' || drive.state === 'slow';
 
@@ -24,7 +26,10 @@ function leastParity(set: StoredSet): number {
 export const mayLackShards = (set: StoredSet): boolean =>
   set.drives.some(({ isReadable }) => !isReadable) && set.drives.filter(isBehind).length > leastParity(set);
 
-/** The drive to wipe of two with the same ID may be the one in use, so a duplicate counts twice. */
+/**
+ * The drives whose data may be missing after replacements. A drive with a duplicate ID counts twice, because the
+ * operator may wipe the one that is in use.
+ */
 function drivesAtStake({ drives }: StoredSet): number {
   const duplicates = drives.filter(({ state }) => state === 'doubled');
   return drives.filter((drive) => isFailing(drive) || isBehind(drive)).length + duplicates.length;
@@ -34,8 +39,9 @@ export const needsFailingDrives = (set: StoredSet): boolean =>
   set.isRetired !== true && drivesAtStake(set) > leastParity(set);
 
 /**
- * MinIO reports neither stored parity nor missed writes, and an impaired node may not have read its heal journal. A
- * count also lacks the newest versions, and those with reduced redundancy survive the loss of only one drive.
+ * True unless it is certain that the set can do without its failing drives. That needs a count of the stored parities,
+ * which MinIO lacks, and healthy nodes, because an impaired one may not know of missed writes. Even then only one drive
+ * is safe: the count lacks the newest versions, which may have reduced redundancy.
  */
 export function mayNeedFailingDrives(set: StoredSet, nodes: readonly NodeView[]): boolean {
   const isKnown =

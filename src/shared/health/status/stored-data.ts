@@ -5,7 +5,7 @@ import { lowestParity } from '../tolerance.js';
 import type { ClusterState } from './cluster-views.js';
 
 export interface StoredData {
-  /** Of the counted sets. */
+  /** The versions by parity, in the sets that the scanner has counted. */
   readonly parities: readonly ParityUsage[];
   readonly sets: number;
   readonly countedSets: number;

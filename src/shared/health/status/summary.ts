@@ -58,7 +58,7 @@ export function summaryOf(state: ClusterState, hasProblems = false): Summary {
   };
 }
 
-/** Full drives are a problem of their own, which no returning drive solves. */
+/** How many drives must return for writes to work. Full drives do not count, because they are reported separately. */
 function lackingForWrites({ writeFailuresLeft, drives }: SetView): number {
   return Math.max(0, -writeFailuresLeft - drives.filter(({ refusesWrites }) => refusesWrites === 'full').length);
 }

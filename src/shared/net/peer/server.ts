@@ -33,7 +33,7 @@ import { FIRST_VERSION, PEER_VERSION, versionDifference } from './versions.js';
 const UNAUTHENTICATED_MAX = 256;
 /** How long a rejected client has to read the rejection. */
 const LINGER_MS = 2000;
-/** The same difference with the same node is logged once in this time. */
+/** A mismatch with another node is logged at most once in this time. */
 const LOG_INTERVAL_MS = 60_000;
 const LOGGED_MAX = 1000;
 /** Log lines per address in that time for unauthenticated clients, which can claim any name. */

@@ -6,7 +6,7 @@ import { contextText, type DataKey, type KeyErrors, type Kms, type KmsContext, t
 import { KesServers, messageOf, type KesResponse, type KesServersOptions } from './servers.js';
 
 export interface KesSettings extends KesServersOptions {
-  /** Name of the default key. */
+  /** The name of the default key. */
   readonly keyName: string;
 }
 

@@ -90,7 +90,6 @@ export function linkIfPossible(path: string, name: string): boolean {
   }
 }
 
-/** True if the path exists. */
 export function pathExists(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false }) !== undefined;
 }

@@ -49,7 +49,6 @@ export function renameInto(from: string, directory: string, name: string, volume
   }
 }
 
-/** Removes a directory if it is empty. */
 export function removeEmptyFolder(directory: string): void {
   unlessErrno(() => rmdirSync(directory), 'ENOENT', 'ENOTEMPTY', 'EEXIST', 'ENOTDIR');
 }

@@ -42,7 +42,8 @@ export class PinnedFiles {
       return openSync(path, 'r');
     } catch {
       this.#unpin();
-      // It is gone already or descriptors are scarce. The removal works without the pin, and reports a failing drive.
+      // The file is gone, or descriptors are scarce. The removal works without the pin, and reports a failing drive
+      // itself.
       return undefined;
     }
   }

@@ -14,7 +14,7 @@ import { makeFolder } from './object-folder.js';
 import type { DriveRoot } from './root.js';
 
 const COUNT = 32;
-/** Not zeros, so that the file system allocates the space. */
+/** The content is not zeros, because some file systems allocate no space for those. */
 const CONTENT = Buffer.alloc(16 * 1024, 'spare ');
 
 /**

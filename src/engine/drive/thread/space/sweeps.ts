@@ -22,7 +22,7 @@ const KINDS: readonly (readonly [RegExp, SpaceKind])[] = [
 ];
 /** The directory of a key's uploads, or of one upload. It is a leftover if it is empty. */
 const UPLOAD_DIRECTORY = /^multipart\/[0-9a-f]{64}(?:\/[^/]+)?$/;
-/** These belong to the file system. */
+/** These directories belong to the file system, not to mts. */
 const NOT_MEASURED = new Set(['lost+found', '.snapshot', '.zfs']);
 
 export class Sweeps {

@@ -6,7 +6,7 @@ import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { byCause } from './subjects.js';
 
 const DAY_MS = 86_400_000;
-/** ACME clients renew 30 days ahead, so this much less means that renewal has failed. */
+/** ACME clients renew 30 days before expiry, so a certificate with only this much left has failed to renew. */
 const WARNING_MS = 21 * DAY_MS;
 const CRITICAL_MS = 7 * DAY_MS;
 

@@ -4,9 +4,9 @@ import { namesPhrase, phrase } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { byCause } from './subjects.js';
 
-/** Versions are ordered by the clock of the node that wrote them. */
+/** A larger offset is a warning, because versions are ordered by the clock of the node that wrote them. */
 const SKEW_WARNING_MS = 2000;
-/** Nodes refuse each other from here on, and signatures expire at 15 minutes. */
+/** From this offset on, nodes refuse each other. At 15 minutes, request signatures fail too. */
 const SKEW_CRITICAL_MS = 300_000;
 
 export const SET_CLOCK = 'timedatectl set-ntp true';
@@ -37,8 +37,8 @@ export function clockProblems(context: ProblemContext): Problem[] {
 }
 
 /**
- * Relative to the median, so that the node with the wrong clock is named even if it is the queried one. Of two medians,
- * the one nearer to zero is taken, which for offsets is the queried node's side.
+ * Each clock's offset from the median clock, so that the wrong clock is named even if it is the queried node's. With an
+ * even number of nodes, the middle value that is nearer to the queried node's clock is the reference.
  */
 export function fromMedian(clocks: readonly (readonly [node: string, ms: number])[], errorMs: number): ClockOffset[] {
   const sorted = [...clocks].sort(([, a], [, b]) => a - b);

@@ -5,7 +5,7 @@ import { namesPhrase, phrase, type Phrase } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { storedData } from '../stored-data.js';
 
-/** Orders a loss after the faults that stop requests, and before all others. */
+/** The sort rank of lost data: after the faults that stop requests, and before all others. */
 const LOSS_RANK = -0.5;
 
 export function quorumProblems({ state, alias }: ProblemContext): Problem[] {

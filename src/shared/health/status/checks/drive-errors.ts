@@ -9,9 +9,9 @@ import { readSmart } from './drives.js';
 import { allDrives, byCause, diskEffects, driveNames, setsWith } from './subjects.js';
 
 const REPEATED_ERRORS = 5;
-/** A busy machine or a snapshot also causes timeouts. */
+/** Timeouts are reported only from this number on, because a busy machine or a snapshot also causes some. */
 const REPEATED_TIMEOUTS = 10;
-/** The counts never fall, so without this a disk whose cable was fixed would be reported forever. */
+/** Errors are reported for this long. The counts never fall, so a disk with a fixed cable would be reported forever. */
 const REPORTED_MS = 30 * 86_400_000;
 
 function hasRepeatedErrors({ record }: DriveView): boolean {

@@ -23,9 +23,12 @@ type Condition = Exclude<DriveState, 'online'> | 'unmounted' | 'hanging' | 'hind
 interface Cause {
   readonly remedy: PhraseId;
   readonly command: (drive: DriveView, alias: string) => string;
-  /** It is no more than a warning while the drive is online. */
+  /** The state is only a warning while the drive is online. */
   readonly isMild?: true;
-  /** An operator may replace the drive for it. This is the remedy instead, if the drive's data may be needed. */
+  /**
+   * Set if `remedy` may lead to replacing the drive: the remedy to show instead if the drive's data may still be
+   * needed.
+   */
   readonly ifNeeded?: PhraseId;
 }
 
@@ -109,7 +112,7 @@ export function driveProblems(context: ProblemContext, check: 'drives' | Resourc
   return byCause(faulty, context, causeOf).map((drives) => driveProblem(drives, context));
 }
 
-/** The remark without the drive's name and state, which the cause has. A command is quoted to mark where it ends. */
+/** The server's remark, without the drive's name and state, which the cause already has. A command in it is quoted. */
 function driveDetail(drive: DriveView): string {
   const { remark, endpoint } = drive;
   const condition = conditionOf(drive);
@@ -142,7 +145,7 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
   const check = checkOf(first);
   if (check !== 'drives') {
     const { effects, ...advice } = usageAdvice(drives, check, context);
-    // The remark assumes that objects fill the drive.
+    // The server's remark assumes that objects fill the drive, so it is dropped if other files do.
     const isExplained = effects.length === 0 && detail !== '';
     return {
       ...common,
@@ -159,7 +162,7 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
   const isGuarded = isReplaceable && (isNeeded || isDoubtful);
   return {
     ...common,
-    // The dashboard may show the cause without the advice that limits it.
+    // Remove the advice to discard the drive, because the dashboard may show this text without the warning below.
     ...((isNeeded || isGuarded) && { detail: detail.replace(DISCARD_ADVICE, '') }),
     effects: [
       ...common.effects,
@@ -167,7 +170,7 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
       ...(isReplaceable || condition === 'unmounted' ? diskEffects(drives, context) : []),
     ],
     caution: isDoubtful && (isReplaceable || DISCARD_ADVICE.test(detail)) ? phrase('replaceLast') : undefined,
-    // The remarks on a failed drive have a remedy only after a semicolon; the others are error messages.
+    // The remark on a failed drive has a remedy only if it has a semicolon; otherwise it is a plain error message.
     isExplained: detail.includes('; ') || (detail !== '' && isOnline(first)),
     remedy: phrase((isGuarded ? cause.ifNeeded : undefined) ?? cause.remedy, {
       alias,
@@ -195,7 +198,9 @@ function swappedProblem(drives: readonly DriveView[], common: Problem, context: 
   };
 }
 
-/** The slowest drive decides, so an estimate needs that of every drive. */
+/**
+ * The problem for drives that are healing. The slowest decides, so there is an estimate only if every drive has one.
+ */
 function healingProblem(drives: readonly DriveView[], common: Problem, { state, alias }: ProblemContext): Problem {
   const percents = drives.flatMap(({ healing }) => healing?.percent ?? []);
   const times = drives.flatMap(({ healing, catchUpMs }) => (healing ? healing.remainingMs : catchUpMs) ?? []);

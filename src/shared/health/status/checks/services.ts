@@ -3,7 +3,7 @@ import { shell } from '../../../base/shell.js';
 import { durationPhrase, phrase } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 
-/** A backlog that is older does not drain as fast as it grows. */
+/** An older backlog means that replication is not keeping up. */
 const REPLICATION_LAG_SECONDS = 15 * 60;
 
 export const queueProblems = (context: ProblemContext): Problem[] => [...replication(context), ...targets(context)];

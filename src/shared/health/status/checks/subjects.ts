@@ -18,13 +18,13 @@ export function byCause<T>(
   return groups.flatMap(([first, ...others]) => (first === undefined ? [] : [[first, ...others] as const]));
 }
 
-/** Those of the worst sets come first, because a problem names only its first drives. */
+/** All drives, starting with those of the worst sets, because a problem names only its first few drives. */
 export const allDrives = ({ sets, strays }: ClusterState): DriveView[] => [
   ...[...sets].sort(byUrgency).flatMap((set) => set.drives),
   ...strays,
 ];
 
-/** A queried node that waits to start still reports why each of its drives is unusable. */
+/** True for a node that tells nothing about its drives. The queried node does, even while it waits to start. */
 export const isAbsent = ({ state }: NodeView, { waitingFor }: ClusterState): boolean =>
   state === 'offline' || (state === 'initializing' && waitingFor === undefined);
 

@@ -39,7 +39,9 @@ export function excessOf(drive: DriveView, resource: Resource, { state }: Proble
   return drive.device !== undefined && state.sets.some(({ drives }) => drives.some(isOnSameDisk)) ? 0 : excess;
 }
 
-/** For drives that are short of the resource, and that either all or none have an excess of it. */
+/**
+ * Advice for drives that are short of the resource. Either all of them or none must have an excess (see `excessOf`).
+ */
 export function usageAdvice(
   drives: Group<DriveView>,
   resource: Resource,

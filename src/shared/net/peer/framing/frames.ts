@@ -38,7 +38,7 @@ export const KIND = {
   credit: 11,
   /** 8 bytes that come back in the pong. */
   ping: 12,
-  /** Those 8 bytes, and the other side's clock: a float of milliseconds since 1970. */
+  /** The ping's 8 bytes, and the responder's clock: a float of milliseconds since 1970. */
   pong: 13,
 } as const;
 export type MessageKind = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8;

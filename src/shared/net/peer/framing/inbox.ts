@@ -40,7 +40,7 @@ interface Partial {
   /** The memory that remains to be filled, head first. */
   readonly unfilled: Uint8Array[];
   readonly totalBytes: number;
-  /** Its bytes are only counted. */
+  /** The message exceeds a limit, so its bytes are counted and discarded. */
   readonly isTooLarge: boolean;
   filled: number;
 }

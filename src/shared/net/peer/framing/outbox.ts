@@ -38,7 +38,7 @@ interface Line {
   readonly dataBytes: number;
   /** The bytes at the end of the message that are sent unencrypted: all of its data, or none. */
   readonly shardBytes: number;
-  /** Not yet taken. */
+  /** The bytes that have not been put into a record yet. */
   leftBytes: number;
   isBegun: boolean;
   part: number;
