@@ -1,4 +1,8 @@
-/** The object store: every operation, each in a file of its own, over one context. */
+/**
+ * The object store: every operation, each in a file of its own, over one context.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { scheduleByTimers, type Schedule } from '../../shared/base/index.js';
 import type { BucketSettings } from '../../shared/bucket/index.js';
 import type { XlVersionEntry } from '../../shared/format/index.js';

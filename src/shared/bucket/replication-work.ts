@@ -1,4 +1,8 @@
-/** Which targets a change must reach, and what a target still lacks of a stored version. */
+/**
+ * Which targets a change must reach, and what a target still lacks of a stored version.
+ *
+ * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated.
+ */
 import { findName, isPurged, nsToMs, NULL_VERSION_ID } from '../format/index.js';
 import type { DeleteMarker, ObjectVersion, Version } from '../format/index.js';
 import { replicationRules, type ReplicationRule } from './replication.js';

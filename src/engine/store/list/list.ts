@@ -1,6 +1,8 @@
 /**
- * Pages of a bucket's listing (S3: ListObjects, ListObjectsV2, ListObjectVersions): the sets of all pools merged by key,
- * rolled up at the delimiter, cut at the limit.
+ * Pages of a bucket's listing (S3: ListObjects, ListObjectsV2, ListObjectVersions): the sets of all pools merged by
+ * key, rolled up at the delimiter, cut at the limit.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
  */
 import { keyAfter, keyAfterPrefix } from '../../../shared/base/index.js';
 import { allSets, setFor, type Deployment } from '../../cluster/index.js';

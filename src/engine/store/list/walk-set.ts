@@ -1,4 +1,8 @@
-/** Walks the keys of a job's erasure set, continuing at the task's checkpoint. */
+/**
+ * Walks the keys of a job's erasure set, continuing at the task's checkpoint.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { compareKeys, isStorageError, keyAfter, mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { halfOf } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';

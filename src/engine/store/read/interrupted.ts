@@ -1,4 +1,8 @@
-/** The outcome of a transaction that lost its writer, for recovery and for the reads that cannot wait for it. */
+/**
+ * The outcome of a transaction that lost its writer, for recovery and for the reads that cannot wait for it.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { groupBy, isStorageError } from '../../../shared/base/index.js';
 import { majorityOf, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName, Drive, StagedTransaction } from '../../drive/index.js';

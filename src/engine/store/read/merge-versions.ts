@@ -2,6 +2,8 @@
  * Merges the drives' version lists of a key into the versions that have a quorum. An acknowledged put or removal is on
  * more than half of the drives, so a version on half of them exists, and one that cannot have had a quorum does not.
  * Anything in between is undecided until more drives respond.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
  */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import { deleteQuorum, halfOf, type ErasureSet } from '../../cluster/index.js';

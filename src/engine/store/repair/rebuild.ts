@@ -1,6 +1,8 @@
 /**
  * Rebuilds a version's shards onto the drives that lack them, stripe by stripe from any intact shards. The next stripe
  * is read while the previous one is written. Every frame that is read is verified.
+ *
+ * A slab is a buffer of the memory that all transfers share.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';

@@ -1,4 +1,8 @@
-/** Access to the records of versions for replication, including deleted versions that clients no longer see. */
+/**
+ * Access to the records of versions for replication, including deleted versions that clients no longer see.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { assert, inSlices, isStorageError, orUndefined } from '../../../shared/base/index.js';
 import { mayBeSuperseded, type XlVersionEntry, type Version } from '../../../shared/format/index.js';
 import type { Held } from '../../cluster/index.js';

@@ -1,4 +1,8 @@
-/** Assesses the keys of a set concurrently and yields them in order. */
+/**
+ * Assesses the keys of a set concurrently and yields them in order.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { mapInOrder } from '../../../shared/base/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { HealScan } from '../repair/types.js';

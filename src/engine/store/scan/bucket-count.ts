@@ -1,4 +1,8 @@
-/** Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint. */
+/**
+ * Counts what a bucket holds, key by key. A count is plain JSON, because it is part of a scan's checkpoint.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import {
   decodeVersion,
   sizeRange,

@@ -1,4 +1,8 @@
-/** How features act on the versions that the scanner visits. */
+/**
+ * How features act on the versions that the scanner visits.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { FailedItem } from '../../jobs/index.js';

@@ -1,6 +1,8 @@
 /**
- * Combines what drives have measured with what the versions' records say. The records give the data and the parity;
- * the rest of the objects' allocated space is overhead.
+ * Combines what drives have measured with what the versions' records say. The records give the data and the parity; the
+ * rest of the objects' allocated space is overhead.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
  */
 import type { StoredSchema } from '../../../shared/encoding/index.js';
 import { tieredObject, type XlVersionEntry } from '../../../shared/format/index.js';

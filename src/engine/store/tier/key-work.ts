@@ -1,4 +1,8 @@
-/** All tier work for one key: transitions, restores, the expiry of restored copies, and remote deletions. */
+/**
+ * All tier work for one key: transitions, restores, the expiry of restored copies, and remote deletions.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { Held } from '../../cluster/index.js';
 import { decodeVersion, isHidden, tierLocation, SYSTEM_VOLUME, tierOf } from '../../../shared/format/index.js';

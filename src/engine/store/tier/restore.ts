@@ -1,4 +1,8 @@
-/** Brings the data of a version back from its tier: for some days (RestoreObject) or permanently (a recall). */
+/**
+ * Brings the data of a version back from its tier: for some days (RestoreObject) or permanently (a recall).
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
+ */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { DAY_MS, midnightAfter } from '../../../shared/bucket/index.js';
 import {

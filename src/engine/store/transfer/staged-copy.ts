@@ -2,6 +2,8 @@
  * The write side of a transfer of one version, or of several versions of a key in one transaction. A copy keeps the
  * version's ID, time, parts and metadata; only the erasure coding changes. Staging needs no lock and makes nothing
  * visible. The commit needs the key's lock.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
  */
 import { assert, inSlices, StorageError } from '../../../shared/base/index.js';
 import { deleteQuorum, writeQuorum, type ErasureSet, type Held } from '../../cluster/index.js';

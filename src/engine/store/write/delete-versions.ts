@@ -1,4 +1,8 @@
-/** Deletes several versions of a key in one transaction. Each deletion is decided on the state before all of them. */
+/**
+ * Deletes several versions of a key in one transaction. Each deletion is decided on the state before all of them.
+ *
+ * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated.
+ */
 import { inSlices } from '../../../shared/base/index.js';
 import type { Held } from '../../cluster/index.js';
 import type { OneChange } from '../../drive/index.js';

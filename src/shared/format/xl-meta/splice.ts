@@ -1,6 +1,8 @@
 /**
  * Edits an xl.meta one version at a time. Other versions are copied without decoding, so changing an object with
  * thousands of versions costs little more than reading and writing its file.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion.
  */
 import { isStorageError } from '../../base/index.js';
 import { MsgpackReader } from '../msgpack/reader.js';

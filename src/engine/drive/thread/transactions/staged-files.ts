@@ -1,4 +1,9 @@
-/** Writes a staged change into the work area, so that a crash leaves either all of it or none (see transactions.ts for the files). */
+/**
+ * Writes a staged change into the work area, so that a crash leaves either all of it or none (see transactions.ts for
+ * the files).
+ *
+ * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
+ */
 import { closeSync } from 'node:fs';
 
 import { entryDataDir, SYSTEM_VOLUME } from '../../../../shared/format/index.js';

@@ -1,4 +1,8 @@
-/** Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts). */
+/**
+ * Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts).
+ *
+ * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
+ */
 import { lstatSync, statSync } from 'node:fs';
 
 import { unlessStorageError } from '../../../../shared/base/index.js';
