@@ -1,4 +1,4 @@
-/** The decisions that one admin call depends on. They are made again whenever the call is about to have an effect. */
+/** Records the permission checks of one admin call, and repeats them whenever the call is about to have an effect. */
 import { denial, type S3Error, type SignedRequest } from '../s3/index.js';
 import type { AuthorizeOptions } from './context.js';
 
@@ -6,7 +6,7 @@ import type { AuthorizeOptions } from './context.js';
 const CHECK_MS = 1000;
 
 export class CallAuthorization {
-  /** Each returns the error if what was demanded is no longer granted. */
+  /** One check for each permission that the call required. Each returns an error if it is no longer granted. */
   readonly #demands: (() => S3Error | undefined)[] = [];
 
   /** @param resource the bucket or KMS key that the actions apply to */

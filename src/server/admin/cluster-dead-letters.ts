@@ -1,4 +1,4 @@
-/** Access to the dead letters of all nodes. Each node stores the events that it failed to deliver. */
+/** Access to the dead letters of all nodes: the events that a target has rejected. Each node stores its own. */
 import {
   changeDeadLetters,
   listDeadLetters,
@@ -9,7 +9,7 @@ import {
 import { onAllNodes, type Cluster, type NodeResults } from './all-nodes.js';
 
 const LIST_MS = 10_000;
-/** A full store takes a while to replay. */
+/** The deadline for a replay or removal, which takes a while for a full store. */
 const CHANGE_MS = 110_000;
 
 interface ListQuery {

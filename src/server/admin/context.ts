@@ -123,8 +123,8 @@ export interface AdminRequest {
    */
   demand(actions: readonly string[], options?: AuthorizeOptions): void;
   /**
-   * Throws AccessDenied unless the requester may perform an action on the credentials of a user. For their own user this needs
-   * no policy, but a Deny, a disabled user or credentials with a narrower policy rule it out.
+   * Throws AccessDenied unless the requester may perform an action on the credentials of a user. Users need no policy
+   * for their own credentials, unless a Deny applies, the user is disabled, or the signing key has a narrower policy.
    */
   demandForKeysOf(user: string | undefined, action: string): void;
   /** True if an action is allowed on a bucket or KMS key, or with an empty name on the server. */

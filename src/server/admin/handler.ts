@@ -331,5 +331,5 @@ function unknownCall(path: string): AdminError {
 }
 
 function ignore(): void {
-  // An unhandled error would end the process.
+  // An `error` event without a listener would end the process.
 }

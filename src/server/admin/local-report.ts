@@ -120,7 +120,8 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
     space: info === undefined ? undefined : spaceOf(info),
     calls: drive?.calls,
-    // Otherwise another disk, or none, is in the place of the one that they describe.
+    // Omit the record and hardware if the drive is unformatted or foreign: they describe the disk that was there
+    // before.
     ...(drive?.state !== 'unformatted' &&
       drive?.state !== 'foreign' && { record: drive?.record, hardware: drive?.hardware }),
   };

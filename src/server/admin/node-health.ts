@@ -62,7 +62,8 @@ export class NodeHealth {
     const { self, statuses, store, cluster } = this.options;
     const { healing } = store;
     const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
-    // In this order, a write that lacks a drive is always seen: before it begins, while it runs, or in the journal.
+    // Read the unused drives, then the uploads, then the journal. In this order, a write that skips a drive is always
+    // seen: before it begins, while it runs, or after it has ended.
     const unusedBefore = this.#unusedDrives();
     const pending = this.#uploads();
     const [drives, uploads, journal] = await Promise.all([
@@ -125,7 +126,7 @@ export class NodeHealth {
 
   /** Combines the reports of all nodes, this one first. */
   factsOf(reports: readonly HealthReport[]): ClusterFacts {
-    // Every drive that stored a write records which drives missed it, so the nodes report similar counts.
+    // Take the maximum, not the sum: every drive that stored a write records which drives missed it.
     const missed = new Map<string, number>();
     for (const { poolIndex, setIndex, drives } of reports.flatMap(({ journal }) => journal))
       for (const drive of drives) {

@@ -73,7 +73,7 @@ export interface DriveReport {
   /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
-  /** Only the drive's own node knows these two. Nodes of release 0.6 report neither. */
+  /** Only the drive's own node knows this and the next field. Nodes of release 0.6 report neither. */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
 }

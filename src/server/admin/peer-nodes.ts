@@ -64,7 +64,7 @@ export function serveAdmin({ service, report, control, onLeaving, sequences, tra
       const { token: stopped, startedMs } = await sequences.stop(target);
       return { token: stopped, startedMs };
     } catch {
-      // Not here: another node may run it.
+      // This node does not run that heal; another node may.
       return undefined;
     }
   });
@@ -127,7 +127,7 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
-      // Every release has this operation, and registers it at the end of its start.
+      // Every release serves this call, but only at the end of its start. So "unsupported" means that it is starting.
       const isStarting = error instanceof PeerError && error.fault === 'unsupported';
       const why = isStarting ? STARTING_REASON : peer.state.reason || errorMessage(error);
       const remark = isStarting ? 'its node is starting' : `its node is not responding: ${why}`;

@@ -21,9 +21,9 @@ const PLAIN_BYTES_MAX = 256 * 1024;
 /** How many calls of one user may wait for a key derivation. */
 const WAITING_MAX = 64;
 
-/** By user. Each has one derivation at a time in the queue of the process, so that one cannot delay the others much. */
+/** The key derivations of each user. A user runs one at a time, so that no user can delay the others much. */
 const derivations = new Map<string, Slots>();
-/** A call whose body was accepted may have changed something, so its response is not refused. */
+/** Calls that have passed the queue once. They may have changed something, so their response is never refused. */
 const admitted = new WeakSet<AdminRequest>();
 
 /** Throws SlowDown. */

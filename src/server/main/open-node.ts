@@ -99,7 +99,7 @@ export interface OpenNode {
   readonly peers: Peers | undefined;
   readonly workers: RequestWorkers | undefined;
   readonly listener: Listener;
-  /** Of the certificates that are served now; undefined without TLS. */
+  /** The earliest expiry of the certificates that are served now; undefined without TLS. */
   readonly certificates: { expiresMs: number | undefined };
   readonly kms: Kms | undefined;
   readonly clock: Clock;

@@ -259,7 +259,7 @@ async function openServices(
   const records = sendLogs({ ...delivery, served, deploymentId, node: self, tracer });
   services.defer(() => records.close());
   const endpoint = `${node.scheme}://${self}`;
-  // Workers release the requests that they hold, so the event and audit targets must be open by now.
+  // `serve` lets the workers handle their waiting requests, so the event and audit targets must be open by now.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
     { opened, drives, locker, store, announceBucket, targets, replication, identities, admission: node.admission },

@@ -37,7 +37,7 @@ interface Peers {
 }
 
 export class MissedRemovals {
-  /** This and the next two maps are keyed by deployment ID. */
+  /** All maps of this class are keyed by deployment ID. */
   readonly #last = new Map<string, Probe>();
   readonly #running = new Map<string, { readonly askedMs: number; readonly done: Promise<unknown> }>();
   /** When the last outage of a peer has ended; Infinity while it lasts. */

@@ -12,7 +12,7 @@ export class Changes {
   #takenBusy = new Set<string>();
   #hasGap = false;
 
-  /** `onFirst` is called when a name arrives while none was waiting. */
+  /** `onFirst` is called when the first name arrives after none was waiting, and for every gap. */
   constructor(private readonly onFirst: () => void) {}
 
   add(name: string, nowMs: number): void {

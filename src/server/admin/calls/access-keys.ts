@@ -35,7 +35,10 @@ import { ldapName, sessionOwners } from './ldap-names.js';
 /** Means "never expires" in fields where clients expect a time. */
 const NEVER = '1970-01-01T00:00:00Z';
 
-/** A misspelt `policy` or `expiration` would give a key with its user's full permissions, or one that never expires. */
+/**
+ * Unknown fields are refused: with a misspelt `policy` or `expiration`, a key would get its user's full permissions, or
+ * never expire.
+ */
 const bodySchema = (names: readonly string[]): ReturnType<typeof defineSchema<Members>> =>
   defineSchema((v) =>
     v.fields(Object.fromEntries(names.map((name) => [name, v.optional(v.unknown())])), { ignoreCase: true }),
@@ -128,7 +131,7 @@ export async function deleteAccessKey({ changes }: AdminContext, request: AdminR
     // The response must not reveal that another user's access key exists.
     else if (!isGranted(request, 'RemoveServiceAccount')) throw accessKeyNotFound(accessKey);
   };
-  // Before the cluster-wide lock is taken, and again on the state that is changed.
+  // Authorize before taking the cluster-wide lock, and again under it, on the state that is being changed.
   authorize(await changes.directory());
   await changes.make((draft) => {
     authorize(draft.directory);
@@ -339,7 +342,7 @@ function factsIn(
     secretKey: textIn(options, names.secretKey),
     name: textIn(options, names.name),
     description: textIn(options, names.description),
-    // 1970 and the year 1 stand for never.
+    // An expiration in 1970 or in the year 1 means that the key never expires.
     ...(expires !== undefined && { expires: { ms: ms > 0 ? ms : undefined } }),
     ...(options[names.policy] !== undefined && { policy: options[names.policy] }),
   };

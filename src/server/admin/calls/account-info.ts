@@ -21,7 +21,8 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
   const seesAll = isForConsole && (await permission.may('ListAllMyBuckets', '', ''));
   const shown = buckets.map(async ({ name, createdMs }) => {
     const atTop = await accessAtTop(permission, name).catch((error: unknown) => {
-      // An unreadable bucket that the user's policies do not name must not hide the user's own.
+      // Skip a bucket without a read quorum unless the user's policies name it, so that it cannot hide their own
+      // buckets.
       const isNamed = paths.some((path) => matchesWildcard(path.split('/', 1)[0] ?? '', name));
       if (isNamed || !isStorageError(error, 'read-quorum')) throw error;
       return { read: false, write: false };

@@ -11,8 +11,8 @@ const NAME_BYTES_MAX = 512;
 const WAITING_MAX = 8;
 
 /**
- * An archive is validated as a whole before anything is imported, so its limits follow the size of the heap. With 4 GiB,
- * 100,000 access keys with inline policies take half of each.
+ * The limits of an import follow the size of the heap, because an archive is validated as a whole in memory. With a
+ * heap of 4 GiB, 100,000 access keys with inline policies use half of each limit.
  */
 export function archiveLimits(): Readonly<Record<'bodyBytes' | 'totalBytes' | 'files' | 'values', number>> {
   const share = (divisor: number): number => Math.floor(getHeapStatistics().heap_size_limit / divisor);

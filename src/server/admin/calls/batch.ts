@@ -72,7 +72,7 @@ async function listed(status: JobStatus): Promise<object> {
   return { id, type, user: startedBy, started: new Date(startedMs).toISOString(), elapsed };
 }
 
-/** These calls do not reach jobs of other kinds, which need other permissions. */
+/** Finds a batch job. Jobs of other kinds are not found here, because they need other permissions. */
 async function batchJob({ jobs }: AdminContext, id: string): Promise<JobStatus> {
   const status = await jobs.status(id);
   if ((await loadBatch()).batchTypeOf(status) === undefined)

@@ -44,7 +44,9 @@ type ReportedPart = (typeof REPORTED)[number];
 interface SettingActions {
   readonly read: string;
   readonly write: string;
-  /** What follows `Get` and `Put` in AWS's actions, if the bucket policy's stand in for them. */
+  /**
+   * The setting's name in AWS's `Get` and `Put` actions, if mts authorizes it with the actions of the bucket policy.
+   */
   readonly ofAws?: string;
 }
 
@@ -175,7 +177,9 @@ export async function exportBuckets({ store }: AdminContext, request: AdminReque
   return archiveResponse(entries);
 }
 
-/** Throws AccessDenied for a setting that the requester is denied: an incomplete archive would pass for a backup. */
+/**
+ * Throws AccessDenied if the requester may not read a setting: an incomplete archive could be mistaken for a backup.
+ */
 async function filesOf(request: AdminRequest, bucket: string, settings: BucketSettings): Promise<ZipEntry[]> {
   const entries: ZipEntry[] = [];
   for (const { name, give, actions } of FILES) {

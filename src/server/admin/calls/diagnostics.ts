@@ -78,7 +78,10 @@ function networkResults({ results, failures }: Awaited<ReturnType<Diagnostics['n
   return { nodeResults: [...nodeResults, ...failed] };
 }
 
-/** mc asks for several types at once, so the archive names those that only Go has. */
+/**
+ * Only the type `cpu` is supported. mc asks for several types at once, so the others are listed as errors in the
+ * archive.
+ */
 export async function profile(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const types = (request.query.get('profilerType') ?? '').split(',');
   if (!types.includes('cpu')) throw invalidArgument('Only the profile type cpu is supported.');

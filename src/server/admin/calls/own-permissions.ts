@@ -27,7 +27,7 @@ import { readPlain, requiredParameter, validMembers } from '../sealed.js';
 import { questionOf, questionSchema } from './access-question.js';
 
 const QUESTIONS_MAX = 200;
-/** Of all questions together. */
+/** The most sample names that are tried for all questions of one call together. */
 const SAMPLES_MAX = 2000;
 
 const bodySchema = defineSchema((v) =>
@@ -36,7 +36,10 @@ const bodySchema = defineSchema((v) =>
       v.array(
         v.fields({
           request: questionSchema(),
-          /** The key is a folder, and any new name in it suffices. For CreateBucket, any new bucket does. */
+          /**
+           * Asks whether the request is allowed for at least one new name in the folder that `key` names. For
+           * CreateBucket, asks whether the user may create at least one bucket.
+           */
           isAnyName: v.nullish(v.boolean(), false),
         }),
       ),
@@ -49,7 +52,10 @@ const bodySchema = defineSchema((v) =>
 
 type Described = SchemaOutput<typeof questionSchema>;
 
-/** For these actions, a form asks for the values of these keys only after it has been offered. */
+/**
+ * The console asks about these actions before the user has entered tags or a lock, so the values of FORM_KEYS are not
+ * known yet.
+ */
 const FORM_ACTIONS = /^s3:PutObject(?:Tagging|Retention|LegalHold)$/;
 const FORM_KEYS = /^s3:(?:RequestObjectTag|object-lock-)/;
 
@@ -59,7 +65,9 @@ function isPossible(action: string, { decision, by }: AccessResult): boolean {
   return FORM_ACTIONS.test(action) && conditions.some(({ key }) => FORM_KEYS.test(key));
 }
 
-/** It evaluates only the given document, so it reveals nothing about stored policies. Throws policy-invalid. */
+/**
+ * Which requests a proposed bucket policy would deny. It reveals nothing about stored policies. Throws policy-invalid.
+ */
 function deniedBy(
   document: unknown,
   { authority, clock }: AdminContext,
@@ -100,7 +108,7 @@ export async function ownPermissions(context: AdminContext, request: AdminReques
   const allowed: boolean[] = [];
   const samplesEach = Math.floor(SAMPLES_MAX / questions.length);
   for (const { request: described, isAnyName } of questions) {
-    // Other values would let a user explore the conditions of policies that they may not read.
+    // Refuse other condition keys, with which a user could explore policies that they may not read.
     for (const key of described.conditions?.keys() ?? [])
       if (originOfKey(keyName(key)) !== 'request') throw invalidArgument('Only the keys of a request can be given.');
     let isFound = false;

@@ -1,6 +1,7 @@
 /**
- * The actions that the calls of a peer site stand for. The sites' service account needs no permission for them, but a Deny
- * in its owner's policies applies. Removing or disabling an identity is never refused, so that revocations always arrive.
+ * Maps the calls of a peer site to the actions that they amount to. The sites' service account needs no Allow for
+ * those, but a Deny in its owner's policies applies. Removing or disabling an identity is never refused, so that
+ * revocations always arrive.
  */
 import { explain } from '../../../shared/policy/index.js';
 import { identityAt, isOff } from '../../iam/index.js';
@@ -70,7 +71,7 @@ export async function authorizePeerBucketOperation(
   await refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
 }
 
-/** A client's change that a follower makes on this site. */
+/** Authorizes a client's change that another site forwards to this one, the primary. */
 export async function authorizePeerChange(request: AdminRequest, body: Uint8Array): Promise<void> {
   if (request.who.isOwner) return;
   const { change } = parseMembers(body);

@@ -1,4 +1,7 @@
-/** The calls about provisioning files: the differences from the server's own, and the secret keys that none may restore. */
+/**
+ * The calls about provisioning files: how the server differs from its own file, and which secret keys are retired, so
+ * that no file may set them again.
+ */
 import { isUnknownAdminCall, type RetiredAccounts } from '../../../shared/client/index.js';
 import { defineSchema, parseJson, SchemaError, validate } from '../../../shared/encoding/index.js';
 import { retiredAccountSchema } from '../../iam/index.js';
@@ -7,7 +10,7 @@ import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';
 import { readLargeJson } from '../sealed.js';
 
-/** The size of the largest provisioning file, of which the body has only the names. */
+/** The size of the largest provisioning file. A request body is smaller, because it has only the file's names. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 const PEER_TIMEOUT_MS = 3000;
 const PEER_PATH = 'site-replication/peer/startup';
@@ -33,8 +36,8 @@ async function namesIn(request: AdminRequest): Promise<readonly string[]> {
 }
 
 /**
- * A site records only the secret keys that it has had itself, so it misses one that was set and removed while it was
- * offline. The primary has had every key of its term, so only its response is required.
+ * The retired secret keys of the peer sites. A site records only keys that it has had itself, so it misses one that was
+ * set and removed while it was offline. The primary has had every key, so only its response is required.
  */
 async function retiredOnPeers(sites: Sites, names: readonly string[]): Promise<RetiredAccounts[]> {
   const call = { body: Buffer.from(JSON.stringify(names)), timeoutMs: PEER_TIMEOUT_MS };
@@ -57,7 +60,7 @@ const listRetiredSecrets: AdminCall = async ({ retiredSecrets, sites }, request)
   return { json: { accounts: all.flatMap((one) => one.accounts), unknown: all.flatMap((one) => one.unknown) } };
 };
 
-/** A starting site of release 0.6 waits until `pendingChanges` is 0. */
+/** `pendingChanges` is only for a site of release 0.6, which waits at its start until the field is 0. */
 const listOwnRetiredSecrets: AdminCall = async ({ retiredSecrets }, request) => ({
   json: { pendingChanges: 0, ...(await retiredSecrets.of(await namesIn(request))) },
 });

@@ -25,7 +25,7 @@ async function restore(context: AdminContext, request: AdminRequest): Promise<Ad
   const id = request.query.get('id') ?? '';
   const { store, healing, replication } = context;
   const hooks: RestoreHooks = {
-    // Its bucket may have been deleted with it.
+    // Create the bucket again if it was deleted together with the quarantined version.
     async before(bucket) {
       if ((await orUndefined(store.bucketSettings(bucket), 'bucket-not-found')) === undefined)
         await orUndefined(store.makeBucket(bucket, { versioning: 'enabled', objectLock: false }), 'bucket-exists');

@@ -35,7 +35,7 @@ export async function simulatePolicy(context: AdminContext, request: AdminReques
   const { request: described, ...subject } = validMembers(bodySchema, await readPlain(request));
   if (Object.values(subject).filter(Boolean).length !== 1)
     throw invalidArgument('Specify exactly one of user, group, accessKey and anonymous.');
-  // Only the members of a directory's groups have the key aws:groups.
+  // Only an LDAP group, which is named by a DN, gives its members a value for the key aws:groups.
   if (subject.group?.includes('=') === false)
     described.conditions = new Map([['aws:groups', []], ...(described.conditions ?? [])]);
   // Policies name a resource by its ARN.

@@ -77,7 +77,7 @@ const edit: SiteCall = async (sites, request) => {
   return sites.admin.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
-/** The promoted site's identities replace those of all sites. */
+/** Needs all IAM permissions, because the promoted site's identities replace those of all sites. */
 const promote: SiteCall = (sites, request) => {
   demandAllIdentities(request);
   return sites.admin.promote({ isForced: isSet(request, 'force'), isDryRun: isSet(request, 'dryRun') });
@@ -92,7 +92,7 @@ const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history'))
     return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.service.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
-  // The checks of membership use these queries themselves.
+  // The membership check sends these queries itself, so checking them would never end.
   const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
   if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
     await sites.service.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
@@ -130,7 +130,7 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
 function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
   const call: AdminCall = async (context, request) => {
     if (context.isIsolated && !['info', 'status'].includes(path)) throw isolatedError('take part in site replication');
-    // A site that has moved announces its endpoint while nothing responds at the old one.
+    // `peer/edit` is accepted from an unreachable sender: a site that has moved uses it to announce its new endpoint.
     if (request.who.accessKey === SITE_ACCESS_KEY)
       await requireMemberSite(context.sites, request.message, {
         mayBeUnreachable: path === 'peer/edit',

@@ -154,7 +154,7 @@ export const recallTier = tierCall(async ({ tiers, jobs, healing, isIsolated }, 
     kind: 'tier-recall',
     params: { tier },
     description: `tier ${tier}`,
-    // A key that moves to another pool could escape the walk.
+    // A key that moves to another pool during the job could be missed.
     exclusive: 'pools',
     startedBy: request.who.user,
     total: { objects: versions, bytes: size },

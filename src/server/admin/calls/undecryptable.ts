@@ -7,7 +7,9 @@ import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 const BUCKETS_AT_ONCE = 16;
 /** The sample of a bucket is the start of its listing. */
 const SAMPLE_KEYS = 200;
-/** Most servers without a KMS have never had one, so they do not wait for slow listings. */
+/**
+ * The time limit for the listings on a server without a KMS. Most have never had one, and need not wait for the result.
+ */
 const WITHOUT_KMS_MS = 1000;
 
 /** Each problem is a sentence. It names an object only to a requester who may list its bucket. */
@@ -52,7 +54,9 @@ async function undecryptableKey({ store, kms }: AdminContext, bucket: string): P
   return undefined;
 }
 
-/** Any other failure is thrown, because the result is then unknown. */
+/**
+ * True if the read fails for a missing or wrong key. Any other failure is thrown, because the result is then unknown.
+ */
 async function lacksKey(reading: Promise<object>): Promise<boolean> {
   return (
     (await orUndefined(

@@ -68,7 +68,7 @@ export function clusterDiagnostics(options: DiagnosticsOptions): Diagnostics {
   };
 }
 
-/** Two runs would measure each other. */
+/** Allows one run at a time, because two would distort each other's results. */
 function oneAtATime<Query, T>(
   name: string,
   run: (query: Query, signal?: AbortSignal) => Promise<T>,

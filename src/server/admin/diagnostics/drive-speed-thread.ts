@@ -32,7 +32,7 @@ function measure(): DriveSpeed {
   const path = join(folder, randomUUID());
   const file = create(path);
   try {
-    // Nothing is left behind, however the test ends.
+    // Unlink the open file now, so that nothing is left behind however the test ends.
     unlinkSync(path);
     const rate = (transfer: (position: number) => number, finish?: () => void): number => {
       const startedMs = performance.now();

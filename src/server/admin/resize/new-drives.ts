@@ -22,7 +22,7 @@ export interface NewDrivesQuery {
     readonly poolSize: number;
   }[];
   readonly deploymentId: string;
-  /** Of the erasure sets that are being served. */
+  /** The IDs of the erasure sets that are being served. */
   readonly setIds: readonly string[];
   /** Written to each usable drive, which then does not start as a new deployment. */
   readonly mark?: string;

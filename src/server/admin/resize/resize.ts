@@ -143,7 +143,7 @@ function argumentWarnings({ layout }: AdminContext, steps: ResizeArguments, { st
   return warnings;
 }
 
-/** What is kept on single drives, and is therefore not moved, or only once. */
+/** Describes the data that a resize does not move, or moves only once, because it is kept on single drives. */
 async function leftBehind({ healing, nodes }: AdminContext, steps: ResizeArguments): Promise<string[]> {
   const [reports, quarantine, losses] = await Promise.all([
     nodes.reports(),

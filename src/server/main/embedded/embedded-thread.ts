@@ -14,7 +14,7 @@ async function serve({ options, hasLog, port }: StartRequest): Promise<void> {
       try {
         send({ kind: 'log', level, entry });
       } catch {
-        // A field cannot be cloned.
+        // A field of the entry cannot be cloned for the other thread, so send the message alone.
         send({ kind: 'log', level, entry: [entry[0]] });
       }
     };

@@ -16,7 +16,10 @@ const COMPILED_DISPOSE = Symbol.for('Symbol.asyncDispose');
 
 let thread: Worker | undefined;
 
-/** An uncaught exception in the thread is one in the caller too. Only the port of a server keeps the process alive. */
+/**
+ * Starts the thread. An uncaught exception in it is rethrown in the caller. The thread itself does not keep the process
+ * alive; only the message port of a running server does.
+ */
 function openThread(): Worker {
   const started = startThread(new URL('./embedded-thread.js', import.meta.url), YOUNG_HEAP_MB, { env: SHARE_ENV });
   started.once('exit', () => (thread = undefined)).unref();

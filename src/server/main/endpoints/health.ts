@@ -70,7 +70,7 @@ async function answer(
   const cluster = await node.gather();
   const names = cluster.nodes.map(({ name }) => name);
   const meant = nodeAt(query.get('node') ?? node.self, node.self, names);
-  // Behind a load balancer, the client may be about to stop any node.
+  // If it is unclear which node is meant, as behind a load balancer, every node must be safe to stop.
   const obstacles = (meant === undefined ? names : [meant]).flatMap(
     (name) => decideStop(cluster, name, need).obstacles,
   );

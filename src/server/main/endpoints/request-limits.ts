@@ -8,17 +8,20 @@ import { ownFolders } from '../node/layout.js';
 import type { ServedSettings } from '../node/served-settings.js';
 import { openFilesMax } from '../process/resources.js';
 
-/** In multiples of the memory budget, which is a sixth of the machine: all charges, and the most for each kind. */
+/**
+ * The memory that requests may reserve in total, and for each use, in multiples of the memory budget (by default a
+ * sixth of the machine).
+ */
 const MEMORY_SHARES = { all: 2.25, requests: 1.5, buffers: 1.75 };
-/** Idle connections can take about as much memory as the budget. */
+/** The memory of one connection. Idle connections together may take about as much as the memory budget. */
 const CONNECTION_BYTES = 16 * 1024;
 /** The descriptors of threads, and of the connections to other nodes. */
 const RESERVED_FILES = 48;
 const RESERVED_FILES_PER_DRIVE = 4;
 const RESERVED_FILES_PER_NODE = 8;
-/** The parts of the other descriptors. The rest is for healing and for outgoing requests. */
+/** How the remaining descriptors are shared. The rest is for healing and for outgoing requests. */
 const FILE_SHARES = { busyConnections: 0.44, idleConnections: 0.07, partFiles: 0.31, driveThreads: 0.14 };
-/** An archive needs its own part files and those of the file that is being extracted. */
+/** The fewest concurrent uploads: extracting an archive needs its own part files and those of the extracted file. */
 const UPLOADS_MIN = 2;
 const CONNECTIONS_MIN = 16;
 /** A worker's waiting requests are calls to its main process, which must leave room for its commits. */
@@ -37,7 +40,7 @@ interface Capacity {
 
 interface FileLimits extends ConnectionLimits {
   readonly partFiles: number;
-  /** The files that the thread of one drive keeps open, apart from those. */
+  /** The files that the thread of one drive keeps open, apart from the part files of uploads. */
   readonly filesPerDrive: number;
 }
 
@@ -69,8 +72,8 @@ export function openRequestQueue(served: ServedSettings, layout: ClusterLayout):
 }
 
 /**
- * An upload is charged on its own node for the part files on all drives. The uploads of the other nodes then open no more
- * files here than this node's may open there.
+ * The limits on connections and open files. An upload counts on its own node for its part files on all drives. That
+ * also bounds the files that other nodes' uploads open here, because every node applies the same limit.
  */
 export function fileLimits({ budgetBytes, filesMax, nodeCount, ownDriveCount, setSize }: Capacity): FileLimits {
   const reserved = RESERVED_FILES + RESERVED_FILES_PER_DRIVE * ownDriveCount + RESERVED_FILES_PER_NODE * nodeCount;

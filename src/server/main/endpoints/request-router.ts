@@ -8,7 +8,10 @@ import { FreezeGate } from './gate.js';
 import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
-/** Nodes that start together need less, and their clients should get the response of the started server. */
+/**
+ * How long a request waits before the recovery calls answer it. Nodes that start together need less, and their clients
+ * should get the response of the started server.
+ */
 const USUAL_WAIT_MS = 2000;
 const PEER_SITE_CALL =
   /^\/minio\/admin\/v3\/site-replication\/(?:metainfo|peer\/(?:startup|checkpoint|iam-item|bucket-meta|bucket-ops))(?:\?|$)/;

@@ -23,7 +23,7 @@ import { SERVER_NAME } from '../version.js';
 export interface S3Settings extends IdentitySettings {
   /** Encrypts all new objects, even if the client does not request it. */
   readonly encryptsAll: boolean;
-  /** Their subdomains are buckets. */
+  /** The domains whose subdomains name buckets, from MINIO_DOMAIN. */
   readonly domains: readonly string[];
   /** Identifies this start of the node to peer sites. */
   readonly instanceId: string;

@@ -18,7 +18,7 @@ import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { ChangeLog, type ChangeLogOptions, type LoggedChange } from './change-log.js';
 
 const POLL_MS = CACHE_AGE_MAX_MS / 2;
-/** For the first 30 s after a changed document could not be read, because the change may be a revocation. */
+/** Retries for 30 s if a changed document could not be read, because the change may be a revocation. */
 const RETRY = { pauseMs: 200, rounds: 150 };
 /** How long a request waits for an overdue check, so that a hung drive does not hold up requests to other sets. */
 const WAIT_MS = 2000;
@@ -99,8 +99,8 @@ export class CacheSync {
   }
 
   /**
-   * undefined if the caches are known to be current, which is the case unless the process was suspended or cannot read
-   * the drives. Otherwise a request waits for the result. It never rejects: without the drives, the caches stay in use.
+   * Returns a check for a request to await if the caches may be outdated, as after the process was suspended or could
+   * not read the drives; otherwise undefined. It never rejects: without the drives, the caches stay in use.
    */
   overdue(): Promise<void> | undefined {
     if (this.#isCurrent) return (this.#retriesUntilMs = undefined);
@@ -148,7 +148,7 @@ export class CacheSync {
     return (!this.#readsLog || this.#checked.isCurrent) && !this.#isBehind;
   }
 
-  /** The first reads after a suspension fail, until the other nodes are connected again. */
+  /** Retries, because the first reads after a suspension fail until the other nodes are connected again. */
   async #catchUp(): Promise<void> {
     const { clock } = this.options;
     const untilMs = (this.#retriesUntilMs ??= clock.monotonicMs() + WAIT_MS);

@@ -5,10 +5,10 @@ import { storedDocument } from '../../../shared/encoding/index.js';
 import type { Documents } from '../../../engine/store/index.js';
 
 const PATH = 'mts/config-changes.json';
-/** Differs from the document's own name, which is locked while it is written. */
+/** The lock for changes. It differs from the document's own name, which the store locks during each write. */
 const LOCK = 'mts/config-changes';
 const LOCK_TIMEOUT_MS = 10_000;
-/** A process that has missed more than this reloads everything. */
+/** The most paths in the log. A process that has missed more reloads everything. */
 const PATHS_MAX = 128;
 
 export interface LoggedChange {

@@ -24,7 +24,7 @@ interface NodeDrivesOptions {
   readonly log: Log;
 }
 
-/** Each save of a drive's record starts a thread. */
+/** Limits concurrent saves of the drives' records, because each starts a thread. */
 const RECORD_SAVES_MAX = 4;
 
 type WireNested = readonly [path: string, deploymentId: string | null];
@@ -56,7 +56,10 @@ export class NodeDrives {
     return found.map(([inner, deploymentId]) => ({ path: inner, deploymentId: deploymentId ?? undefined }));
   }
 
-  /** @param isGuest only inspects what is mounted there: other nodes keep using the previously opened drive */
+  /**
+   * @param isGuest opens a temporary instance that only inspects what is mounted; other nodes keep using the earlier
+   * one
+   */
   open({ path, name, node }: DriveEndpoint, { isGuest }: { readonly isGuest: boolean }): Drive {
     const { peers } = this.options;
     if (peers !== undefined && node?.isThisNode === false)
@@ -76,7 +79,7 @@ export class NodeDrives {
 
   #openLocal(path: string, name: string, isGuest: boolean): LocalDrive {
     const { threads, tracer, isReadOnly, clock, log } = this.options;
-    // Each guest of a hung disk would otherwise leave more threads of libuv's pool occupied.
+    // A temporary instance gets no share of libuv's pool: on a hung disk, each would leave more threads occupied.
     const share = isGuest && { poolShare: 0 };
     return new LocalDrive(path, {
       tracer,

@@ -55,7 +55,7 @@ interface Tools {
 }
 
 export interface OpenIdentities {
-  /** Changes through these apply to all sites; those through `unrecorded` only to this one. */
+  /** Changes through these documents apply to all sites; those through `unrecorded` only to this one. */
   readonly documents: IamDocuments;
   readonly unrecorded: IamDocuments;
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
@@ -100,7 +100,7 @@ export function openIdentities(
   let isDisabled = false;
   served.follow((latest) => (isDisabled = isRootDisabled(latest)));
   const checkNonRoot = guardLocalPolicies(served, log);
-  // The root user need not wait for the others.
+  // Not awaited here: the root user can be served before the other identities are loaded.
   const loaded = Promise.all([identities.load(), openAll()]);
   return {
     documents,
@@ -132,7 +132,7 @@ export const keysOf = (
 
 export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
-/** The documents below `IDENTITIES`. `lost` follows those whose loss must not pass for a deletion. */
+/** The documents below `IDENTITIES`. `lost` tracks lost documents, so that a loss is not taken for a deletion. */
 export function identityDocuments(documents: Documents, lost: LostDocuments | undefined): IamDocuments {
   const whole = (path: string): string => IDENTITIES + path;
   const own = (path: string): string => path.slice(IDENTITIES.length);

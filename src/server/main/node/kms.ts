@@ -3,14 +3,17 @@ import { isStorageError, pause, type Log } from '../../../shared/base/index.js';
 import { openKms, type Kms, type KmsSettings } from '../../../engine/content/index.js';
 import type { Closing } from '../closing.js';
 
-/** KES evicts keys that are unused for 30 s, and keeps its cached keys while its own key store is unreachable. */
+/**
+ * The interval between checks. KES evicts keys that are unused for 30 s, and keeps serving its cached keys while its
+ * own key store is unreachable.
+ */
 const AGAIN_MS = 10_000;
 
 interface Options {
   /** Creates the default key if the KMS lacks it. */
   readonly mayCreate: boolean;
   readonly log: Log;
-  /** Closes it. */
+  /** The KMS is closed with these services. */
   readonly services: Closing;
 }
 
@@ -49,7 +52,7 @@ async function faultOf(kms: Kms, { mayCreate, log }: Options): Promise<string | 
     log.info(`created the missing key "${kms.defaultKey}" in the KMS`);
     return undefined;
   } catch (error) {
-    // Another node was faster.
+    // Another node has created the key first.
     if (isStorageError(error, 'kms-key-exists')) return undefined;
     if (isStorageError(error)) return error.message;
     throw error;

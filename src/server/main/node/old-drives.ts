@@ -97,7 +97,8 @@ async function identify(
   const path = await realpath(url?.path ?? endpoint);
   const { deploymentId, sets, driveId } = decodeFormatJson(await readFile(join(path, SYSTEM_VOLUME, 'format.json')));
   if (deploymentId !== opened.deployment.id || pool.id === undefined || sets[0]?.[0] !== pool.id) return undefined;
-  // A single server does not know which of the former nodes it was, and all of them may have had the same paths.
+  // After a cluster has become a single server, the path does not identify a drive, because all former nodes may have
+  // had the same paths. So the drive's ID must match too.
   if (url !== undefined && self === undefined && sets.flat()[position] !== driveId) return undefined;
   const isMarked = await lstat(join(path, SYSTEM_VOLUME, RESIZE_MARK)).then(Boolean, () => false);
   return { endpoint, path, isMarked };

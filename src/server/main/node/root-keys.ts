@@ -18,7 +18,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export function followingRootName(documents: IamDocuments, { current, former, hasNamesake }: RootNames): IamDocuments {
   const forThisNode = (document: Fields, credentials: Fields): Fields | undefined =>
-    // After a rename is undone, `adoptRoot` has to find the keys under their stored owner.
+    // Keep the stored owner if it is this node's former root user, as after a rename is undone: `adoptRoot` must find
+    // the key under that name.
     document[FORMER_OWNER] === current && credentials['parentUser'] !== former
       ? { ...document, credentials: { ...credentials, parentUser: current } }
       : undefined;

@@ -7,7 +7,7 @@ import type { Documents } from '../../../engine/store/index.js';
 const AGAIN_MS = 1000;
 /** Requests are served during these attempts; if all fail, only the environment applies. */
 const TRIES = 30;
-/** In a healthy deployment, the settings are read within milliseconds. */
+/** How long requests wait for the stored settings. A healthy deployment reads them within milliseconds. */
 const SOON_MS = 5000;
 
 export class ServedSettings {
@@ -51,13 +51,13 @@ export class ServedSettings {
     listener(this.#latest);
   }
 
-  /** Resolves when they are read, or the server closes. Never rejects. */
+  /** Resolves when the stored settings are read, or the server closes. Never rejects. */
   load(documents: Pick<Documents, 'read'>): Promise<void> {
     this.#documents = documents;
     return (this.#loaded = this.#load());
   }
 
-  /** Resolves when they are read, or when requests must not wait for them any longer. */
+  /** Resolves when the stored settings are read, or when requests must not wait for them any longer. */
   async loadedSoon(): Promise<void> {
     await Promise.race([this.#loaded, pause(SOON_MS, this.#closing.signal)]);
   }

@@ -10,7 +10,7 @@ export const SETTINGS_PATH = 'config/config.json';
 const HISTORY = 'config/history/';
 const ENDING = '.kv';
 
-/** Differs from the document's own name, which is locked while it is written. */
+/** The lock for changes. It differs from the document's own name, which the store locks during each write. */
 export const SETTINGS_LOCK = 'config';
 const LOCK_TIMEOUT_MS = 10_000;
 

@@ -55,7 +55,7 @@ export function shareIdentities(options: Options): SharedIdentities {
       missed?.markLoaded();
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
-      // A worker that has never read a lost document finds its remains or its record only by a listing.
+      // After a new loss, workers reload everything: one that never read the document finds the loss only by a listing.
       const losses = [...identities.directory().losses.keys()];
       if (losses.some((path) => !knownLosses.has(path))) await workers?.reloadCaches();
       knownLosses = new Set(losses);

@@ -36,7 +36,8 @@ export function followCertificate(
       if (!(error instanceof UsageError)) throw error;
       const { message } = error;
       failure = { message, count: failure.message === message ? failure.count + 1 : 1 };
-      // The certificate and key mismatch briefly while their files are being replaced.
+      // Report only the second failure in a row: the certificate and key mismatch briefly while their files are
+      // replaced.
       if (isAsked || failure.count === 2) log.error(`the previous certificate remains in use: ${message}`);
     }
   };

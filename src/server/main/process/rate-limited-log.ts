@@ -1,7 +1,7 @@
 /** A full drive fails every write, and an outage every request: logging each failure would fill the log's disk. */
 import type { Log } from '../../../shared/base/index.js';
 
-/** Per message and drive. */
+/** The most lines per minute for each message and drive. */
 const LINES_MAX = 10;
 const PERIOD_MS = 60_000;
 

@@ -25,12 +25,15 @@ import { adoptRecords } from './old-records.js';
 const LOCK = 'mts/provisioning.json.lock';
 const LOCK_WAIT_MS = 5000;
 const RETRY_MS = 1000;
-/** After this long without a quorum or the KMS, a deployment with data serves what it can, and applies the file later. */
+/**
+ * How long the start waits for a quorum or the KMS. After that, a deployment with data serves what it can, and applies
+ * the file later.
+ */
 const WAIT_MS = 30_000;
-/** A scrape waits this long for a comparison, and the comparisons take at most a tenth of the time. */
+/** How long a metrics scrape waits for a comparison with the file. Comparisons take at most a tenth of the time. */
 const SCRAPE_WAIT_MS = 2000;
 const PAUSE_FACTOR = 10;
-/** Without scrapes, the log shows a change by hand after this long. */
+/** The interval between comparisons without scrapes, after which the log shows a manual change. */
 const COMPARE_MS = 10 * 60_000;
 const CLIENT = { address: '127.0.0.1', unverifiedAddresses: [], isSecure: true, scheme: 'http' } as const;
 const CALLER = { client: CLIENT, headers: { 'user-agent': 'mts-apply', referer: '' } };
@@ -67,7 +70,7 @@ export class Provisioning implements Reporter {
   #running: Promise<unknown> = Promise.resolve();
   /** Why the server rejected requests of this start, by entry. */
   #failures: ReadonlyMap<string, string> = new Map();
-  /** What becomes of a difference that a start would not skip. */
+  /** The text that says what will happen to a difference, unless a start would skip it. */
   #outlook = 'the server is read-only';
   #hasData = false;
   /** Undefined while the server cannot be compared with the file. */
@@ -160,7 +163,8 @@ export class Provisioning implements Reporter {
     try {
       // A plan from an outdated copy could undo a revocation on the primary.
       if (!isCurrent) throw new StorageError('primary-unavailable', 'the primary site is unavailable');
-      // On empty drives, a refusal costs nobody access to data, and the operator sees it at once.
+      // On empty drives, a file that cannot be applied stops the start: no data is cut off, and the operator sees it at
+      // once.
       if (!this.#hasData) await provision.makePlan(target, file);
       this.#hasData = true;
       const { steps, warnings } = (await provision.planStart(start)).plan;

@@ -12,19 +12,25 @@ import { RetiredSecrets } from '../../iam/index.js';
 import { IDENTITIES_LOCK } from '../node/identities.js';
 
 const [PATH_05, PATH_06] = ['mts/provisioning.json', 'mts/startup-file.json'];
-/** The digests of both records that show used secret keys. They can only be compared with a file, so they are kept. */
+/**
+ * Keeps the digests of used secret keys from both records. They can only be checked against a file, so they cannot be
+ * converted to the current format.
+ */
 const SECRETS_PATH = 'mts/retired-secrets/earlier-releases.json';
 
 type Fields = Readonly<Record<string, readonly string[]>>;
 type Stored = Readonly<{
-  /** Of 0.5: the digests of whole files, oldest first, and those of the last values, by `SECTION/NAME` and field. */
+  /** From 0.5: the digests of whole files, oldest first, and of the last values, by `SECTION/NAME` and field. */
   files?: string[] | undefined;
   entries?: unknown;
-  /** Of 0.6: the slow digest of the file, and an HMAC of each account with each of its secret keys. */
+  /** From 0.6: the slow digest of the file, and an HMAC of each account with each of its secret keys. */
   digest?: string | undefined;
   secrets?: string[] | undefined;
   salt?: string | undefined;
-  /** The last file in the record of 0.5, which is the newer record once this differs. */
+  /**
+   * From 0.6: the last file in the record of 0.5 at that time. If that has changed since, the record of 0.5 is the
+   * newer one.
+   */
   oldFile?: string | undefined;
 }>;
 
@@ -90,7 +96,8 @@ async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, 
   const key = await slowDigest(rootSecret, used.salt ?? '');
   const hasHmac = (...pair: string[]): boolean =>
     hmacs.has(createHmac('sha256', key).update(JSON.stringify(pair)).digest('base64url').slice(0, 22));
-  // Without the HMAC of two empty texts, the root password has changed. Only the same file then shows a key as used.
+  // The HMAC of two empty texts is a check value. If it is missing, the root password has changed and no HMAC can be
+  // verified, so the keys count as used only if the file is the same.
   const areAllUsed = isSameFile && !hasHmac('', '');
   for (const section of ['users', 'accessKeys'] as const)
     for (const [name, { secretKey }] of file.declared[section]) {
@@ -114,7 +121,7 @@ export async function adoptRecords(options: Options): Promise<boolean> {
       log.error(`${error.message}; run "mts apply", and restart once the server matches the file`);
       return void (isDamaged = true);
     });
-  // Another node writes the secrets before it deletes the records, so reading them last misses none.
+  // Read the secrets last: another node writes them before it deletes the records, so none is missed.
   const [of05, of06, kept] = [await load(PATH_05), await load(PATH_06), await load(SECRETS_PATH)];
   const hasRecord = isDamaged || (of05 ?? of06) !== undefined;
   if (!hasRecord && kept === undefined) return true;

@@ -20,7 +20,10 @@ const SERVER_PROGRAM = /(?:^|\/)(?:minio|mts|run\.js|minio\.js)$/;
 /** The unit of the start time in /proc/PID/stat. */
 const TICK_MS = 10;
 
-/** For files that the kernel serves without waiting for their process. Thousands of asynchronous reads would delay a start. */
+/**
+ * Reads synchronously, for files that the kernel serves without waiting. Thousands of asynchronous reads would delay a
+ * start.
+ */
 function readAtOnce(path: string): string {
   try {
     return readFileSync(path, 'latin1');
@@ -55,8 +58,8 @@ export function otherProcesses(): string[] {
 }
 
 /**
- * mts and shell scripts can have MinIO's name too, and another user's executable is unreadable. Of these, only Go's runtime
- * handles the highest real-time signals, which every user can see.
+ * True for a real MinIO. The name is not enough, because mts and shell scripts can have it too, and another user's
+ * executable is unreadable. But only Go's runtime handles the highest real-time signals, which /proc shows to everyone.
  */
 export const isMinio = (pid: string): boolean =>
   MINIO_NAME.test(readAtOnce(`/proc/${pid}/comm`)) && /^SigCgt:\s+[7f]f/m.test(readAtOnce(`/proc/${pid}/status`));

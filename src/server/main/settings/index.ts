@@ -124,7 +124,6 @@ export function checkKeys(
     );
 }
 
-/** Trims whitespace, as MinIO does. */
 /** The domains for virtual-hosted-style requests, from MINIO_DOMAIN. */
 export const domains = ({ MINIO_DOMAIN: text }: Environment): string[] => listed(text);
 

@@ -2,7 +2,7 @@
 import { formatSize, MEMORY_BUDGET_BYTES_MIN, parseSize, UsageError } from '../../../shared/base/index.js';
 
 const NAME = 'MTS_MEMORY_BUDGET';
-/** Heaps, threads, connections and the page cache need the rest. */
+/** The default budget's share of the memory. Heaps, threads, connections and the page cache need the rest. */
 const DEFAULT_SHARE = 1 / 6;
 
 /**

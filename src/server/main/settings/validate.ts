@@ -12,7 +12,10 @@ const EXACT_NAMES = KNOWN_SETTINGS.flatMap(({ name, treatment }) =>
 );
 const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY']);
 
-/** If a typo disabled one of these, the server would run without encryption or a restriction of access. */
+/**
+ * Variables that protect data. If a typo disabled one, the server would run without encryption or a restriction of
+ * access.
+ */
 const PROTECTIVE =
   /^MINIO_(?:(?:KMS|SSE)_AUTO_ENCRYPTION|KMS_SECRET_KEY(?:_FILE)?|KMS_KES_ENDPOINT|API_ROOT_ACCESS|API_CORS_ALLOW_ORIGIN)$/;
 /** A mistyped value of one of these would count as off. */
@@ -116,7 +119,7 @@ function isQuoted({ name, value }: Given): boolean {
 function refuse(refused: readonly Given[]): void {
   if (refused.length === 0) return;
   const complaints = refused.map(({ name, value, known }) => {
-    // Other values may hold passwords.
+    // Show the value only for an on/off variable, because other values may hold passwords.
     const setting = known?.fulfilledBy === undefined ? name : `${name}=${value}`;
     return `${setting} cannot be applied: ${known?.meaning ?? ''}`;
   });

@@ -3,9 +3,9 @@ import { pause, type Log } from '../../../shared/base/index.js';
 import { syncLdapNames, syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 
 const HOUR_MS = 3_600_000;
-/** After a failure, and after startup: a server that restarts more often than hourly must still get a run. */
+/** The delay after a failure, and after startup: a server that restarts more often than hourly must still get a run. */
 const SOON_MS = 300_000;
-/** No other identity change can happen during one batch. */
+/** Batches are small, because no other identity change can happen during one. */
 const REMOVED_AT_ONCE = 100;
 
 /** Returns the function that stops it. @param unreplicated makes changes that are not sent to peer sites */
@@ -51,7 +51,8 @@ export function startIdentityCleanup(
     ({ revocations }) => {
       if (closing.signal.aborted) return;
       completing = Promise.all([
-        // A user whom Silo created again gets no credentials until a first change has completed its revocations.
+        // An empty change applies the revocation records of Silo, a fork of MinIO. Until then, a user whom Silo has
+        // created again gets no credentials.
         revocations.records.length > 0 &&
           attempt('removing the identities that Silo revoked', () => unreplicated.make(() => Promise.resolve(true))),
         updateNames(),

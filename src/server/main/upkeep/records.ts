@@ -35,7 +35,7 @@ export function sendLogs({ served, deploymentId, node, tracer, log, ...options }
           targets.publish('request', { deploymentid: deploymentId, ...record }),
         )
       : undefined;
-    // In this order, request workers never stop recording in between.
+    // Stop the old subscription after starting the new one, so that request workers never stop recording in between.
     stopPrevious?.();
   });
   const endLog = log.listen((record) => {

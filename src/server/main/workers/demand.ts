@@ -3,10 +3,13 @@
 /** The share of its time that the main process's event loop must be busy. Bursts queue well before it is saturated. */
 const START_UTILIZATION = 0.3;
 const START_SAMPLES = 2;
-/** Of all workers' event loops together. It is well below the former, so that a steady load keeps its workers. */
+/**
+ * Workers retire when their event loops together are less busy than this. It is well below START_UTILIZATION, so that a
+ * steady load keeps its workers.
+ */
 const RETIRE_UTILIZATION = 0.15;
 const RETIRE_SAMPLES = 20;
-/** The heartbeats and drive checks of a worker without requests. */
+/** The utilization that a worker without requests has, from its heartbeats and drive checks. */
 const IDLE_UTILIZATION = 0.02;
 
 export interface LoadSample {
@@ -20,7 +23,7 @@ export interface LoadSample {
 
 export class Demand {
   #wantsWorkers = false;
-  /** Consecutive samples that call for the other state. */
+  /** The number of consecutive samples that call for starting the workers, or for retiring them if they run. */
   #streak = 0;
 
   /** Returns whether the node should run its workers. */

@@ -23,7 +23,9 @@ import type { WorkerLink } from './worker-link.js';
 
 /** How long a redirected node has to connect again. Older releases wait up to 2 s. */
 const REDIRECT_MS = 5000;
-/** The main process has more concurrent requests than this only until the workers have started. */
+/**
+ * More concurrent requests than this count as a burst, which the main process handles only until workers have started.
+ */
 const STEADY_REQUESTS_MAX = 4;
 
 export interface DispatcherOptions {
@@ -111,7 +113,10 @@ export class Dispatcher {
     return this.#own.close(limitMs);
   }
 
-  /** Workers pass the shards of small objects to the main process, so its burst lasts as long as they run. */
+  /**
+   * Marks a burst of load. It lasts as long as workers run, because they pass the shards of small objects to this
+   * process.
+   */
   #markBurst(requests: number): void {
     setBurst(this.hasWorkers || requests > STEADY_REQUESTS_MAX);
   }

@@ -1,4 +1,7 @@
-/** The turn of the largest Select queries, which the main process assigns among itself and the request workers. */
+/**
+ * Lets one process of a node at a time run a Select query that needs more than its own part of the memory. The main
+ * process assigns this turn among itself and the request workers.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
 import { TurnOrder, type NodeTurn } from '../../select/index.js';

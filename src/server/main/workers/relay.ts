@@ -29,7 +29,8 @@ export function acceptRelayed(key: Uint8Array, handler: RequestHandler): Request
     const { socket, headers } = message;
     const sent = Buffer.from(String(headers[KEY_HEADER]), 'hex');
     if (sent.length !== key.length || !timingSafeEqual(sent, key)) return void socket.destroy();
-    // The worker closes the connection. If it found it closed while still sending, it would lose the response.
+    // Leave the closing to the worker. If it found the connection closed while still sending, it would lose the
+    // response.
     keepReadingAfterResponse(socket);
     actForClient(socket, JSON.parse(String(headers[CLIENT_HEADER])) as ClientInfo);
     delete headers[CLIENT_HEADER];
@@ -73,7 +74,7 @@ export function relayRequest(node: NodeAddress, message: IncomingMessage, respon
   response.on('error', () => asked.destroy());
   response.on('close', () => {
     asked.destroy();
-    // The rest of a body that the node did not need.
+    // Discard the rest of a body that the node did not read.
     discardBody(message);
   });
   relayRequestBody(message, asked).catch(() => asked.destroy());

@@ -10,9 +10,9 @@ import type { WorkerLink } from './worker-link.js';
 export const HEARTBEAT_MS = 1000;
 /** After this many heartbeats without a sign of service, a worker gets no new connections. */
 const SUSPECT_HEARTBEATS = 2;
-/** After this many it is replaced. It lost its locks after 6 s. */
+/** After this many missed heartbeats, a worker is replaced. It has already lost its locks after 6 s. */
 const STUCK_HEARTBEATS = 12;
-/** The same for a worker that is starting. */
+/** The same limit for a worker that is starting. */
 const START_HEARTBEATS = 60;
 /** A worker in a crash loop must not monopolize the CPU. The pause doubles with each start that fails. */
 const RESTART_BACKOFF = { firstMs: 200, maxMs: 30_000 };
@@ -73,7 +73,7 @@ export class Supervisor<Link extends SupervisedLink> {
     return [...this.#workers.values()].flatMap(({ link, state }) => (state === 'ready' ? [link] : []));
   }
 
-  /** Of the event loop of each worker. A worker that is starting counts as busy. */
+  /** The utilization of each worker's event loop. A worker that is starting counts as busy. */
   get utilizations(): number[] {
     return [...this.#workers.values()].map(({ state, utilization }) => (state === 'starting' ? 1 : utilization));
   }
@@ -187,7 +187,7 @@ export class Supervisor<Link extends SupervisedLink> {
       worker = { link, state: 'starting', missed: 0, utilization: 0 };
       this.#workers.set(number, worker);
       await link.loaded;
-      // The files may have been replaced while it loaded them.
+      // Check again, because the installed files may have been replaced while the worker loaded them.
       if (!this.#isSameRelease()) throw new Error('mts is being upgraded');
       await prepare(link, number);
       worker.state = 'ready';

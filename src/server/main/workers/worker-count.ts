@@ -8,7 +8,7 @@ const CORES_PER_WORKER = 2;
 /** Peak memory of a worker under load, and of each of its drive threads. */
 const WORKER_BYTES = 250 * MIB;
 const DRIVE_BYTES = 20 * MIB;
-/** The threads of V8 and the digests. */
+/** The threads that a worker needs for V8 and the digests. */
 const WORKER_TASKS = 16;
 const WORKERS_MAX = 32;
 
@@ -16,9 +16,9 @@ const WORKERS_MAX = 32;
 export const workerPoolSize = (): number => Math.max(32, Math.ceil(libuvPoolSize() / 3));
 
 /**
- * Divides the memory that the node's processes leave under load. Each has an equal part of one half for its queries, and
- * the other half goes to one query at a time. The resident size needs no margin, because it includes about 60 MiB of program
- * files, which the kernel can reclaim.
+ * Divides the memory that the node's processes leave free under load. One half is split equally among the processes for
+ * their Select queries, and the other goes to one large query at a time. The resident size needs no margin, because it
+ * includes about 60 MiB of program files, which the kernel can reclaim.
  */
 export function queryMemoryLimits(
   { memoryBytes }: Pick<Resources, 'memoryBytes'>,

@@ -37,8 +37,8 @@ import { NODE_NAME } from './node-endpoint.js';
 
 const START_PAUSE_MS = 50;
 /**
- * A worker asks the other end of each of its connections whether to connect again. That is true for a retiring worker,
- * and for a main process whose workers have started.
+ * The call by which a worker asks the other end of a connection whether to connect again. The answer is yes from a
+ * worker that is retiring, and from a main process whose own workers have started and should take the connection.
  */
 export const RECONNECT_CALL = 'worker.reconnect';
 const RECONNECT_CHECK_MS = 2000;

@@ -5,7 +5,7 @@ import type { RecordedChange } from '../../../engine/store/index.js';
 import type { RequestQueue, SenderRefusal, SiteChecks } from '../../s3/index.js';
 import type { SiteCalls } from '../../sites/index.js';
 
-/** A forced deletion of a bucket can go version by version. */
+/** The deadline for a change of a bucket. It is long because a forced deletion can go version by version. */
 const BUCKET_CHANGE_MS = 6 * 3_600_000;
 
 /** A change that does not reach the node is still marked on the drives, where the scanner finds it. */

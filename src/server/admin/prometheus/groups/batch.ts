@@ -6,7 +6,9 @@ import { CLUSTER_LABEL, counter, metricGroup, type Scrape } from '../group.js';
 
 /** As in MinIO, a job is exported for a day after its end. */
 const ENDED_JOB_MS = 24 * 3_600_000;
-/** The jobs are read from the drives. A scrape must succeed while these hang or lack a quorum. */
+/**
+ * The time limit for reading the jobs from the drives. A scrape must succeed even if the drives hang or lack a quorum.
+ */
 const LIST_MS = 2000;
 
 interface BatchProgress {

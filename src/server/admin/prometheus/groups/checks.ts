@@ -7,7 +7,7 @@ import { evaluateChecks, type CheckedProblem } from '../../../../shared/health/s
 import { describeCluster } from '../../calls/info.js';
 import { CLUSTER_LABEL, gauge, metricGroup, type Scrape } from '../group.js';
 
-/** Prometheus gives up after 10 seconds, and would then lack all other metrics as well. */
+/** The time limit for the checks. Prometheus gives up after 10 seconds, and would then lack all other metrics too. */
 const EVALUATION_MS = 6000;
 
 interface Result {

@@ -22,7 +22,7 @@ const inState = (items: readonly { readonly state: string }[], state: string): n
 
 interface Storage {
   readonly drives: NodeReport['drives'];
-  /** Those whose space is summed. */
+  /** The drives whose space is summed. */
   readonly counted: NodeReport['drives'];
   readonly sets: readonly ErasureSet[];
 }

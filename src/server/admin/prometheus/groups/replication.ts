@@ -126,7 +126,7 @@ function requestMetrics<S>(bucketsIn: (subject: S) => readonly BucketCounts[]): 
   ];
 }
 
-/** Of every bucket, as in MinIO: any of them can be a target. */
+/** Exported for every bucket, as in MinIO, because any bucket can be the target of another server. */
 const requests = metricGroup(async (scrape): Promise<BucketCounts[]> => {
   const counted = new Map((await statusOf(scrape)).buckets.map((counts) => [counts.bucket, counts]));
   const nothing = { received: { count: 0, bytes: 0 }, proxied: {} };
@@ -212,7 +212,7 @@ const queues = metricGroup(senders)({
   ],
 });
 
-/** One for each node and remote server; an offline target stands for the others there. */
+/** One sample for each node and remote server. If any target on that server is offline, the sample shows that one. */
 const links = metricGroup(async (scrape) =>
   (await senders(scrape)).flatMap(({ node, targets }) => {
     const onlineFirst = targets.toSorted((a, b) => Number(b.online) - Number(a.online));
