@@ -62,7 +62,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     return this.#hasExitCode;
   }
 
-  /** Also known if the flags are invalid. */
+  /** True if the exit code reports differences. It also works if the flags could not be parsed. */
   get #hasExitCode(): boolean {
     if (this.flags === undefined) return this.argv.some((text) => text === '--exit-code' || text === '--download');
     return this.flags['exit-code'] || this.flags.download;

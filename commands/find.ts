@@ -160,7 +160,8 @@ export default class Find extends ObjectCommand<typeof Find> {
       if (isFile && entry.name !== posix.basename(top)) break;
       if (entry.isDeleteMarker === true || !fits(full, (await dated?.(entry)) ?? entry)) continue;
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
-      // A command on a prefix also affects the objects in it that do not match.
+      // Do not run --exec on a prefix that --maxdepth has cut, unless all of it matches: the command would affect every
+      // object in it.
       if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
       if ((key !== full && key === last) || (entry.type === 'file' && filter?.spares?.(entry.name) === true)) continue;
       last = key;

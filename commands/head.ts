@@ -67,7 +67,7 @@ async function decompressed(target: string, read: (write: Write) => Promise<void
   const showing = (async (): Promise<void> => {
     for await (const chunk of gunzip as AsyncIterable<Buffer>) await show(chunk);
   })();
-  // A write is never confirmed if decompression fails.
+  // Race with `showing`, because gunzip never confirms a write once decompression has failed.
   const reading = read((chunk) => Promise.race([writerOf(gunzip)(chunk), showing]));
   await Promise.all([
     showing.catch((error: unknown) => Promise.reject(new Failure(`Unable to read from \`${target}\`.`, error))),

@@ -1,4 +1,4 @@
-// `fs.promises` loads on first use; `ls` shares this bundle.
+// Node.js loads `fs.promises` on first use. That keeps it out of the start-up of `mts ls`, which shares this bundle.
 import fs from 'node:fs';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/shared/client/index.js';

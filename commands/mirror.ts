@@ -195,7 +195,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
       throw new UsageError(`--rewind ${flags.rewind} is in the future.`, 'Check the time zone.');
     const isRollback = rewindMs !== undefined && (await addressOf(source)) === (await addressOf(target));
     if (!isRollback) this.#refuseAges();
-    // A rollback can be undone, so it is complete unless flags choose a part of it.
+    // A rollback can be undone, so by default it both overwrites and removes, unless flags ask for less.
     const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
     if (isComplete) this.location(target.text, 'clear', flags.dangerous);
     const isOverwriting = flags.overwrite || flags.update || (isRollback && !flags['no-overwrite']);
@@ -235,7 +235,10 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
     };
   }
 
-  /** With --remove, mc applies an age only to the copies, and rclone also to the removals. Either can lose the only copy. */
+  /**
+   * Refuses age filters with --remove, and --older-than with --watch. With --remove, mc applies an age only to the
+   * copies, and rclone also to the removals; either way, the only copy of a file can be lost.
+   */
   #refuseAges(): void {
     const [{ remove, watch }, line] = [this.flags, this.typedLine];
     const ages = ['older-than', 'newer-than'];

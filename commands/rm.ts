@@ -85,8 +85,8 @@ export default class Rm extends ProgressCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      // With --rewind, a second run would remove the versions before those that the first one removed. If only an
-      // ambiguous --exclude has kept names, no argument remains.
+      // No retry command with --rewind, because a second run would remove the next older versions. There is none either
+      // if only an ambiguous --exclude has kept names, because no argument then remains.
       remainder: (line) =>
         (flags.rewind !== undefined && !flags.versions) || remaining.size === 0
           ? undefined

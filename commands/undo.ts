@@ -66,7 +66,7 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const { undo } = await loadUndo();
     const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
-    // A script's repeated undo cannot be told from one that is meant to revert an upload.
+    // Ask first, because an undo that a script repeats by mistake would permanently delete an upload.
     const isAsked = !force && action === undefined;
     const options = {
       count,

@@ -49,7 +49,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
         const words = splitCommand(line + end);
         return end === '' && /(?<!\\)\s$/.test(line) ? [...words, ''] : words;
       } catch {
-        // Another quote is open.
+        // The line ends inside another kind of quote, so try the next one.
       }
     }
     return [];

@@ -101,7 +101,7 @@ export default class ClusterLosses extends AdminCommand<typeof ClusterLosses> {
       else names.add(relativeName(version));
     }
     for (const name of names) {
-      // --files-from trims lines and skips comments, but accepts a leading `./`.
+      // Prefix `./` to a name that starts with a space, `#` or `;`, which --files-from would trim or skip.
       const line = (this.terminal.isTty ? printable(name) : name).replace(/^(?=[\s#;])/, './');
       process.stdout.write(this.flags.keys0 ? `${name}\0` : `${line}\n`);
     }

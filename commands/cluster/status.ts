@@ -52,7 +52,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       process.exitCode = CLUSTER_EXIT[state.health];
       if (!this.flags.watch) return;
       await sleep(this.flags.interval * 1000, undefined, { signal: this.signal });
-      // A request to a frozen node would wait for minutes.
+      // Choose the node again before each refresh, because a request to a frozen node would wait for minutes.
       if (!this.flags.local) await this.chooseNode(alias);
     }
   }

@@ -19,7 +19,10 @@ const WORDS = {
   unreadable: 'unreadable',
 } as const;
 
-/** For each bucket and reason. A rollback can have one for each old object, which would bury the losses. */
+/**
+ * The most harmless differences shown for each bucket and reason. There can be one for every old object, which would
+ * bury the losses.
+ */
 const HARMLESS_SHOWN_MAX = 3;
 
 export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify> {
@@ -207,7 +210,7 @@ function describeSiteLine(line: SiteLine, old: string, next: string): string {
   const { bucket, kind, name, difference, reason, isNotReplicated } = line;
   const subject = kind === 'setting' ? name : name === '' ? kind : `${kind} ${JSON.stringify(name)}`;
   const words = { ...WORDS, missing: `missing on ${next}`, extra: `only on ${next}` }[difference];
-  // The reason of a setting lists its entries.
+  // The `reason` of a setting's difference lists its entries, so the cause is worded here.
   const cause = isNotReplicated === true ? 'site replication does not copy it' : 'the setting has not been replicated';
   const shown =
     kind === 'setting' && difference !== 'unreadable' ? { ...line, fields: [reason ?? ''], reason: cause } : line;

@@ -92,7 +92,7 @@ function nextSteps({ pools }: FormatPlan, backups: Backups): string {
   );
   const [only] = pools;
   const sizes = new Set(pools.flatMap(({ sets }) => sets.map((drives) => drives.length)));
-  // The server might choose another erasure set size for this number of drives.
+  // Name the set size, because the server might choose another one for this number of drives.
   const server =
     sizes.size === 1 && pools.some(({ sets }) => sets.length > 1)
       ? `MINIO_ERASURE_SET_DRIVE_COUNT=${[...sizes].join()} mts server`

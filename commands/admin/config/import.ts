@@ -20,7 +20,7 @@ export default class AdminConfigImport extends AdminCommand<typeof AdminConfigIm
     const configuration = await this.configuration(alias);
     const { readDocumentFile } = await loadDocumentFile();
     const settings = await readDocumentFile('-', 'configuration', (text) => text);
-    // MinIO would reset every setting.
+    // Refuse an empty file, for which MinIO would reset every setting.
     if (settings.trim() === '')
       throw new UsageError('Standard input is empty.', 'To reset settings, use `mts admin config reset`.');
     const applied = await configuration.import(settings).catch(failWith('Unable to import the configuration.'));

@@ -84,7 +84,7 @@ export default class AdminReplicateAdd extends AdminCommand<typeof AdminReplicat
       ),
       recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => (yes ? one.limits(yes) : one.removals) },
     });
-    // MinIO does not align the sites that it adds.
+    // MinIO does not prepare the data of the sites that it adds, so this command does.
     if (adder.history === undefined) await join.align(confirmed.limits(yes));
     const options = {
       replicateILMExpiry,

@@ -12,7 +12,7 @@ import {
 } from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-/** A lost site can delay the status, and must still be removable. */
+/** The time limit for the status. A lost site can delay it, and must still be removable. */
 const STATUS_LIMIT_MS = 10_000;
 const SHOWN_COUNT = 5;
 
@@ -54,7 +54,10 @@ export default class AdminReplicateRemove extends AdminCommand<typeof AdminRepli
     saySitesResult(this, result, result.status.endsWith('successfully.'));
   }
 
-  /** An mts server makes this check itself. A lost site can stall MinIO's response, and must still be removable. */
+  /**
+   * Refuses a removal that an offline MinIO site would miss; an mts server checks this itself. If the offline sites are
+   * unknown, it only warns, because a lost site can stall MinIO's response and must still be removable.
+   */
   async #checkPeersOfMinio({ peers, offline, obstacle }: PeerReach, names: readonly string[]): Promise<void> {
     const refusal = siteRemovalRefusal(names, offline ?? peers);
     if (refusal === undefined) return;

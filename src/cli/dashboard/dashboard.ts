@@ -26,7 +26,7 @@ export interface DashboardOptions {
   /** Why the admin API is unavailable; empty if it is available. */
   readonly adminFailure: string;
   readonly hasColour: boolean;
-  /** Closes it. */
+  /** Closes the dashboard. */
   readonly signal: AbortSignal;
   /** Registers a cleanup for termination signals; returns the function that unregisters it. */
   readonly onInterrupt: (cleanup: () => Promise<void>) => () => void;

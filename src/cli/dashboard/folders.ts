@@ -2,7 +2,7 @@
 import type { S3 } from '../../shared/client/index.js';
 import { loadFolderSizes, type BucketSize, type Folder, type Tally } from '../operations/index.js';
 
-/** A thousand listing requests, which some services charge for. */
+/** Counting stops at this many objects. That takes a thousand listing requests, which some services charge for. */
 export const COUNTED_MAX = 1_000_000;
 const PROGRESS_MS = 500;
 /** Sorting a large folder must leave time for counting: the pause after a report is this many times its duration. */
@@ -23,7 +23,7 @@ export class Folders {
     this.#counting.abort();
     const { signal } = (this.#counting = new AbortController());
     const known = this.#known;
-    // A bucket that was empty at the last scan costs one request if it still is.
+    // Reuse the scanner's counts, except for a bucket that was empty: listing it costs one request if it still is.
     for (const { name, bytes, objects = 0 } of isRecount ? [] : scanned)
       if (bytes !== undefined && objects > 0 && known.get(`${name}/`)?.accuracy !== 'exact')
         known.set(`${name}/`, { bytes, objects, accuracy: 'scanner' });

@@ -136,7 +136,7 @@ function headerLines(state: State): Line[] {
   const fits = (spans: Line): boolean => lineWidth(spans) <= columns;
   const isWide = fits([name, status, words, drives, span(' '), ...time]);
   const first = [name, status, ...(isWide ? [words] : []), drives];
-  // The tolerance of a critical cluster implies the words, so they may be left out.
+  // The service's state is dropped if space is short: for a critical cluster, the tolerance phrase implies it.
   const long = [span(`${phraseText(service)} ${phraseText(tolerance)}`)];
   let second: Line = !isWide && fits(long) ? long : [span(phraseText(tolerance))];
   for (const text of [replicationSentence(cluster), usage])

@@ -8,7 +8,7 @@ export const COLUMNS_MIN = 60;
 export const ROWS_MIN = 18;
 const HEADER_LINES = 2;
 const FOOTER_LINES = 2;
-/** Blank columns between the two. */
+/** Blank screen columns between the left and the right panels. */
 export const GAP = 2;
 
 /** The columns of a drive's line in front of its path, if it also shows a usage bar, its capacity and its latency. */
@@ -41,10 +41,10 @@ export interface Layout {
 /** A panel's height, including its title, which is always shown. */
 interface PaneRequest {
   readonly panel: Panel;
-  /** It gets these lines before a panel of a higher `rank` gets any. */
+  /** The panel gets this many lines before a panel of a higher `rank` gets any. */
   readonly least: number;
   readonly rank: number;
-  /** It gets these if lines remain. */
+  /** The panel gets this many lines if enough remain. */
   readonly wanted: number;
 }
 
@@ -56,10 +56,10 @@ export function isTooSmall({ columns, rows }: Pick<State, 'columns' | 'rows'>): 
   return columns < COLUMNS_MIN || rows < ROWS_MIN;
 }
 
-/** More are shown when the panel is zoomed. */
+/** The jobs that the panel shows unless it is zoomed. */
 const JOBS_SHOWN = 4;
 const CURVE_COUNT = 6;
-/** With this many lines to spare, the left column takes more panels, and the graphs get the other. */
+/** With this many lines to spare, the left column takes more panels, which leaves the right one to the graphs. */
 const SPARE_LINES = 12;
 /** Drives become a map if their list would leave the other panels neither this many lines nor a third of the column. */
 const BELOW_DRIVES_LINES = 18;

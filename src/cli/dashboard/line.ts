@@ -83,7 +83,7 @@ export function spread(left: Line, right: Line, width: number): Line {
   return room <= 0 ? fit(left, width) : [...fit(left, room), ...right];
 }
 
-/** Codes of ECMA-48; those of the second list are no colours and stay with NO_COLOR. */
+/** The escape codes (ECMA-48) of each tone. ATTRIBUTES are not colours, so they also apply with NO_COLOR. */
 const COLOURS: Readonly<Partial<Record<Tone, string>>> = { good: '32', warn: '33', bad: '31', accent: '36' };
 const ATTRIBUTES: Readonly<Partial<Record<Tone, string>>> = { strong: '1', dim: '2', chosen: '7' };
 

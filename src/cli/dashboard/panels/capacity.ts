@@ -36,7 +36,7 @@ export function capacityPanel(
   };
 }
 
-/** The largest shares of the used space, after the age of their count and any gap in it. */
+/** One line: the age of the count, how many drives it covers unless all, and the largest uses of space. */
 function shareLines(space: SpaceReport | undefined): Line[] {
   if (space?.counted === undefined) return [];
   const { categories, used, ageMs, drives } = space.counted;

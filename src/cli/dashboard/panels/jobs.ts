@@ -16,7 +16,7 @@ export function jobsPanel({ value: { jobs = [] } }: State, { width, height }: Pa
 }
 
 function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, description }: JobSummary): Line {
-  // The healing panel has the estimates of a rebuild, which come from another request.
+  // A rebuild's estimates are left to the healing panel. They come from another request, and could differ here.
   const isRebuild = kind === 'heal' && description.startsWith('drive ');
   const info = [
     ...(percent === undefined || isRebuild || state === 'completed' ? [] : [`${percent}%`]),

@@ -13,7 +13,7 @@ interface Curve {
   readonly tone: Tone;
 }
 
-/** A low panel shows the first ones. */
+/** The graphs in order of importance: a short panel shows only the first ones. */
 const CURVES: readonly Curve[] = [
   { name: 'requests', of: (rates) => rates.requestsPerSecond, show: rateText, tone: 'accent' },
   { name: 'bytes in', of: (rates) => rates.receivedBytesPerSecond, show: byteRateText, tone: 'good' },

@@ -31,7 +31,7 @@ export interface AdminTarget {
 }
 
 interface RevokingOptions {
-  /** For a command that does not always take access away. */
+  /** Says whether this run takes access away, for a command that does so only sometimes. */
   readonly only?: (identities: Identities) => boolean | Promise<boolean>;
   readonly isDisabling?: boolean;
 }
@@ -43,7 +43,10 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
   /** False for a report on the alias's own node, which no other node can give. */
   protected readonly failsOver: boolean = true;
 
-  /** A report on a whole server also chooses its node. With a bucket after the alias, `admin heal` is no report. */
+  /**
+   * Also switches to another node if the alias's node is down, but only for a report on a whole server. `admin heal
+   * ALIAS/BUCKET`, for example, is not a report.
+   */
   override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const given = await super.given(...limits);
     const [first = '', ...more] = given;

@@ -6,7 +6,7 @@ export interface CommandLine {
   readonly args: readonly string[];
 }
 
-/** Their values may be secrets, and the text may end up in a log. */
+/** Flags whose values may be secrets. They are hidden, because the command line may end up in a log. */
 const SECRET_FLAGS = ['enc-c', 'custom-header'];
 
 export function commandText(words: string, { flags, args }: CommandLine): string {

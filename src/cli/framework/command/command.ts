@@ -43,7 +43,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  /** What has been said about the alias and the node, if the user did not choose them. */
+  /** Prints the message about the alias or node that was chosen automatically, so that it can be repeated. */
   readonly #choices = new Map<'alias' | 'node', () => void>();
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
@@ -120,7 +120,10 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     return takesDefaultAlias(this.ctor.args, ownFlags);
   }
 
-  /** Names what the user did not choose, on standard error. `replaceScreen` repeats the latest message of each kind. */
+  /**
+   * Says on standard error which alias or node was chosen automatically. `replaceScreen` repeats the latest of each
+   * kind.
+   */
   protected sayChoice(kind: 'alias' | 'node', fields: object, message: string): void {
     const say = (): void => this.note({ type: 'info', ...fields, message }, `mts: ${message}`);
     this.#choices.set(kind, say);
@@ -228,7 +231,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
   }
 
-  /** The confirmation of writing drive identities. */
+  /** The confirmation that is asked before format.json is written to `count` drives. */
   protected identityConfirmation<Plan>(count: number): Confirmation<Plan> {
     return {
       question: `Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`,
@@ -383,7 +386,7 @@ const forStandardError = (text: string): string => (process.stderr.isTTY === tru
 
 const lowerFirst = (text: string): string => text.charAt(0).toLowerCase() + text.slice(1);
 
-/** oclif leaves out what was not given; its types say otherwise. */
+/** Sets omitted boolean flags to false. oclif leaves them undefined, although its types say otherwise. */
 const unsetBooleans = (flags: Interfaces.FlagInput): Record<string, false> =>
   Object.fromEntries(
     Object.entries(flags).flatMap(([name, { type }]) => (type === 'boolean' ? [[name, false] as const] : [])),

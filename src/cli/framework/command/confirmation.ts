@@ -1,4 +1,7 @@
-/** The confirmation of all destructive commands. Their destructive steps get what was confirmed, and select nothing again. */
+/**
+ * The confirmation of all destructive commands. The destructive step receives the confirmed subject, and must not
+ * select again, so that it cannot destroy something that the user was not shown.
+ */
 import { UsageError, type Confirmed } from '../../../shared/base/index.js';
 import { ask } from './ask.js';
 import { Failure } from './failure.js';

@@ -17,7 +17,7 @@ export async function chooseAlias(
   const { aliases } = session;
   const wanted = process.env['MTS_ALIAS'] ?? '';
   if (wanted === SERVICE_ALIAS) return requireService(session);
-  // A path is no alias. Passed on, it would select a local directory, or a bucket for `admin heal` to heal.
+  // Accept only an alias. A path would select a local directory, or a bucket that `admin heal` would then heal.
   const named = aliases.find(wanted);
   if (named !== undefined)
     return { name: named.name, notice: `Using \`${named.name}\` (${named.url}) from MTS_ALIAS.` };

@@ -46,7 +46,7 @@ export function argumentError(
   }
   const all = Object.entries(command.args).map(([name, declared]) => ({ name: name.toUpperCase(), declared }));
   const needed = all.filter(({ declared }) => isNeeded(declared));
-  // Beyond the declared ones, a command asks for its last argument: an optional one, or more of a list.
+  // If more arguments are required than are declared as such, name the last one: an optional one, or a list.
   const missing = [...new Set([...needed.slice(count, least), ...(least > needed.length ? all.slice(-1) : [])])];
   const wantsMore = least > needed.length && needed.length === all.length;
   const names = wantsMore

@@ -1,11 +1,14 @@
-/** mc takes a name for the beginning of longer names. A command that refuses to do so prints the command line that does. */
+/**
+ * mc treats a name as a prefix of longer names. mts refuses that, and prints a command line that selects those names.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import { PrefixOnlyError } from '../../operations/index.js';
 import { commandText, type CommandLine } from '../command/command-line.js';
 import { filterFlags } from './object-flags.js';
 
 /**
- * Returns other errors as they are, and also this one if the command's own filters would combine with the added ones.
+ * Adds that command line to a PrefixOnlyError. Other errors are returned unchanged, and so is this one if the command
+ * has filters of its own that would combine with the added ones.
  * @param line the flags of the command, and the arguments that follow the refused one
  */
 export function withPrefixCommand(error: unknown, words: string, line: CommandLine): unknown {

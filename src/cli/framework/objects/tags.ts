@@ -60,7 +60,7 @@ export async function forEachTaggable(
     signal: command.signal,
   };
   const request = async (item: Taggable): Promise<Report> => {
-    // Reading the tags fails for a missing object, as changing them would.
+    // A dry run reads the tags, so that it fails for a missing object as the real change would.
     if (command.isDryRun && !isRecursive) await (item.key === '' ? item.s3.headBucket(item.bucket) : tagsOf(item));
     return work(item, item.s3.plainUrl(item.bucket, item.key).replace(/\/$/, '')).catch((error: unknown) => {
       if (!(isRecursive || withVersions) || !isS3Error(error)) throw error;

@@ -214,7 +214,7 @@ export async function copyAll(
       const sources = copies.remainingSources;
       if (sources.length === 0) return undefined;
       const args = [...sources, target].map(({ text }) => text);
-      // A move finds only the rest anyway.
+      // A retry of a move needs no list of names, because the moved files are gone from the source.
       const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
       const list = names && saveRetryFile(command.session.aliases.dir, names.map((name) => `/${name}\0`).join(''));
       if (list === undefined) return { flags, args };

@@ -52,7 +52,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
   #errors: { readonly lineCount: number; readonly sentences: string[] } | undefined;
 
   readonly #repeats = new Repeats();
-  /** At least one failure may pass by itself. */
+  /** True if at least one failure may be temporary. */
   #maySucceedLater = false;
 
   /** The times that the flags meant when the command started. */

@@ -84,7 +84,10 @@ function noteSentences(state: ClusterState, nowMs: number): string[][] {
   return [stored, caveatsOf(state).map((one) => phraseText(one)), jobs];
 }
 
-/** The reasons are left to the problems if there are any, and otherwise to --all if they differ among the nodes. */
+/**
+ * Says which nodes can be stopped. The reasons are omitted if the list of problems gives them, or if they differ among
+ * the nodes (--all shows them).
+ */
 function stopSentence(decisions: readonly StopDecision[] | undefined, hasProblems: boolean): string {
   if (decisions === undefined || decisions.length === 0) return '';
   const stoppable = decisions.flatMap(({ canStop, node }) => (canStop ? node : []));

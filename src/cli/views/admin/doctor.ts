@@ -3,7 +3,7 @@ import { plural, sanitize } from '../../../shared/base/index.js';
 import type { FeatureUse, Finding, Support } from '../../doctor/index.js';
 import type { Palette } from '../output/terminal.js';
 
-/** --json lists all. */
+/** The most names in a line of text. --json lists all. */
 const NAMED_MAX = 20;
 
 export function findingsText(findings: readonly Finding[], paint: Palette): string {

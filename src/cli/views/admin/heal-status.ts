@@ -22,7 +22,7 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
   const isRunning = ({ isHealing }: Problem): boolean => isHealing === true;
   const isObstacle = ({ check, severity, subjects }: CheckedProblem): boolean =>
     check === 'nodes' ? severity === 'critical' : subjects.some((endpoint) => unhealable.has(endpoint));
-  // This command is the one that the problems name to follow the healing.
+  // Omit a problem's advice on how to follow the healing where that advice is to run this very command.
   const lines = (problem: Problem): string[] =>
     problemLines(isMinio(state) && !isRunning(problem) ? problem : { ...problem, followUp: undefined }, style);
   const section = (title: string, body: readonly string[]): string[] => (body.length === 0 ? [] : [title, ...body]);
@@ -55,13 +55,13 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
 const isUnhealable = ({ isHindered, isWritable, isReadable, missedChanges, state }: DriveView): boolean =>
   isHindered || (!isWritable && (state !== 'full' || !isReadable || missedChanges > 0));
 
-/** The drives that healing cannot reach or write to. A full drive counts only if it lacks something. */
+/** The drives that healing cannot reach or write to. A full drive counts only if it is missing data. */
 export function unhealableDrives({ sets, strays }: ClusterState): DriveView[] {
   const drives = [...sets.flatMap((set) => (set.isRetired === true ? [] : set.drives)), ...strays];
   return drives.filter((drive) => drive.endpoint !== '' && isUnhealable(drive));
 }
 
-/** @param isNamed the problem above is that of several drives */
+/** @param isNamed the problem above covers several drives, so it gives no percentage or time left for this one */
 function rebuildLines(drive: DriveView | undefined, isNamed: boolean): string[] {
   if (drive?.healing === undefined) return [];
   const { percent, itemsHealed, bytesHealed, bytesPerSecond, remainingMs, current } = drive.healing;

@@ -28,8 +28,8 @@ export function healItemName({ bucket, object, versionId }: HealResultItem): str
 const isRemains = ({ mts }: HealResultItem): boolean => mts?.isRemains === true;
 
 /**
- * True if MinIO listed a version, but found it on no drive when its turn came. MinIO gives the same result for a version
- * that it has just removed as unrecoverable.
+ * True if MinIO listed a version, but found it on no drive when it came to heal it. MinIO gives the same result for a
+ * version that it has just removed as unrecoverable.
  */
 const isGone = (item: HealResultItem): boolean =>
   item.mts === undefined && /^(Object|Version) not found: /.test(item.detail ?? '') && goodOf(before(item)) === 0;
@@ -80,7 +80,7 @@ function lackText(drives: readonly HealResultDrive[]): string {
     if (state !== 'ok')
       byState.set(state, [...(byState.get(state) ?? []), endpoint === '' ? `drive ${index + 1}` : endpoint]);
   });
-  // MinIO's unknown states contain a node's whole response.
+  // Put each state on one line, because MinIO's unknown states contain a node's whole response.
   return [...byState]
     .map(([state, endpoints]) => `${state.replace(/\s+/g, ' ')} on ${endpoints.join(', ')}`)
     .join('; ');
@@ -234,7 +234,10 @@ interface SummaryOptions {
   /** Why the heal stopped early; empty if it completed. */
   readonly detail: string;
   readonly paint: Palette;
-  /** Scripts read mc's line, which says `Healed: 0/12 objects` of intact data. */
+  /**
+   * Without a terminal, mc's line is kept for scripts, although its `Healed: 0/12 objects` for intact data misleads
+   * people.
+   */
   readonly isTty?: boolean;
 }
 

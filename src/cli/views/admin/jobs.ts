@@ -19,7 +19,7 @@ const etaText = ({ etaSeconds }: JobSummary): string =>
 
 const timeText = (time: string | undefined): string => (time === undefined ? '' : formatTime(new Date(time)));
 
-/** Object keys and reasons come from users and other servers. */
+/** A table with sanitized cells, because object keys and reasons come from users and other servers. */
 const table = (head: readonly string[], rows: readonly (readonly string[])[]): Promise<string> =>
   renderTable(
     head,

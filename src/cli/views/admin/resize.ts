@@ -13,7 +13,7 @@ interface Typed {
   readonly alias: string;
   readonly drives: readonly string[];
   readonly starts: boolean;
-  /** The command stays, and takes the further steps itself. */
+  /** True if the command keeps running, and takes the further steps itself. */
   readonly waits?: boolean;
   readonly allowsLowerTolerance: boolean;
 }

@@ -47,7 +47,7 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
   if (counted === undefined)
     return ['The use of the disk space is unknown, because no drive is counted:', ...gaps].join('\n');
   const { used, categories, unreadable } = counted;
-  // On a shared disk the remainder would dwarf the rest, so the shares are those of the files on the drives.
+  // Shares are relative to the drives' own files. On a shared disk, other data (the remainder) would dwarf them.
   const filesBytes = categories.reduce((sum, { category, bytes }) => sum + (category === 'remainder' ? 0 : bytes), 0);
   const rows = categories.filter(isUsed).map(({ category, bytes, inodes }) => {
     const share = bytes / Math.max(1, filesBytes);

@@ -20,7 +20,7 @@ export const paintOf = (tone: Mark['tone'], { paint }: StatusStyle): Paint =>
 export const markText = ({ symbol, tone }: Mark, style: StatusStyle): string =>
   paintOf(tone, style)(style.hasUnicode ? symbol : toAscii(symbol));
 
-/** The text may come from a server. */
+/** Wraps a text and removes its control characters, because it may come from a server. */
 export const paragraph = (text: string, width: number): string[] => wrapWords(sanitize(text), width, stringWidth);
 
 /** @param isCompact the advice continues the line of the cause */

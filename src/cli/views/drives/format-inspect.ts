@@ -17,11 +17,11 @@ export async function formatReportText(
     positionText(drive),
     drive.generation ?? '',
     drive.driveId ?? '',
-    // The summary names the deployment of the majority.
+    // Show the deployment ID only if it differs from the majority's, which the summary names.
     drive.deploymentId === deploymentId ? '' : (drive.deploymentId ?? ''),
     drive.remark,
   ]);
-  // Offline drives already have a row, although their IDs could not be read.
+  // Add no rows for missing drives if they are just the offline ones, which have a row already.
   const offline = drives.filter(({ condition }) => condition === 'offline').length;
   const absent = (missing.length > offline ? missing : []).map((slot) => [
     '-',

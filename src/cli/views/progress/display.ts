@@ -9,7 +9,10 @@ import { StatusMeter, type Run } from './status.js';
 
 const REDRAW_MS = 200;
 const CSI = '\u001b[';
-/** From the second column, because some terminals save a screen that is erased from its corner in the scrollback. */
+/**
+ * Erases the display. It erases downwards from the second column, because some terminals copy the screen to the
+ * scrollback if it is erased from its top left corner.
+ */
 const ERASE = `\r${CSI}2K${CSI}C${CSI}J\r`;
 
 export class ProgressDisplay {

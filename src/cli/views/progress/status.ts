@@ -2,7 +2,7 @@
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { ActiveFile, TransferTotals } from '../../operations/index.js';
 
-/** The rate is recent, and the time left is steady. */
+/** The rate uses a short window, to be current. The time left uses a long one, to be steady. */
 const RATE_WINDOW_MS = 5_000;
 const ESTIMATE_WINDOW_MS = 30_000;
 /** The fixed cost of a file, in bytes. Without it, the time left would ignore small files. */
