@@ -5,7 +5,7 @@ import { CHECKS, loadExamine, loadMigration, type Finding, type FeatureUse } fro
 import { AdminCommand, defaultAlias, Failure } from '../src/cli/framework/index.js';
 import { loadDoctorView } from '../src/cli/views/index.js';
 
-/** As for monitoring plugins. */
+/** The exit codes of monitoring plugins, such as those of Nagios. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
 /** With the start of the process, a run stays below five seconds. */
 const TIMEOUT_SECONDS = 4;

@@ -117,7 +117,7 @@ class DashboardRun {
   }
 
   async open(): Promise<void> {
-    // Otherwise the garbage of each frame makes the young generation grow.
+    // Keep V8's young generation at its size. The garbage of each frame would otherwise make it grow.
     setFlagsFromString('--semi-space-growth-factor=1');
     const [{ createElement }, { render }, { Dashboard }] = await Promise.all([
       import('react'),

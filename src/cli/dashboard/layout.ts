@@ -27,7 +27,7 @@ const allDrives = (state: State): DriveGroup[] => driveGroups({ ...state, filter
 export interface PanelBox {
   readonly panel: Panel;
   readonly width: number;
-  /** With its title. */
+  /** The panel's height, including its title. */
   readonly height: number;
 }
 

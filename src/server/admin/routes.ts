@@ -428,7 +428,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
 ];
 
-/** The same below `/minio/kms/v1/`, with actions of their own: `kms:CreateKey`. */
+/** The calls below `/minio/kms/v1/`, which have actions of their own: `kms:CreateKey`. */
 export const KMS_CALLS: readonly Row[] = [
   { method: 'GET', path: 'status', name: 'KMSStatus', needs: ['Status'], call: kmsStatus },
   { method: 'GET', path: 'key/list', name: 'KMSListKeys', needs: ['ListKeys'], call: listKeys },

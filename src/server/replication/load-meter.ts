@@ -55,7 +55,7 @@ export class LoadMeter {
     };
   }
 
-  /** Of all buckets on this node. */
+  /** The transfers of all buckets on this node. */
   get nodeTransfers(): number {
     return this.total?.nodeTransfers ?? this.#levels.transfers.current;
   }

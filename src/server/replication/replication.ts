@@ -163,7 +163,7 @@ export class Replication {
     return this.#senders.configured(bucket);
   }
 
-  /** Of all nodes that respond, for one bucket or all. Never rejects. */
+  /** The status from all nodes that respond, for one bucket or all. Never rejects. */
   async status(bucket?: string): Promise<ReplicationStatus> {
     const peers = this.options.cluster?.peers.filter(({ state }) => state.kind === 'connected') ?? [];
     const replies = await Promise.allSettled(

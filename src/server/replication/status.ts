@@ -50,7 +50,7 @@ export interface TargetStatus {
     readonly lastMinute: Amount;
     readonly lastHour: Amount;
     readonly totals: Amount;
-    /** Those that the target refused for their credentials or permissions. */
+    /** The attempts that the target refused because of their credentials or permissions. */
     readonly deniedCount: number;
   };
   /** By MinIO's name of a size range: the average duration of the uploads in the minute before the last one ended. */

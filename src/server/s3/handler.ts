@@ -10,7 +10,7 @@ import type { Permission } from './access/permission.js';
 import type { SiteChecks } from './access/site-sender.js';
 import type { RequestBody, UploadBody } from './request/body.js';
 
-/** The same for all requests. */
+/** The services and settings that all requests share. */
 export interface S3Context {
   readonly store: ObjectStore;
   /** Seals and unseals the keys of encrypted objects. */

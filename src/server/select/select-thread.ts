@@ -45,7 +45,7 @@ class Channel {
   }
 
   async sendResult({ text, encoding, processedBytes }: Batch, isLast: boolean): Promise<void> {
-    // Not from the shared pool, because its memory is transferred.
+    // The buffer must not come from Node's shared pool, because its memory is transferred to the other thread.
     const bytes = Buffer.allocUnsafeSlow(Buffer.byteLength(text, encoding));
     bytes.write(text, encoding);
     await this.#acknowledged;

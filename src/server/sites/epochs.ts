@@ -64,7 +64,7 @@ export class Epochs {
     return (await this.documents.load(pathOf(peer), stored)) ?? NO_EPOCH;
   }
 
-  /** Of all current and former peers, by deployment ID. */
+  /** The epochs of all current and former peers, by deployment ID. */
   async *all(): AsyncGenerator<readonly [string, Epoch], void> {
     for await (const { path } of this.documents.list(`${OWN_PREFIX}epochs/`)) {
       const deploymentID = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);

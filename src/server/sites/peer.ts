@@ -150,7 +150,7 @@ export interface Peer {
   readonly state: SiteInfo['State'];
   /** The checkpoints that the peer holds for this site, which reveal a restore from a backup. MinIO has none. */
   readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
-  /** It has deletions that this site lacks since a restore or a join. */
+  /** True if the peer has deletions that this site lacks since a restore or a join. */
   readonly isAhead: boolean;
   /** Each site has the other's deletions, so what only one of them holds may be copied. */
   readonly isSettled: boolean;

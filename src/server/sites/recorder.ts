@@ -70,7 +70,7 @@ export class SiteRecorder {
     return typeof decoded === 'string' ? undefined : decoded;
   }
 
-  /** Also true while the identities are loading. */
+  /** True if this deployment has ever had peers, and while that is unknown because the identities are loading. */
   get hasEverJoined(): boolean {
     return !this.options.identities().lacks(SITE_ACCESS_KEY);
   }

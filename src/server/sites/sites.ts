@@ -34,7 +34,7 @@ export class Sites implements SiteCalls {
       await options.changes.directory();
       if ((await options.recorder.state()) !== undefined) await this.service();
     };
-    // The same failure is reported where identities are loaded.
+    // A failure is ignored here, because it is reported where the identities are loaded.
     this.#watching = new PeriodicTask(scheduleByTimers, CHECK_MS, check, () => undefined);
     options.replication.sites = {
       recorded: (change) =>

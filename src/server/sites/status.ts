@@ -253,7 +253,7 @@ function compare(
 interface PeerStatus {
   readonly site: Site;
   readonly info: SiteInfo | undefined;
-  /** Also true if overload on either side prevented the comparison, which is no outage. */
+  /** True if the peer responded, or if overload on either side prevented the comparison, which is no outage. */
   readonly online: boolean;
   /** The entries of the outbox that the peer has not accepted yet. */
   readonly pendingChanges: number;

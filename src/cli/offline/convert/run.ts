@@ -21,7 +21,7 @@ export interface ConvertTotals {
   /** Versions copied or found at the target, and verified. */
   doneCount: number;
   doneBytes: number;
-  /** Of those, the ones that already existed. */
+  /** How many of the `doneCount` versions already existed at the target. */
   foundCount: number;
 }
 

@@ -37,7 +37,7 @@ import { prepareBucket } from './server-settings.js';
 import { occupied, type ConvertTarget, type Difference, type KeyTarget } from './target.js';
 
 export interface ServerTarget extends ConvertTarget {
-  /** It keeps ids, times and etags. */
+  /** True if the server keeps version IDs, times and ETags. */
   readonly isExact: boolean;
 }
 

@@ -3,9 +3,9 @@
 export type DriveCondition =
   /** Belongs to the reference deployment and agrees with the other drives of its pool. */
   | 'ok'
-  /** Of the reference deployment, with another table of drives, algorithm or generation than its pool's other drives. */
+  /** Belongs to the reference deployment, but its drive table, algorithm or generation differs from its pool's. */
   | 'different'
-  /** Of another deployment. */
+  /** Belongs to another deployment. */
   | 'foreign'
   /** Another directory has the same drive ID. */
   | 'doubled'

@@ -23,7 +23,7 @@ import { ownSetup } from './server-setup.js';
 
 export interface VerifyOptions {
   readonly args: readonly string[];
-  /** As for `mts server`. */
+  /** The value of `--address`, as for `mts server`. */
   readonly address: string | undefined;
   /** Observations of the drives on other nodes. */
   readonly seen: readonly FormatObservation[];

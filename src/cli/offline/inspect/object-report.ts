@@ -82,7 +82,7 @@ export interface ObjectSummary {
 }
 
 export interface ObjectReport {
-  /** Of the xl.meta. */
+  /** The path of the xl.meta. */
   readonly path: string;
   readonly fileVersion: string;
   readonly size: number;
@@ -119,7 +119,7 @@ export async function inspectObject(path: string): Promise<ObjectReport> {
   return { path: file, fileVersion, size: bytes.length, indexSize, versions, others, isSound };
 }
 
-/** Of `RELEASE.2018-06-22T23-48-46Z`; undefined for builds that have no date. */
+/** The date in a name such as `RELEASE.2018-06-22T23-48-46Z`; undefined for builds that have no date. */
 function releaseDate(release: string): Date | undefined {
   const [, day = '', time = ''] = /^RELEASE\.(\d{4}-\d\d-\d\d)T(\d\d-\d\d-\d\d)Z/.exec(release) ?? [];
   const date = new Date(`${day}T${time.replaceAll('-', ':')}Z`);

@@ -30,7 +30,7 @@ export interface IdentifiedSet {
   readonly size: number;
   /** By slot, copies of one drive beside each other. */
   readonly drives: readonly IdentifiedDrive[];
-  /** Of the pool, where a drive kept one. */
+  /** The pool's format.json, if any drive still has one. */
   readonly table: FormatJson | undefined;
   /** True where the set holds objects of before 2021. */
   readonly isLegacy: boolean;

@@ -36,7 +36,7 @@ export function expiringRule(
   atMs: number,
   nowMs: number,
 ): LifecycleRule | undefined {
-  // That version became noncurrent after `atMs`, and its days count from then.
+  // The version of `atMs` became noncurrent at some later time, so a rule's days cannot have begun before `atMs`.
   const haveElapsed = (days = 0): boolean => nowMs - atMs >= days * DAY_MS;
   const areUnchanged = Date.parse(updatedAt ?? '') + 1000 <= atMs;
   return rules.find(({ isEnabled, filter, noncurrent, expiration, deleteMarkerDays }) => {

@@ -25,7 +25,7 @@ export interface Folder {
   readonly total: Tally | undefined;
   /** `limited`: counting stopped at the limit. */
   readonly status: 'listing' | 'counting' | 'limited' | 'done';
-  /** It has more entries than are kept. */
+  /** True if the folder has more entries than are kept. */
   readonly isTruncated: boolean;
   /** The first error; empty if there was none. */
   readonly failure: string;

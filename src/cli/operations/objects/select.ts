@@ -121,7 +121,7 @@ export const hasOwnHeader = (key: string, options: SelectOptions): boolean =>
 async function headerLine(location: RemoteLocation, options: SelectOptions): Promise<Uint8Array> {
   const { header = '', csvInput = defaultCsvInput(location.key), csvOutput = '' } = options;
   if (header !== '') return Buffer.from(header + (csvOutputOptions(csvOutput).get('RecordDelimiter') || '\n'));
-  // Otherwise the first line is a record, and the query decides whether it is printed.
+  // Unless the header is used or ignored, the first line is a record, and the query decides whether it is printed.
   const isSkipped = /^(?:use|ignore)$/i.test(csvInputOptions(csvInput).get('FileHeaderInfo') ?? '');
   return isSkipped ? await firstRecord(location, options) : new Uint8Array(0);
 }

@@ -105,7 +105,8 @@ async function runOp(
   // Deletions use up their objects, so they neither warm up nor run longer than the objects last.
   if (op !== 'delete') {
     const { warmUpMs = WARM_UP_MS, signal } = options;
-    // Also in slices: an endpoint that was idle for the other's whole warm-up would be measured cold.
+    // Warm up in alternating slices too: an endpoint that was idle for the other's whole warm-up would be measured
+    // cold.
     const warmUpCount = Math.ceil(warmUpMs / SLICE_MS);
     for (const { station } of alternate(stations, warmUpCount))
       await runSlice(station, op, payload, warmUpMs / warmUpCount, new Tally(), signal);

@@ -22,7 +22,7 @@ export interface SshOptions {
   /** Private keys to try, before those of ~/.ssh. */
   readonly keys?: readonly string[];
   readonly password?: string | undefined;
-  /** Of encrypted keys. */
+  /** The passphrase of encrypted private keys. */
   readonly passphrase?: string | undefined;
   /** `[user@]host[:port]` to go through; wins over ~/.ssh/config. */
   readonly jump?: string | undefined;

@@ -27,7 +27,7 @@ export interface ReadChoice {
   readonly partNumber?: number | undefined;
   /** First byte wanted. */
   readonly offset?: number | undefined;
-  /** That many last bytes; not together with `offset`. */
+  /** Reads only this many bytes from the end. Cannot be combined with `offset`. */
   readonly tail?: number | undefined;
 }
 

@@ -5,7 +5,7 @@ import type { AdminCall, AdminContext, AdminRequest, AdminResponse } from '../co
 import { AdminError, invalidArgument } from '../errors.js';
 
 interface Permissions {
-  /** One of these shows the job's details, which contain object keys. */
+  /** The actions of which one is needed to see the job's details, which contain object keys. */
   readonly view: readonly string[];
   readonly cancel: string;
   readonly resume: string;

@@ -16,7 +16,7 @@ import { jsonLines } from '../json-lines.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../drive-json.js';
 
-/** These calls show the names of a bucket's versions. */
+/** Applies a Deny of listing the bucket, because the calls of this file show the names of its versions. */
 const refuseDeniedListing = ({ permission }: AdminRequest, bucket: string, prefix: string): Promise<void> =>
   refuseDenied(permission, 'ListBucketVersions', bucket, '', { given: new Map([['prefix', [prefix]]]) });
 

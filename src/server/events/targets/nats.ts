@@ -96,7 +96,7 @@ function ipHostOf(address: string): { readonly host?: string } {
   return isIP(host) === 0 ? {} : { host };
 }
 
-/** Both settings name files. */
+/** Reads the credentials from the files that the settings name. */
 async function authenticatorOf(settings: TargetSettings<'notify_nats'>): Promise<Authenticator | undefined> {
   const [credentials, seed] = [settings.text('user_credentials'), settings.text('nkey_seed')];
   if (credentials === '' && seed === '') return undefined;

@@ -39,7 +39,7 @@ export async function frontEndSettings({ environment = {}, sftp = [], log }: Ser
   };
 }
 
-/** They close with the router. Throws a UsageError if an address cannot be bound. */
+/** Opens the front ends, which close with the router. Throws a UsageError if an address cannot be bound. */
 export async function openFrontEnds(
   { website, sftp }: FrontEndSettings,
   { s3: { trustedProxies }, served, locker, clock, log }: OpenNode,

@@ -68,7 +68,7 @@ export function bannerLines(info: BannerInfo): string[] {
   return lines;
 }
 
-/** The same as one log record; it includes credentials only if they are the defaults. */
+/** The banner as the fields of one log record. It includes credentials only if they are the defaults. */
 export function bannerFields(info: BannerInfo): Record<string, unknown> {
   const { version, keys, drives } = info;
   const { online, offline, healing } = countDrives(drives);

@@ -13,7 +13,7 @@ const RETIRE_SAMPLES = 20;
 const IDLE_UTILIZATION = 0.02;
 
 export interface LoadSample {
-  /** Of the main process's event loop, from 0 to 1. */
+  /** The share of the time that the main process's event loop was busy, from 0 to 1. */
   readonly utilization: number;
   /** The main process had several requests at once, or received shards from the workers of other nodes. */
   readonly isDivisible: boolean;

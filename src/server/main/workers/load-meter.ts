@@ -5,7 +5,7 @@ export interface ProcessTimes {
   readonly elapsedMs: number;
   /** Outside the event loop's wait for events. It includes the time that the process waited for a core. */
   readonly activeMs: number;
-  /** Of all threads. */
+  /** The CPU time of all threads. */
   readonly cpuMs: number;
 }
 

@@ -44,7 +44,7 @@ export interface ServedDeployment {
 export interface WorkerStatus {
   /** To the socket of the main process, without which it cannot lock or commit. */
   readonly isConnected: boolean;
-  /** Of clients and of other nodes' workers. */
+  /** The open connections of clients and of other nodes' workers. */
   readonly connections: number;
   /** The share of the time since the last status that its event loop was busy. */
   readonly utilization: number;

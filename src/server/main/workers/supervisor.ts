@@ -12,7 +12,7 @@ export const HEARTBEAT_MS = 1000;
 const SUSPECT_HEARTBEATS = 2;
 /** After this many missed heartbeats, a worker is replaced. It has already lost its locks after 6 s. */
 const STUCK_HEARTBEATS = 12;
-/** The same limit for a worker that is starting. */
+/** After this many heartbeats, a worker that is still starting is replaced. */
 const START_HEARTBEATS = 60;
 /** A worker in a crash loop must not monopolize the CPU. The pause doubles with each start that fails. */
 const RESTART_BACKOFF = { firstMs: 200, maxMs: 30_000 };

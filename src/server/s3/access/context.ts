@@ -24,7 +24,7 @@ type Values = readonly string[] | undefined;
 
 /** Values that cost a drive access, and are therefore read only after a decision needed them. */
 export interface StoredValues {
-  /** Of the version that the action applies to. */
+  /** The tags of the version that the action applies to. */
   readonly tags?: ReadonlyMap<string, string> | undefined;
   /** The request that created the upload of a part. */
   readonly upload?: { readonly request: RawRequest; readonly nowMs: number };

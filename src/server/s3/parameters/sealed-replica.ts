@@ -9,7 +9,7 @@ import { header, type RawRequest } from '../request/request.js';
 const SEALED_KEY = 'x-minio-replication-server-side-encryption-sealed-key';
 const IV = 'x-minio-replication-server-side-encryption-iv';
 const SEAL_ALGORITHM = 'x-minio-replication-server-side-encryption-seal-algorithm';
-/** Its value is empty. */
+/** Marks a multipart object. The header's value is empty. */
 const MULTIPART = 'x-minio-replication-encrypted-multipart';
 const CHECKSUM = 'x-minio-replication-ssec-crc';
 

@@ -27,7 +27,7 @@ interface StsAnswer {
 
 type StsAction = (asked: StsRequest) => Promise<StsAnswer>;
 
-/** It is stored with the credentials, and is part of the session token that every request carries. */
+/** Limits the token type, which is stored with the credentials and is part of the token that every request carries. */
 const REVOKE_TYPE_BYTES_MAX = 256;
 
 function credentialOptions({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] {

@@ -189,7 +189,7 @@ export class CatchUp {
     return (await this.context.store.records.ofKey(bucket, key)).find(({ header }) => header.versionId === versionId);
   }
 
-  /** Also true for a version that was deleted or replaced here. */
+  /** True if this site has the version, or has deleted or replaced it. */
   async #has(bucket: string, listed: VersionEntry): Promise<boolean> {
     const { key, versionId, modifiedAt } = listed;
     const own = await this.#own(bucket, listed);
