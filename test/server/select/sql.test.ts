@@ -86,7 +86,7 @@ describe('values', () => {
     ["TO_STRING(`1969-07-20T20:18Z`, 'MMMM d, y h:m a')", '"July 20, 1969 8:18 PM"'],
     ["TO_STRING(`1969-07-20T20:18+08:00`, 'y-MM-dd''T''H:m:ssXXXXX')", '"1969-07-20T20:18:00+08:00"'],
     ["TO_STRING(`1969-07-20T20:18:01.123456Z`, 'SSSS n X xx')", '"1234 123456000 Z +0000"'],
-  ])('of the expression %s evaluate to %s', async (expression, value) => {
+  ])('the expression %s evaluates to %s', async (expression, value) => {
     expect(await valueOf(expression)).toBe(value);
   });
 
