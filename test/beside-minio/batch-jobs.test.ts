@@ -163,7 +163,7 @@ function histories(contents: Contents, depth = Infinity): Record<string, string[
 
 const withoutIds = (versions: readonly Stored[]): Stored[] => versions.map((version) => ({ ...version, id: '' }));
 
-it.each(SEEDS)('leaves the same contents as MinIO, seed %i', async (seed) => {
+it.each(SEEDS)('a generated batch job on mts leaves the same contents as MinIO, seed %i', async (seed) => {
   const scenario = scenarioOf(seed);
   const { kind, type, sourceVersioning, isTargetVersioned } = scenario;
   const [actual, expected] = await Promise.all([play(mts, seed, scenario), play(minio, seed, scenario)]);

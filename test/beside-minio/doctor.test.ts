@@ -87,7 +87,7 @@ it('diagnoses MinIO and lists the features that it uses', async () => {
 });
 
 // In a container, MinIO does not accept loopback addresses for its nodes.
-it('reports a MinIO node that is initializing, and the node that it waits for', { tags: ['soak'] }, async () => {
+it('doctor reports a MinIO node that is initializing, and the node that it waits for', { tags: ['soak'] }, async () => {
   await using cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, network: 'namespaces', minio: MINIO });
   const [started, absent] = [cluster.node(1), cluster.node(2)];
   started.launch();

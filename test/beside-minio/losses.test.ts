@@ -117,7 +117,7 @@ class History {
 }
 
 it.each(SEEDS)(
-  'lists as lost exactly the versions that MinIO acknowledged but that cannot be read, and a resize keeps the rest (seed %i)',
+  'mts lists as lost exactly the versions that MinIO acknowledged but that cannot be read, and a resize keeps the rest (seed %i)',
   { tags: ['system'], timeout: 300_000 },
   async (seed) => {
     using folder = temporaryFolder('minio-losses');

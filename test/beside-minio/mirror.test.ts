@@ -58,7 +58,7 @@ it.each([false, true])(
   },
 );
 
-it('replaces a directory with a file only once its objects are removed, because the file would hide them', async () => {
+it('mirror replaces a directory with a file only once its objects are removed, because the file would hide them', async () => {
   using programs = new Programs({ m: address() });
   await programs.shell('mkdir -p docs/a; echo x | tee docs/a/b docs/a.txt');
   for (const line of ['mb m/reversed', 'mirror docs m/reversed']) await programs.ok(`mts ${line}`);

@@ -15,7 +15,7 @@ async function mts({ alias }: TestSite, ...words: readonly string[]): Promise<vo
   expect(await runMts(words, alias)).toMatchObject({ code: 0 });
 }
 
-it('gives peer sites the policies that a user or group got while it was disabled', TIMEOUT, async () => {
+it('mts gives peer sites the policies that a user or group got while it was disabled', TIMEOUT, async () => {
   using folder = temporaryFolder('pending-changes');
   await using a = await TestSite.start('a', { program: MINIO });
   await using b = await TestSite.start('b', { program: MINIO });
@@ -57,7 +57,7 @@ it('gives peer sites the policies that a user or group got while it was disabled
   expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
 });
 
-it('keeps the status that a provider has got since the start of MinIO', TIMEOUT, async () => {
+it('mts keeps the status that a provider has got since the start of MinIO', TIMEOUT, async () => {
   await using provider = await OpenIdProvider.start({}, ['app']);
   await using minio = await TestSite.start('minio', { program: MINIO });
   const settings = [`config_url=${provider.settingsUrl}`, 'client_id=app', 'client_secret=secret'];

@@ -111,35 +111,39 @@ async function store(minio: ServerProcess): Promise<Case[]> {
   return cases;
 }
 
-it('runs the jobs that MinIO ran, or names the policy', { timeout: 1_800_000 }, async () => {
-  using folder = temporaryFolder('policies');
-  const drives = [join(folder.toString(), 'drive')];
-  const environment = { MINIO_CI_CD: '1', MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}` };
-  const before = new Map<Case, string[]>();
-  let features: readonly FeatureUse[];
-  {
-    await using minio = await ServerProcess.start(drives, environment, { program: MINIO });
-    for (const one of await store(minio)) before.set(one, await successes(minio, one));
-    features = (await mtsOn(minio, ['doctor', '--migration', '--json', 'srv'])).objects[0]?.[
-      'features'
-    ] as FeatureUse[];
-  }
-  await using mts = await ServerProcess.start(drives, environment);
-  const named = new Set(features.flatMap(({ support, usedBy }) => (support === 'supported' ? [] : usedBy)));
-  const losses: { readonly title: string; readonly lost: string[]; readonly isNamed: boolean }[] = [];
-  for (const [one, jobs] of before) {
-    const after = await successes(mts, one);
-    const lost = jobs.filter((job) => !after.includes(job));
-    if (lost.length > 0) losses.push({ title: one.title, lost, isNamed: named.has(one.name) });
-  }
-  const jobs = [...before.values()].flat().length;
-  if (more)
-    process.stdout.write(
-      `${JSON.stringify({ policies: before.size, jobs, named: named.size, losses }, undefined, 1)}\n`,
+it(
+  'every job that a policy allowed on MinIO succeeds on mts, or the migration report names that policy',
+  { timeout: 1_800_000 },
+  async () => {
+    using folder = temporaryFolder('policies');
+    const drives = [join(folder.toString(), 'drive')];
+    const environment = { MINIO_CI_CD: '1', MINIO_KMS_SECRET_KEY: `key:${Buffer.alloc(32, 1).toString('base64')}` };
+    const before = new Map<Case, string[]>();
+    let features: readonly FeatureUse[];
+    {
+      await using minio = await ServerProcess.start(drives, environment, { program: MINIO });
+      for (const one of await store(minio)) before.set(one, await successes(minio, one));
+      features = (await mtsOn(minio, ['doctor', '--migration', '--json', 'srv'])).objects[0]?.[
+        'features'
+      ] as FeatureUse[];
+    }
+    await using mts = await ServerProcess.start(drives, environment);
+    const named = new Set(features.flatMap(({ support, usedBy }) => (support === 'supported' ? [] : usedBy)));
+    const losses: { readonly title: string; readonly lost: string[]; readonly isNamed: boolean }[] = [];
+    for (const [one, jobs] of before) {
+      const after = await successes(mts, one);
+      const lost = jobs.filter((job) => !after.includes(job));
+      if (lost.length > 0) losses.push({ title: one.title, lost, isNamed: named.has(one.name) });
+    }
+    const jobs = [...before.values()].flat().length;
+    if (more)
+      process.stdout.write(
+        `${JSON.stringify({ policies: before.size, jobs, named: named.size, losses }, undefined, 1)}\n`,
+      );
+    expect(losses.filter(({ isNamed }) => !isNamed)).toEqual([]);
+    expect(losses.find(({ title }) => title === 'required encryption')?.lost).toEqual(
+      ['plain', 'tagged'].flatMap((variant) => [`${variant} multipart upload in /`, `${variant} copy in /`]),
     );
-  expect(losses.filter(({ isNamed }) => !isNamed)).toEqual([]);
-  expect(losses.find(({ title }) => title === 'required encryption')?.lost).toEqual(
-    ['plain', 'tagged'].flatMap((variant) => [`${variant} multipart upload in /`, `${variant} copy in /`]),
-  );
-  expect(jobs).toBeGreaterThan(50);
-});
+    expect(jobs).toBeGreaterThan(50);
+  },
+);

@@ -150,7 +150,7 @@ async function round(
 
 // In CI, test/commands/apply.test.ts covers mts as the target.
 it.each(SEED === undefined ? sampled(['MinIO'], ['mts']) : ['MinIO', 'mts'])(
-  'makes %s match generated files without granting other access, and exports its state',
+  'mts apply makes %s match generated files without granting other access, and exports its state',
   { timeout: 1_800_000 },
   async (name) => {
     using temporary = temporaryFolder('provisioning');

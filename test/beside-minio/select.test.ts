@@ -77,18 +77,21 @@ async function rowsOf(s3: S3Client, Expression: string, input: Format, output: F
     .map((line): unknown => JSON.parse(line, (_, value: unknown) => (value === 0 ? 0 : value)));
 }
 
-it.each(['CSV', 'JSON'] as const)('returns the same rows as MinIO for generated queries on %s', async (input) => {
-  let rowCount = 0;
-  for (const [index, query] of fc
-    .sample(queries(input, table[0]!), { seed, numRuns: QUERIES, unbiased: true })
-    .entries()) {
-    // mts renames a column that is selected twice in JSON output.
-    const repeatsColumn = /SELECT.*s\."?(\w+)"?,(?:.*,)? s\."?\1\b.* FROM S3/s.test(query);
-    const output = index % 2 === 0 || repeatsColumn ? 'CSV' : 'JSON';
-    const [ours, theirs] = await Promise.all(clients.map((s3) => rowsOf(s3, query, input, output).catch(String)));
-    expect.soft(ours, `${query} (${output} output)`).toEqual(theirs);
-    expect(ours, query).toBeInstanceOf(Array);
-    rowCount += ours!.length;
-  }
-  expect(rowCount).toBeGreaterThan(5 * QUERIES);
-});
+it.each(['CSV', 'JSON'] as const)(
+  'S3 Select on mts returns the same rows as MinIO for generated queries on %s',
+  async (input) => {
+    let rowCount = 0;
+    for (const [index, query] of fc
+      .sample(queries(input, table[0]!), { seed, numRuns: QUERIES, unbiased: true })
+      .entries()) {
+      // mts renames a column that is selected twice in JSON output.
+      const repeatsColumn = /SELECT.*s\."?(\w+)"?,(?:.*,)? s\."?\1\b.* FROM S3/s.test(query);
+      const output = index % 2 === 0 || repeatsColumn ? 'CSV' : 'JSON';
+      const [ours, theirs] = await Promise.all(clients.map((s3) => rowsOf(s3, query, input, output).catch(String)));
+      expect.soft(ours, `${query} (${output} output)`).toEqual(theirs);
+      expect(ours, query).toBeInstanceOf(Array);
+      rowCount += ours!.length;
+    }
+    expect(rowCount).toBeGreaterThan(5 * QUERIES);
+  },
+);

@@ -26,7 +26,7 @@ it('tags a folder object that MinIO has written again, if the tags are later tha
   await expect.poll(() => old.s3.tagsOf('docs', 'dir/'), WAIT).toEqual({ state: 'done' });
 });
 
-it("keeps the metadata of a folder object when MinIO's resync sends an earlier write of the same second", async () => {
+it("an mts site keeps the metadata of a folder object when MinIO's resync sends an earlier write of the same second", async () => {
   skewClocks();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');

@@ -28,68 +28,72 @@ async function limitsOf(site: Member, accessKey: string): Promise<object> {
   return { accountStatus, parentUser, actions: policy.match(/s3:[\w*]+/g), expiration: new Date(expiration ?? 0) };
 }
 
-it.each(RELEASES)('copies the changes and removals that MinIO $date has not delivered', async ({ program }) => {
-  shortenTimers();
-  await using old = await Member.start('old', { program });
-  await using next = await Member.start('new');
-  await addUsers(old, 'ada', 'removed', 'disabled', 'rotated', 'detached');
-  await old.putUser(keyOf('member'));
-  await old.iam.groups.add('team', ['ada', 'member']);
-  await setPolicy(old.s3, 'team', 'readwrite', true);
-  await old.iam.policies.create('unused', JSON.stringify(allowing('ListBucket')));
-  for (const name of ['narrowed', 'reassigned', 'dropped']) await old.addKey('ada', keyOf(name));
-  for (const bucket of ['deleted', 'recreated', 'edited']) {
-    await old.s3.createBucket(bucket);
-    await old.putDocument(bucket, '', { policy: '' }, publicPolicy(bucket));
-    await old.putDocument(bucket, '', { tagging: '' }, tagging('former'));
-  }
-  await old.join([next]);
-  await settled(old, next);
-  const revoked = ['removed', 'disabled', 'rotated', 'detached', 'member', 'reassigned', 'dropped'].map(keyOf);
-  await expect.poll(() => accepted(next, ...revoked), POLL).not.toContain(false);
+it.each(RELEASES)(
+  'an mts site copies the changes and removals that MinIO $date has not delivered',
+  async ({ program }) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program });
+    await using next = await Member.start('new');
+    await addUsers(old, 'ada', 'removed', 'disabled', 'rotated', 'detached');
+    await old.putUser(keyOf('member'));
+    await old.iam.groups.add('team', ['ada', 'member']);
+    await setPolicy(old.s3, 'team', 'readwrite', true);
+    await old.iam.policies.create('unused', JSON.stringify(allowing('ListBucket')));
+    for (const name of ['narrowed', 'reassigned', 'dropped']) await old.addKey('ada', keyOf(name));
+    for (const bucket of ['deleted', 'recreated', 'edited']) {
+      await old.s3.createBucket(bucket);
+      await old.putDocument(bucket, '', { policy: '' }, publicPolicy(bucket));
+      await old.putDocument(bucket, '', { tagging: '' }, tagging('former'));
+    }
+    await old.join([next]);
+    await settled(old, next);
+    const revoked = ['removed', 'disabled', 'rotated', 'detached', 'member', 'reassigned', 'dropped'].map(keyOf);
+    await expect.poll(() => accepted(next, ...revoked), POLL).not.toContain(false);
 
-  next.gateway.discards = MESSAGES;
-  old.gateway.isCut = true;
-  const expiration = inDays(30);
-  await old.iam.users.remove('removed');
-  await old.iam.users.setStatus('disabled', 'disabled');
-  await old.putUser(rotated('rotated'));
-  await setPolicy(old.s3, 'detached', '');
-  await old.iam.groups.remove('team', ['member']);
-  await old.iam.policies.remove('unused');
-  await old.editKey('narrowed', { newPolicy: allowing('ListBucket'), newExpiration: expiration });
-  for (const accessKey of ['reassigned', 'dropped']) await old.admin('DELETE', 'delete-service-account', { accessKey });
-  await old.addKey('rotated', rotated('reassigned'));
-  await old.addKey('ada', keyOf('added'));
-  await old.admin('PUT', 'add-canned-policy', { name: 'odd' }, Buffer.from(JSON.stringify(oddPolicy('edited'))));
-  for (const bucket of ['deleted', 'recreated']) await old.s3.deleteBucket(bucket, { force: false });
-  await old.s3.createBucket('recreated');
-  await old.call({ method: 'DELETE', bucket: 'edited', query: { tagging: '' } });
-  old.gateway.isCut = false;
+    next.gateway.discards = MESSAGES;
+    old.gateway.isCut = true;
+    const expiration = inDays(30);
+    await old.iam.users.remove('removed');
+    await old.iam.users.setStatus('disabled', 'disabled');
+    await old.putUser(rotated('rotated'));
+    await setPolicy(old.s3, 'detached', '');
+    await old.iam.groups.remove('team', ['member']);
+    await old.iam.policies.remove('unused');
+    await old.editKey('narrowed', { newPolicy: allowing('ListBucket'), newExpiration: expiration });
+    for (const accessKey of ['reassigned', 'dropped'])
+      await old.admin('DELETE', 'delete-service-account', { accessKey });
+    await old.addKey('rotated', rotated('reassigned'));
+    await old.addKey('ada', keyOf('added'));
+    await old.admin('PUT', 'add-canned-policy', { name: 'odd' }, Buffer.from(JSON.stringify(oddPolicy('edited'))));
+    for (const bucket of ['deleted', 'recreated']) await old.s3.deleteBucket(bucket, { force: false });
+    await old.s3.createBucket('recreated');
+    await old.call({ method: 'DELETE', bucket: 'edited', query: { tagging: '' } });
+    old.gateway.isCut = false;
 
-  const granted = [keyOf('ada'), rotated('rotated'), rotated('reassigned'), keyOf('added')];
-  const stateOf = async (site: Member): Promise<object> => ({
-    revoked: await accepted(site, ...revoked),
-    granted: await accepted(site, ...granted),
-    narrowed: await limitsOf(site, 'narrowed'),
-    policies: (await site.iam.policies.list()).filter((name) => ['unused', 'odd'].includes(name)),
-    buckets: (await site.s3.listBuckets()).map(({ name }) => name),
-    settings: [await site.setting('recreated', 'policy'), await site.setting('edited', 'tagging')],
-  });
-  for (const site of [next, old])
-    await expect
-      .poll(() => stateOf(site), { ...POLL, message: site.name })
-      .toEqual({
-        revoked: revoked.map(() => false),
-        granted: granted.map(() => true),
-        narrowed: { accountStatus: 'on', parentUser: 'ada', actions: ['s3:ListBucket'], expiration },
-        policies: ['odd'],
-        buckets: ['edited', 'recreated'],
-        settings: ['', ''],
-      });
-});
+    const granted = [keyOf('ada'), rotated('rotated'), rotated('reassigned'), keyOf('added')];
+    const stateOf = async (site: Member): Promise<object> => ({
+      revoked: await accepted(site, ...revoked),
+      granted: await accepted(site, ...granted),
+      narrowed: await limitsOf(site, 'narrowed'),
+      policies: (await site.iam.policies.list()).filter((name) => ['unused', 'odd'].includes(name)),
+      buckets: (await site.s3.listBuckets()).map(({ name }) => name),
+      settings: [await site.setting('recreated', 'policy'), await site.setting('edited', 'tagging')],
+    });
+    for (const site of [next, old])
+      await expect
+        .poll(() => stateOf(site), { ...POLL, message: site.name })
+        .toEqual({
+          revoked: revoked.map(() => false),
+          granted: granted.map(() => true),
+          narrowed: { accountStatus: 'on', parentUser: 'ada', actions: ['s3:ListBucket'], expiration },
+          policies: ['odd'],
+          buckets: ['edited', 'recreated'],
+          settings: ['', ''],
+        });
+  },
+);
 
-it.each(RELEASES)("makes a follower's changes on MinIO $date before it acknowledges them", async ({ program }) => {
+it.each(RELEASES)("mts makes a follower's changes on MinIO $date before it acknowledges them", async ({ program }) => {
   await using old = await Member.start('old', { program });
   await using other = await Member.start('other', { program });
   await using next = await Member.start('new');
@@ -171,7 +175,7 @@ it('a follower only disables accounts while the MinIO primary is offline, and ke
   }
 });
 
-it('removes nothing from mts sites that add an empty MinIO site, even if it cannot be filled at once', async () => {
+it('mts removes nothing from mts sites that add an empty MinIO site, even if it cannot be filled at once', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -218,7 +222,7 @@ it("a follower that has missed the removal of bucket tags does not offer the old
 });
 
 // MinIO ends its first synchronization with "Remote already exists" if a peer asks for a rule that MinIO is setting itself.
-it('asks MinIO for no replication rule while MinIO adds two sites', { tags: ['exhaustive'] }, async () => {
+it('an mts site asks MinIO for no replication rule while MinIO adds two sites', { tags: ['exhaustive'] }, async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

@@ -5,7 +5,7 @@ import { forEachParallel } from '../../src/shared/base/index.js';
 import { TestSite, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
-it('deletes the replicas and markers on MinIO, listed or not, and then the bucket', async () => {
+it('a forced bucket deletion on mts deletes the replicas and markers on MinIO, listed or not, and then the bucket', async () => {
   await using mts = await TestSite.start('mts');
   await using minio = await TestSite.start('minio', { program: MINIO });
   await mts.join(minio);

@@ -63,7 +63,7 @@ it("sets tags again that MinIO reverted while it was replicating the version, bu
 });
 
 it.each(['MinIO', 'mts'])(
-  'keeps the former tags of a version from %s if a client has set them again on MinIO and MinIO cannot replicate that yet',
+  'an mts site keeps the former tags of a version from %s if a client has set them again on MinIO and MinIO cannot replicate that yet',
   async (writer) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
@@ -136,7 +136,7 @@ it("discards MinIO's late copies of a deleted null delete marker, and of the emp
   expect(await site.keys('docs')).toEqual(['hidden', 'old-file']);
 });
 
-it('sends a rewritten folder object only after MinIO has completed its own deletion of it', async () => {
+it('an mts site sends a rewritten folder object only after MinIO has completed its own deletion of it', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');

@@ -13,7 +13,7 @@ import { RELEASES } from './releases.js';
 const POLL = { ...WAIT, interval: 1000 };
 
 it.each(sampled(RELEASES.slice(-1), RELEASES.slice(0, -1)))(
-  'reports a revocation on MinIO $date as successful only if all sites have it',
+  'mts reports a revocation on MinIO $date as successful only if all sites have it',
   async ({ program }) => {
     await using one = await Member.start('one', { program });
     await using two = await Member.start('two', { program });

@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 it(
-  'keeps a bucket that is still catching up, and restores the settings that the join reset',
+  'site replication with MinIO keeps a bucket that is still catching up, and restores the settings that the join reset',
   { tags: ['soak'] },
   async () => {
     await expect(mts.s3.deleteBucket('docs')).rejects.toMatchObject({ code: 'BucketNotEmpty' });
@@ -48,41 +48,45 @@ it(
   },
 );
 
-it('takes the later of two conflicting legal holds and tags', { tags: ['exhaustive'] }, async () => {
-  await minio.makeBucket('cases', true);
-  const versions = [
-    { key: 'from-mts', versionId: await mts.put('cases', 'from-mts') },
-    { key: 'from-minio', versionId: await minio.put('cases', 'from-minio') },
-  ];
-  const change = async (site: Member, holds: readonly string[]): Promise<void> => {
-    for (const { key, versionId } of versions) {
-      for (const hold of holds)
-        await site.putDocument(
-          'cases',
-          key,
-          { 'legal-hold': '', versionId },
-          `<LegalHold><Status>${hold}</Status></LegalHold>`,
-        );
-      await site.tag('cases', key, versionId, { by: site.name });
-    }
-  };
-  for (const site of [minio, mts]) await expect.poll(() => site.keys('cases'), WAIT).toHaveLength(2);
-  await minio.stop();
-  await change(mts, ['ON', 'OFF']);
-  await mts.stop();
-  await minio.start();
-  await change(minio, ['ON']);
-  await mts.start();
-  await expect.poll(() => mts.isDrained('cases'), WAIT).toBe(true);
-  for (const site of [minio, mts])
-    for (const { key, versionId } of versions) {
-      const { headers } = await site.s3.head('cases', key, { versionId, headers: UNPROXIED });
-      const state = [headers['x-amz-object-lock-legal-hold'], await site.s3.tagsOf('cases', key, versionId)];
-      expect.soft(state, `${key} on ${site.name}`).toEqual(['ON', { by: 'minio' }]);
-    }
-});
+it(
+  'site replication with MinIO takes the later of two conflicting legal holds and tags',
+  { tags: ['exhaustive'] },
+  async () => {
+    await minio.makeBucket('cases', true);
+    const versions = [
+      { key: 'from-mts', versionId: await mts.put('cases', 'from-mts') },
+      { key: 'from-minio', versionId: await minio.put('cases', 'from-minio') },
+    ];
+    const change = async (site: Member, holds: readonly string[]): Promise<void> => {
+      for (const { key, versionId } of versions) {
+        for (const hold of holds)
+          await site.putDocument(
+            'cases',
+            key,
+            { 'legal-hold': '', versionId },
+            `<LegalHold><Status>${hold}</Status></LegalHold>`,
+          );
+        await site.tag('cases', key, versionId, { by: site.name });
+      }
+    };
+    for (const site of [minio, mts]) await expect.poll(() => site.keys('cases'), WAIT).toHaveLength(2);
+    await minio.stop();
+    await change(mts, ['ON', 'OFF']);
+    await mts.stop();
+    await minio.start();
+    await change(minio, ['ON']);
+    await mts.start();
+    await expect.poll(() => mts.isDrained('cases'), WAIT).toBe(true);
+    for (const site of [minio, mts])
+      for (const { key, versionId } of versions) {
+        const { headers } = await site.s3.head('cases', key, { versionId, headers: UNPROXIED });
+        const state = [headers['x-amz-object-lock-legal-hold'], await site.s3.tagsOf('cases', key, versionId)];
+        expect.soft(state, `${key} on ${site.name}`).toEqual(['ON', { by: 'minio' }]);
+      }
+  },
+);
 
-it('keeps later tags on MinIO in a resync', async () => {
+it('site replication with MinIO keeps later tags on MinIO in a resync', async () => {
   await mts.makeBucket('tagged');
   const [untagged, retagged] = [await mts.put('tagged', 'untagged'), await mts.put('tagged', 'retagged')];
   await expect.poll(() => mts.isDrained('tagged'), WAIT).toBe(true);
@@ -106,39 +110,43 @@ it('keeps later tags on MinIO in a resync', async () => {
   ]).toEqual([{ by: 'minio' }, { by: 'minio' }, { by: 'minio' }]);
 });
 
-it('ends with the same delete markers after random writes on both sides', { tags: ['exhaustive'] }, async () => {
-  await mts.makeBucket('busy');
-  // After the lost connections of the tests above, MinIO can count mts as offline. A new bucket then gets its rule only
-  // from MinIO's healing, and the writes before that are not queued.
-  await expect.poll(() => minio.setting('busy', 'replication'), WAIT).toContain('site-repl');
-  const log: string[] = [];
-  const write = async (site: Member, random: () => number): Promise<void> => {
-    for (let step = 0; step < 80; step++) {
-      const [key, choice] = [`key-${Math.floor(random() * 3)}`, random()];
-      if (choice < 0.35) await site.put('busy', key);
-      else if (choice < 0.7) {
-        // MinIO loses its own marker if the key is deleted again while that marker is pending.
-        await site.put('busy', key);
-        log.push(`${site.name} marks ${await site.mark('busy', key)}`);
-      } else {
-        const listed = (await site.versions('busy')).filter((one) => one.key === key).slice(0, 3);
-        const versionId = listed[Math.floor(random() * listed.length)]?.versionId;
-        if (versionId === undefined) continue;
-        await site.s3.delete('busy', key, { versionId });
-        log.push(`${site.name} deletes ${versionId}`);
+it(
+  'site replication with MinIO ends with the same delete markers after random writes on both sides',
+  { tags: ['exhaustive'] },
+  async () => {
+    await mts.makeBucket('busy');
+    // After the lost connections of the tests above, MinIO can count mts as offline. A new bucket then gets its rule only
+    // from MinIO's healing, and the writes before that are not queued.
+    await expect.poll(() => minio.setting('busy', 'replication'), WAIT).toContain('site-repl');
+    const log: string[] = [];
+    const write = async (site: Member, random: () => number): Promise<void> => {
+      for (let step = 0; step < 80; step++) {
+        const [key, choice] = [`key-${Math.floor(random() * 3)}`, random()];
+        if (choice < 0.35) await site.put('busy', key);
+        else if (choice < 0.7) {
+          // MinIO loses its own marker if the key is deleted again while that marker is pending.
+          await site.put('busy', key);
+          log.push(`${site.name} marks ${await site.mark('busy', key)}`);
+        } else {
+          const listed = (await site.versions('busy')).filter((one) => one.key === key).slice(0, 3);
+          const versionId = listed[Math.floor(random() * listed.length)]?.versionId;
+          if (versionId === undefined) continue;
+          await site.s3.delete('busy', key, { versionId });
+          log.push(`${site.name} deletes ${versionId}`);
+        }
       }
-    }
-  };
-  await Promise.all([write(minio, generator(1)), write(mts, generator(2))]);
-  await vi.waitFor(
-    async () => {
-      const [there, here] = [await minio.versions('busy'), await mts.versions('busy')];
-      const only = (name: string, some: typeof here, others: typeof here): string[] =>
-        some
-          .filter(({ versionId }) => !others.some((one) => one.versionId === versionId))
-          .map(({ versionId }) => `only on ${name}: ${log.filter((line) => line.endsWith(versionId)).join('; ')}`);
-      expect([...only('minio', there, here), ...only('mts', here, there)]).toEqual([]);
-    },
-    { ...WAIT, timeout: 30_000 },
-  );
-});
+    };
+    await Promise.all([write(minio, generator(1)), write(mts, generator(2))]);
+    await vi.waitFor(
+      async () => {
+        const [there, here] = [await minio.versions('busy'), await mts.versions('busy')];
+        const only = (name: string, some: typeof here, others: typeof here): string[] =>
+          some
+            .filter(({ versionId }) => !others.some((one) => one.versionId === versionId))
+            .map(({ versionId }) => `only on ${name}: ${log.filter((line) => line.endsWith(versionId)).join('; ')}`);
+        expect([...only('minio', there, here), ...only('mts', here, there)]).toEqual([]);
+      },
+      { ...WAIT, timeout: 30_000 },
+    );
+  },
+);

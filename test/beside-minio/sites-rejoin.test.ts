@@ -54,7 +54,7 @@ function delay<Name extends string>(prototype: Record<Name, (...args: never[]) =
 it.each([
   ['its rules', () => delay(ReplicationConfiguration.prototype, 'editUnder')],
   ['its senders', () => delay(BucketSender.prototype, 'close')],
-])('sends MinIO no deletion from a removed site while that site removes %s', async (_, slowDown) => {
+])('mts sends MinIO no deletion from a removed site while that site removes %s', async (_, slowDown) => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
@@ -76,7 +76,7 @@ it.each([
   expect([await old.keys('docs'), await third.keys('docs')]).toEqual([['kept'], ['kept']]);
 });
 
-it.each(['removed site', 'copy of a site'])("neither reads nor tags MinIO's objects for a %s", async (kind) => {
+it.each(['removed site', 'copy of a site'])("mts neither reads nor tags MinIO's objects for a %s", async (kind) => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await using third = await Member.start('third');
@@ -99,7 +99,7 @@ it.each(['removed site', 'copy of a site'])("neither reads nor tags MinIO's obje
   expect((await third.s3.head('docs', 'private')).versionId).toBe(versionId);
 });
 
-it('sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
+it('mts sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await old.s3.createBucket('docs');
@@ -118,7 +118,7 @@ it('sends nothing from a copy of the mts site to MinIO, also while the original 
 });
 
 it(
-  'sends nothing to MinIO from drives that predate a rejoin, while the mts peer is offline',
+  'mts sends nothing to MinIO from drives that predate a rejoin, while the mts peer is offline',
   { tags: ['soak'] },
   async () => {
     await using a = await Member.start('a');

@@ -54,7 +54,7 @@ async function requestsOf(site: Member): Promise<RegExp> {
   return new RegExp(`x-mts-sender: ${deploymentID}/`);
 }
 
-it('removes an offline site only if the primary is reachable or is removed together with that site', async () => {
+it('mts removes an offline site only if the primary is reachable or is removed together with that site', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
   await using far = await Member.start('far');
@@ -100,7 +100,7 @@ it('protects an mts site that is offline while MinIO removes another offline sit
   await expect.poll(() => pendingWork([old, near]), WAIT).toEqual([]);
 });
 
-it('sends nothing to a second MinIO site that has missed the removal of the sender', async () => {
+it('mts sends nothing to a second MinIO site that has missed the removal of the sender', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near', { program: MINIO });
@@ -163,7 +163,7 @@ it.each(['near', 'far'])(
   },
 );
 
-it('keeps MinIO as a member if a removed site, which cannot reach MinIO, tries to remove MinIO', async () => {
+it('mts keeps MinIO as a member if a removed site, which cannot reach MinIO, tries to remove MinIO', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -180,7 +180,7 @@ it('keeps MinIO as a member if a removed site, which cannot reach MinIO, tries t
   await expectUnchanged(old, near);
 });
 
-it('keeps refusing a removed site after updates, and when MinIO leaves', async () => {
+it('mts keeps refusing a removed site after updates, and when MinIO leaves', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

@@ -10,7 +10,7 @@ import { BUCKET, TestSite, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
-it('names the quota that keeps a deletion from MinIO, until it is raised', async () => {
+it('mts names the quota that keeps a deletion from MinIO, until it is raised', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');

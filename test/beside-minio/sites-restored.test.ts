@@ -6,7 +6,7 @@ import { pendingWork } from '../support/models/sites/progress.js';
 import { keyOf, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
-it('sends MinIO no tags from the backup while the site that can detect the restore is offline', async () => {
+it('a restored mts site sends MinIO no tags from the backup while the site that can detect the restore is offline', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using other = await Member.start('other');

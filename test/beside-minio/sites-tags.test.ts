@@ -27,7 +27,7 @@ const tagsOn = (sites: readonly Member[], key: string): Promise<unknown[]> => {
 const expectTags = (sites: readonly Member[], key: string, tags: string | undefined): Promise<void> =>
   expect.poll(() => tagsOn(sites, key), { ...WAIT, message: key }).toEqual(sites.map(() => tags));
 
-it("applies MinIO's removal of tags that mts has set, also after a restart or an outage", async () => {
+it("an mts site applies MinIO's removal of tags that mts has set, also after a restart or an outage", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO, env: KMS });
   await using near = await Member.start('near', { env: KMS });
@@ -61,7 +61,7 @@ it("applies MinIO's removal of tags that mts has set, also after a restart or an
   await expectTags(sites, 'from-mts', undefined);
 });
 
-it('keeps new tags if MinIO sends a late removal of tags from before it received the new ones', async () => {
+it('an mts site keeps new tags if MinIO sends a late removal of tags from before it received the new ones', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
@@ -83,7 +83,7 @@ it('keeps new tags if MinIO sends a late removal of tags from before it received
   await expectTags([old, site], 'job', 'state=second');
 });
 
-it('keeps tags that a second MinIO site clears by sending its state from before it received those tags', async () => {
+it('an mts site keeps tags that a second MinIO site clears by sending its state from before it received those tags', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using late = await Member.start('late', { program: MINIO });
@@ -118,7 +118,7 @@ it('keeps tags that a second MinIO site clears by sending its state from before 
 });
 
 it.each(['MinIO', 'mts'])(
-  'keeps the undelivered tags of a MinIO site that missed an earlier removal on %s',
+  'an mts site keeps the undelivered tags of a MinIO site that missed an earlier removal on %s',
   async (remover) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
@@ -150,7 +150,7 @@ it.each(['MinIO', 'mts'])(
   },
 );
 
-it("sends tags and a retention to MinIO again after another site's earlier, delayed changes have replaced them there", async () => {
+it("an mts site sends tags and a retention to MinIO again after another site's earlier, delayed changes have replaced them there", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -193,7 +193,7 @@ it("sends tags and a retention to MinIO again after another site's earlier, dela
   await expectTags(sites, 'job', undefined);
 });
 
-it("keeps MinIO's later tags of an encrypted object, and a legal hold that mts has set again", async () => {
+it("an mts site keeps MinIO's later tags of an encrypted object, and a legal hold that mts has set again", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO, env: KMS });
   await using site = await Member.start('site', { env: KMS });
@@ -224,7 +224,7 @@ it("keeps MinIO's later tags of an encrypted object, and a legal hold that mts h
   expect([await holdOn(old), await holdOn(site)]).toEqual(['ON', 'ON']);
 });
 
-it('applies a removal of tags on MinIO to all sites, even if a client saves the same tags again meanwhile', async () => {
+it('an mts site applies a removal of tags on MinIO to all sites, even if a client saves the same tags again meanwhile', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -244,7 +244,7 @@ it('applies a removal of tags on MinIO to all sites, even if a client saves the 
   await expectTags(sites, 'job', undefined);
 });
 
-it("applies MinIO's removal of tags with replication rules in both directions", async () => {
+it("an mts site applies MinIO's removal of tags with replication rules in both directions", async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
   for (const one of [old, site]) await one.makeBucket('docs');

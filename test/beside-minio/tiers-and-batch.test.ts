@@ -177,7 +177,7 @@ it(
   },
 );
 
-it('finishes each type of batch job across a kill', { timeout: 240_000, tags: ['soak'] }, async () => {
+it('mts finishes each type of batch job across a kill', { timeout: 240_000, tags: ['soak'] }, async () => {
   await Promise.all([
     ...['pushed', 'pulled', 'rotated', 'expired'].map((bucket) => versionedBucket(s3, bucket)),
     ...['pushed', 'pulled'].map((bucket) => versionedBucket(remote, bucket)),

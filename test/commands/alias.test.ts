@@ -118,7 +118,7 @@ test('--version is one line', async () => {
   expect(out.toString()).toMatch(/^mts version \d+\.\d+\.\d+ \(node v\d+/);
 });
 
-test('does not load the TypeScript compiler under NODE_ENV=test', async () => {
+test('mts does not load the TypeScript compiler under NODE_ENV=test', async () => {
   const script = `import m from 'node:module'; process.on('exit', () => console.error(Object.keys(m._cache).filter((file) => file.includes('/node_modules/typescript/')).length))`;
   const child = harness.spawn(['alias', 'list'], {
     NODE_ENV: 'test',

@@ -157,7 +157,7 @@ describe('a caller of an identity provider', () => {
     }));
 });
 
-it('changes a policy of more than half the size limit together with a user', async () => {
+it('mts apply changes a policy of more than half the size limit together with a user', async () => {
   const networks = (first: number): string[] =>
     Array.from(
       { length: 700 },
@@ -192,7 +192,7 @@ it.each([
   expect((await applied('root', ended)).stdout).toContain('No changes');
 });
 
-it('needs a confirmation to replace a secret key which its user has changed, and says so', async () => {
+it('mts apply needs a confirmation to replace a secret key which its user has changed, and says so', async () => {
   const file = { users: [user('person', 'readwrite')] };
   expect((await applied('root', file)).stderr).toBe('');
   await mts('person', 'admin user add t person chosen-secret');
@@ -223,7 +223,7 @@ it('exports a file that a server with another root user accepts', async () => {
   }
 });
 
-it('gives the root user its exported access keys at startup', async () => {
+it('a provisioning file gives the root user its exported access keys at startup', async () => {
   const accessKeys = [{ accessKey: 'ofroot', secretKey: 'ofroot-secret', user: 'arn:aws:iam:::root' }];
   writeFileSync(path, JSON.stringify({ accessKeys }));
   const started = await startServer({ accessKey: 'third', secretKey: 'third-secret', apply: path });

@@ -55,7 +55,7 @@ it("narrows another administrative policy, but not the role's own", async () => 
   expect((await apply('consoleAdmin', 'admin:ListUsers')).stderr).toContain('would lock out');
 });
 
-it('refuses a bucket policy that denies an LDAP caller by name, group or condition', async () => {
+it('mts apply refuses a bucket policy that denies an LDAP caller by name, group or condition', async () => {
   using folder = temporaryFolder('apply-providers');
   await using ldap = await LdapServer.start();
   const settings = Object.entries(ldap.settings).map(

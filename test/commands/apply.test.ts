@@ -56,7 +56,7 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-it('prints a diff without secrets, and reports drift in its exit code', async () => {
+it('mts apply prints a diff without secrets, and reports drift in its exit code', async () => {
   expect(await apply('deploy', BASE, '--dry-run', '--exit-code', '--prune')).toMatchObject({ code: 0 });
   const users = [{ accessKey: 'admin', secretKey: 'another-secret', policies: ['readonly'] }];
   const { code, stdout, stderr } = await apply('root', { users }, '--dry-run', '--exit-code', '--debug');
@@ -77,11 +77,11 @@ it.each([
   ['an expiration rule', { name: 'plain', lifecycle }],
   ['object lock', { name: 'plain', objectLock: { ObjectLockEnabled: 'Enabled' } }],
   ['suspended versioning beside an expiration rule', { name: 'expiring', versioning: { Status: 'Suspended' } }],
-])('needs a confirmation for %s on a bucket with objects', (_, bucket) =>
+])('mts apply needs a confirmation for %s on a bucket with objects', (_, bucket) =>
   expectRefusal('root', { buckets: [{ name: 'never' }, bucket] }, '--yes'),
 );
 
-it('needs a confirmation to prune', () => expectRefusal('root', {}, '--yes', '--prune'));
+it('mts apply needs a confirmation to prune', () => expectRefusal('root', {}, '--yes', '--prune'));
 
 it.each([
   ['did you mean "readonly"?', { users: [{ accessKey: 'admin', policies: ['readonyl'] }] }],
@@ -119,7 +119,7 @@ it.each([
       ],
     },
   ],
-])('refuses with "%s" before any change', (message, file) => expectRefusal('root', file, message));
+])('mts apply refuses with "%s" before any change', (message, file) => expectRefusal('root', file, message));
 
 it.each([
   ['removing its key', { accessKeys: [] }],
@@ -149,16 +149,16 @@ it.each([
   ['narrowing its policy', { policies: [{ name: 'manage', policy: policyOf('Allow', 'admin:ExportIAM') }] }],
   ['a Deny in another policy', { policies: [{ name: 'readwrite', policy: policyOf('Deny', 'admin:*') }] }],
   ['a Deny in a bucket policy', { buckets: [{ name: 'plain', policy: policyOf('Deny', 's3:*', { Principal: '*' }) }] }],
-])('does not lock the caller out by %s', (_, file) =>
+])('mts apply does not lock the caller out by %s', (_, file) =>
   expectRefusal('deploy', { ...BASE, ...file }, 'would lock out deploy', '--prune', '--yes'),
 );
 
-it('lets the root user deny everything in a bucket, because that does not apply to them', async () => {
+it('mts apply lets the root user deny everything in a bucket, because that does not apply to them', async () => {
   const file = { buckets: [{ name: 'plain', policy: policyOf('Deny', 's3:*', { Principal: '*' }) }] };
   expect(await apply('root', file, '--dry-run')).toMatchObject({ code: 0, stderr: '' });
 });
 
-it('lets the caller extend its own permissions', async () => {
+it('mts apply lets the caller extend its own permissions', async () => {
   const file = {
     users: [{ accessKey: 'admin', policies: ['readwrite', 'diagnostics'] }],
     groups: [{ name: 'more', members: ['admin'], policies: ['readonly'] }],

@@ -404,7 +404,7 @@ describe('replicate', () => {
   });
 });
 
-it('is run with the batch commands', async () => {
+it('a job is run with the batch commands', async () => {
   const mts = (...words: string[]): Promise<Ended> =>
     runMts(['batch', ...words, '--json'], { MC_HOST_srv: hostOf(endpoint) });
   await s3.createBucket('commands');

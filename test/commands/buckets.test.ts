@@ -69,7 +69,7 @@ it('tags only the named bucket or object', async () => {
   expect(await run('tag', 'list', '--versions', 'loc/site/absent')).toMatchObject({ code: 1 });
 });
 
-it('names an object whose tags are refused, and tags the others', async () => {
+it('the tag command names an object whose tags are refused, and tags the others', async () => {
   await root.createBucket('tagged');
   for (const key of ['a', 'b', 'c']) await root.put('tagged', key, Buffer.from('x'));
   const statement = (Effect: string, Resource: string[]) => ({ Effect, Principal: '*', Action: 's3:*', Resource });

@@ -49,7 +49,7 @@ async function twoNodes(...certificates: [first?: Certificate, second?: Certific
   return { first, second, mts, environment, folder: String(folder) };
 }
 
-it('asks another node over TLS, names it, and leaves config.json alone', async () => {
+it("a report whose alias's node is down asks another node over TLS, names it, and leaves config.json alone", async () => {
   const { first, second, mts, folder } = await twoNodes(one, one);
   first.stop();
   for (const line of ['cluster status x', 'admin info x/']) {
@@ -60,7 +60,7 @@ it('asks another node over TLS, names it, and leaves config.json alone', async (
   expect(readdirSync(folder)).toEqual(['certs', 'nodes']);
 });
 
-it('asks another node if that of the alias accepts connections but never answers', async () => {
+it('the CLI asks another node if that of the alias accepts connections but never answers', async () => {
   const { first, second, mts } = await twoNodes();
   first.isFrozen = true;
   expect((await mts('cluster status x')).stderr).toContain(
@@ -68,7 +68,7 @@ it('asks another node if that of the alias accepts connections but never answers
   );
 });
 
-it('refuses a node that now belongs to another deployment', async () => {
+it("a report whose alias's node is down refuses a node that now belongs to another deployment", async () => {
   const { first, second, mts } = await twoNodes();
   first.stop();
   second.deploymentID = 'theirs';
@@ -79,13 +79,13 @@ it('refuses a node that now belongs to another deployment', async () => {
 it.each([
   ['an untrusted certificate', two],
   ['plain HTTP', undefined],
-])('sends no request of an alias with TLS to a node with %s', async (_, certificate) => {
+])('the CLI sends no request of an alias with TLS to a node with %s', async (_, certificate) => {
   const { first, second, mts } = await twoNodes(one, certificate);
   first.stop();
   expect([(await mts('cluster status x')).code, second.requests]).toEqual([4, []]);
 });
 
-it("sends neither a change nor a check of the alias's own node to another node", async () => {
+it("the CLI sends neither a change nor a check of the alias's own node to another node", async () => {
   const { first, second, mts } = await twoNodes();
   first.stop();
   for (const line of [
@@ -98,19 +98,23 @@ it("sends neither a change nor a check of the alias's own node to another node",
   expect(second.requests).toEqual([]);
 });
 
-it('ignores a damaged list of nodes', async () => {
+it("a report whose alias's node is down ignores a damaged list of nodes", async () => {
   const { mts, folder } = await twoNodes();
   for (const name of readdirSync(join(folder, 'nodes'))) writeFileSync(join(folder, 'nodes', name), '{"nodes":');
   expect((await mts('cluster status x')).stderr).toBe('');
 });
 
-it('continues `cluster status --watch` on another node if its own fails meanwhile', { tags: ['long'] }, async () => {
-  const { first, second, environment } = await twoNodes();
-  const stop = (): Promise<string> => Promise.resolve((first.stop(), ''));
-  const answers = [
-    [/online/, stop],
-    [/report is from[^]*online/, '\u0003'],
-  ] as const;
-  const { code, screen } = await onTerminal(['cluster', 'status', '--watch', 'x'], answers, environment);
-  expect([code, screen]).toEqual([130, expect.stringContaining(`This report is from ${second.url}`)]);
-});
+it(
+  'the CLI continues `cluster status --watch` on another node if its own fails meanwhile',
+  { tags: ['long'] },
+  async () => {
+    const { first, second, environment } = await twoNodes();
+    const stop = (): Promise<string> => Promise.resolve((first.stop(), ''));
+    const answers = [
+      [/online/, stop],
+      [/report is from[^]*online/, '\u0003'],
+    ] as const;
+    const { code, screen } = await onTerminal(['cluster', 'status', '--watch', 'x'], answers, environment);
+    expect([code, screen]).toEqual([130, expect.stringContaining(`This report is from ${second.url}`)]);
+  },
+);

@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { AccessServer, ROOT } from '../support/servers/access-fixture.js';
 import { runMts } from '../support/clients/mts.js';
 
-it('lists a home folder that is named without a trailing slash', async () => {
+it('ls lists a home folder that is named without a trailing slash', async () => {
   const server = await AccessServer.start();
   const ada = await server.addUser('ada', {
     Effect: 'Allow',

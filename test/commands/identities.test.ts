@@ -42,7 +42,7 @@ const POLICY = JSON.stringify({
   Statement: [{ Effect: 'Allow', Action: ['s3:GetObject'], Resource: ['arn:aws:s3:::site/*'] }],
 });
 
-it('creates an access key with fewer permissions than its user, and deletes it with the user', async () => {
+it('the CLI creates an access key with fewer permissions than its user, and deletes it with the user', async () => {
   const secret = file('secret', 'alice12345\n');
   expect(await run('admin', 'user', 'add', 'loc', 'alice', '--secret-key-file', secret)).toMatchObject({
     code: 0,
@@ -64,7 +64,7 @@ it('creates an access key with fewer permissions than its user, and deletes it w
   application.transport.close();
 });
 
-it('names the holders of a policy that cannot be removed, and the error in an invalid policy', async () => {
+it('the CLI names the holders of a policy that cannot be removed, and the error in an invalid policy', async () => {
   await run('admin', 'user', 'add', 'loc', 'bob', 'bob1234567');
   await run('admin', 'group', 'add', 'loc', 'staff', 'bob');
   await run('admin', 'policy', 'create', 'loc', 'reader', file('reader.json', POLICY));

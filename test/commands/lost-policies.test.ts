@@ -12,7 +12,7 @@ const DENY = {
   Statement: [{ Effect: 'Deny', Action: ['s3:*'], Resource: ['arn:aws:s3:::data/secret'] }],
 };
 
-it('denies only the users of a lost policy or attachment, until it is restored or acknowledged', async () => {
+it('the server denies only the users of a lost policy or attachment, until it is restored or acknowledged', async () => {
   using folder = temporaryFolder('lost-policies');
   const root = String(folder);
   await using server = await ServerProcess.start([join(root, 'd{1...4}')], {

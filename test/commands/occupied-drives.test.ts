@@ -90,7 +90,7 @@ function startNode(port: number, layout: readonly string[]): { output: string } 
   return node;
 }
 
-it('refuses a drive of another deployment that has the same bucket and keys', async () => {
+it('the server refuses a drive of another deployment that has the same bucket and keys', async () => {
   mount('other4', 'd4');
   const before = treeOf(at('d4'));
   await serve('d{1...4}');
@@ -104,7 +104,7 @@ it('refuses a drive of another deployment that has the same bucket and keys', as
   expect(existsSync(formatFile(at('d4')))).toBe(true);
 });
 
-it('takes back and heals its own drive on which every object is outdated', async () => {
+it('the server takes back and heals its own drive on which every object is outdated', async () => {
   cpSync(at('d4'), at('stale'), { recursive: true });
   await serve('d{1...4}', async (s3) => {
     await upload(s3);
@@ -115,7 +115,7 @@ it('takes back and heals its own drive on which every object is outdated', async
   await serve('d{1...4}', () => until(() => existsSync(at(`d4/${Bucket}/later/xl.meta`))));
 });
 
-it('refuses a drive of a replication target, although its versions have the same IDs and times', async () => {
+it('the server refuses a drive of a replication target, although its versions have the same IDs and times', async () => {
   for (const name of ['.minio.sys', `${Bucket}/b`]) rmSync(at(`d4/${name}`), { recursive: true });
   const request = { drives: [at('d4')], from: [at('d{1...3}')] };
   expect((await prepare(request)).drives).toHaveLength(1);
@@ -129,14 +129,14 @@ it('refuses a drive of a replication target, although its versions have the same
   await expect(prepare(request)).rejects.toThrow(FOREIGN);
 });
 
-it('takes back its own large drive although it has no system data and its first keys have all expired', async () => {
+it('the server takes back its own large drive although it has no system data and its first keys have all expired', async () => {
   rmSync(at('d4/.minio.sys'), { recursive: true });
   for (let key = 0; key < 300; key++) cpSync(at(`d4/${Bucket}/a`), at(`d4/${Bucket}/0-${key}`), { recursive: true });
   await serve('d{1...4}');
   expect(existsSync(formatFile(at('d4')))).toBe(true);
 });
 
-it('recognizes a drive by the placement of its keys only if that depends on the deployment ID', async () => {
+it('the server recognizes a drive by the placement of its keys only if that depends on the deployment ID', async () => {
   const format = { deploymentId: randomUUID(), sets: [[], []], algorithm: 'SIPMOD+PARITY' } as const;
   const kindOf = async (algorithm: 'SIPMOD+PARITY' | 'CRCMOD', count: number, setIndex: number): Promise<string> => {
     const setIndexOf = setChooser(algorithm, format.deploymentId, 2);
@@ -191,7 +191,7 @@ it('formats a replacement with unreadable directories, unless one of them would 
   await until(() => existsSync(formatFile(at('d4'))), 'the drive is formatted', { details });
 });
 
-it('starts no new deployment on a drive whose objects the other drives cannot complete', async () => {
+it('the server starts no new deployment on a drive whose objects the other drives cannot complete', async () => {
   for (const name of ['1', '2', '3']) mkdirSync(at(`new${name}`));
   mount('other4', 'new4');
   await expect(serve('new{1...4}')).rejects.toThrow(UNREADABLE);

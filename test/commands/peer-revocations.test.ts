@@ -88,11 +88,11 @@ it.each<[string, Responses, object]>([
   ['a peer returns meanwhile', { status: [OFFLINE, ONLINE] }, saying(1, 'site two')],
   ['the comparison fails', { status: ['Other'] }, saying(1, 'state of site two is unknown')],
   ['the caller may not list the sites', { info: ['AccessDenied'] }, saying(0, 'admin:SiteReplicationInfo')],
-])('reports the outcome of a revocation if %s', async (_, responses, expected) => {
+])('a command reports the outcome of a revocation if %s', async (_, responses, expected) => {
   expect(await outcomeOf(DISABLE, responses)).toEqual(expected);
 });
 
-it('needs no peer for a new user, or on an mts site', async () => {
+it('a command needs no peer for a new user, or on an mts site', async () => {
   const responses = { status: [OFFLINE], 'user-info': ['XMinioAdminNoSuchUser'] };
   expect(await outcomeOf('admin user add one ada ada-secret', responses)).toEqual(SUCCESS);
   expect(await outcomeOf(DISABLE, responses, 'mts')).toEqual(SUCCESS);

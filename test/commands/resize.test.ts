@@ -102,7 +102,7 @@ it('no order of restarts hides an object, and the change can be reversed at ever
   expect((await s3.listBuckets()).Buckets).toMatchObject([{ Name: Bucket }]);
 });
 
-it('refuses drives that the server could not use', async () => {
+it('cluster resize refuses drives that the server could not use', async () => {
   await restart(at('foreign'));
   await restart(at('old{1...2}'));
   mkdirSync(at('used/files'), { recursive: true });

@@ -23,7 +23,7 @@ it('queries a prefix: detects delimiters, prints the header once, and skips imag
   });
 });
 
-it('names the object and the line of an error', async () => {
+it('mts sql names the object and the line of an error', async () => {
   expect(await h.run('sql', '-r', '-e', 'select id from s3object where total > 100', 'loc/bkt/shop/')).toMatchObject({
     code: 1,
     stdout: '1\n',
@@ -31,7 +31,7 @@ it('names the object and the line of an error', async () => {
   });
 });
 
-it('takes format and compression from the name, and prints CSV below a given header', async () => {
+it('mts sql takes format and compression from the name, and prints CSV below a given header', async () => {
   const words = ['-e', 'select count(*) from s3object', '--csv-output-header', 'rows'];
   expect(await h.run('sql', ...words, 'loc/bkt/lines.csv.bz2', 'loc/bkt/a.jsonl')).toMatchObject({
     code: 0,
@@ -39,7 +39,7 @@ it('takes format and compression from the name, and prints CSV below a given hea
   });
 });
 
-it('refuses format options that are not key=value pairs', async () => {
+it('mts sql refuses format options that are not key=value pairs', async () => {
   expect((await h.run('sql', '--csv-input', ';', 'loc/bkt/shop/b.csv')).stderr).toContain('Write key=value pairs');
 });
 

@@ -301,7 +301,7 @@ describe('a restore', () => {
   });
 });
 
-it('deletes the data of a deleted bucket although the tier refuses to delete one object', async () => {
+it('tiering deletes the data of a deleted bucket although the tier refuses to delete one object', async () => {
   await remote.createBucket('holding', { withLock: true });
   await addTier('HELD', { Bucket: 'holding' });
   await s3.createBucket('held');
@@ -412,7 +412,7 @@ it('transitions an object only once if the tier is its own bucket', async () => 
   expect(await digestOf(s3, 'loop', 'a')).toBe(md5(content(100)));
 });
 
-it('stops transitioning when a cycle of tiers leads the data back to its bucket', async () => {
+it('tiering stops transitioning when a cycle of tiers leads the data back to its bucket', async () => {
   const { url: Endpoint, accessKey: AccessKey, secretKey: SecretKey } = hot.server;
   const buckets = ['ring1', 'ring2', 'ring3'];
   for (const bucket of buckets) await s3.createBucket(bucket);
@@ -432,7 +432,7 @@ it('stops transitioning when a cycle of tiers leads the data back to its bucket'
   await expect.poll(() => Promise.all(buckets.map(classes)), SOON).toEqual([[], [], []]);
 });
 
-it('is managed with the ilm commands, up to a recall that empties the tier', async () => {
+it('tiering is managed with the ilm commands, up to a recall that empties the tier', async () => {
   const keys = ['--access-key', 'cold', '--secret-key', SECRET];
   const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'RECALL/'];
   expect((await mts('ilm', 'tier', 'add', 's3', 'hot', 'recall', ...location, ...keys)).objects).toMatchObject([

@@ -52,7 +52,7 @@ it.each([
   ['sync s t', 'mts mirror'],
   ['ls loc:bkt', '`loc/bkt`'],
   ['ls s3://bkt/a', '`ALIAS/bkt/a`'],
-])('refuses `%s` and mentions %s', async (line, hint) => {
+])('mts refuses `%s` and mentions %s', async (line, hint) => {
   expect(await mts(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(hint) as string });
   expect(sh('cat link/keep/a.jpg')).toBe('only');
 });
@@ -63,7 +63,7 @@ it('resolves .. after a link as the kernel does', async () => {
   expect(files()).toBe('s/a t/keep/a.jpg');
 });
 
-it('writes through no link in the target, and keeps a replaced link in the backup directory', async () => {
+it('mts writes through no link in the target, and keeps a replaced link in the backup directory', async () => {
   sh('ln -s keep/a.jpg t/a');
   await mts('mirror --overwrite --backup-dir ./old s t');
   sh('mkdir s/d; echo new > s/d/a.jpg; ln -s keep t/d');
@@ -80,7 +80,7 @@ it('prunes a local backup by the time of the backup, not by the modification tim
   expect(sh('find old -type f')).toBe('');
 });
 
-it('copies the other names of a list in which one is not UTF-8', async () => {
+it('mts copies the other names of a list in which one is not UTF-8', async () => {
   sh(String.raw`touch "s/$(printf 'b\377')"; cd s; find . -type f -print0 > ../list`);
   expect(await mts('cp -r --files-from0 list s/ t')).toMatchObject({
     code: 1,
@@ -100,7 +100,7 @@ it('--update replaces only older files and objects', async () => {
   ]);
 });
 
-it('restores only a deleted folder, and prints its time in the retry command', async () => {
+it('mts restores only a deleted folder, and prints its time in the retry command', async () => {
   const { s3 } = harness;
   await s3.createBucket('homes');
   await s3.setVersioning('homes', 'Enabled');
@@ -115,7 +115,7 @@ it('restores only a deleted folder, and prints its time in the retry command', a
   expect((await mts('undo --dry-run loc/homes/user/a')).stdout).toMatch(/^DRYRUN/);
 });
 
-it('keeps the only version after a repeated restore, and after a rollback to a time before it', async () => {
+it('mts keeps the only version after a repeated restore, and after a rollback to a time before it', async () => {
   const { s3 } = harness;
   await s3.createBucket('single');
   await s3.setVersioning('single', 'Enabled');
@@ -126,7 +126,7 @@ it('keeps the only version after a repeated restore, and after a rollback to a t
   expect(await harness.keys('single')).toEqual(['a']);
 });
 
-it('keeps the delete marker of a version that cannot be removed', async () => {
+it('mts keeps the delete marker of a version that cannot be removed', async () => {
   const { s3 } = harness;
   await s3.createBucket('locked', { withLock: true });
   for (const hold of ['ON', 'OFF']) {
@@ -137,7 +137,7 @@ it('keeps the delete marker of a version that cannot be removed', async () => {
   expect((await s3.listVersions('locked')).entries.map(({ key }) => key)).toEqual(['ON', 'ON']);
 });
 
-it('removes the versions and markers of more than one page', { tags: ['soak'] }, async () => {
+it('mts removes the versions and markers of more than one page', { tags: ['soak'] }, async () => {
   const { s3 } = harness;
   await s3.createBucket('many');
   await s3.setVersioning('many', 'Enabled');
@@ -148,7 +148,7 @@ it('removes the versions and markers of more than one page', { tags: ['soak'] },
   expect((await s3.listVersions('many')).entries).toEqual([]);
 });
 
-it('keeps metadata files current, and refuses one that would set other headers', async () => {
+it('mts keeps metadata files current, and refuses one that would set other headers', async () => {
   const mirror = (): Promise<Ended> => mts('mirror --metadata-files --overwrite --remove loc/bkt/site t');
   for (const key of ['site/a', 'site/d/b']) await harness.put(key, 'x');
   await mirror();
@@ -170,13 +170,13 @@ it('keeps metadata files current, and refuses one that would set other headers',
   });
 });
 
-it('does not replace a moved file with the link of the same name, also when repeated', async () => {
+it('mts does not replace a moved file with the link of the same name, also when repeated', async () => {
   for (const key of ['twins/x', 'twins/x.rclonelink']) await harness.put(key, 'data');
   for (let run = 0; run < 2; run++) expect((await mts('mv -r --links loc/bkt/twins/ t')).code).toBe(1);
   expect(sh('cat t/x')).toBe('data');
 });
 
-it('stores the attributes of a private directory before its files', async () => {
+it('mts stores the attributes of a private directory before its files', async () => {
   sh('chmod 700 t/keep; head -c 10000000 /dev/zero > t/slow');
   const child = harness.spawn(['mirror', '-a', '--limit-upload', '100KiB', 't', 'loc/bkt/killed']);
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -184,7 +184,7 @@ it('stores the attributes of a private directory before its files', async () => 
   expect(await harness.keys()).toContain('killed/keep/');
 });
 
-it('keeps replaced metadata in the backup directory', async () => {
+it('mts keeps replaced metadata in the backup directory', async () => {
   await harness.put('from/a', 'x');
   await harness.put('to/a', 'x', { 'content-type': 'text/html' });
   await mts('mirror -a --overwrite --backup-dir loc/bkt/kept loc/bkt/from loc/bkt/to');

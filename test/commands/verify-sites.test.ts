@@ -117,7 +117,7 @@ it.each<[string, (s3: S3) => Promise<unknown>, object]>([
     { kind: 'policies of group' },
   ],
   ['an access key of root', imported('svcaccts', { 'root-key': rootKey }), { name: 'root-key', isNotReplicated: true }],
-])('reports %s until the new site has it too', async (_, change, line) => {
+])('the comparison of two deployments reports %s until the new site has it too', async (_, change, line) => {
   await change(old);
   const found = await losses();
   expect(found).toMatchObject([line]);
@@ -126,7 +126,7 @@ it.each<[string, (s3: S3) => Promise<unknown>, object]>([
   expect(await losses()).toEqual([]);
 });
 
-it("prints commands that recreate root's access key with all of its restrictions", async () => {
+it("the comparison of two deployments prints commands that recreate root's access key with all of its restrictions", async () => {
   const expiration = new Date(Date.now() + 86_400_000).toISOString();
   const limited = { ...rootKey, accessKey: 'limited', status: 'off', sessionPolicy: policy(READ), expiration };
   await imported('svcaccts', { limited })(old);
@@ -143,7 +143,7 @@ it("prints commands that recreate root's access key with all of its restrictions
   expect(await losses()).toEqual([]);
 });
 
-it('treats a different time of a delete marker as a loss only if the marker hides another version', async () => {
+it('the comparison of two deployments treats a different time of a delete marker as a loss only if the marker hides another version', async () => {
   const [versionId, markerId] = ['5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b12', '5f0c1a52-7d1e-4b0a-9c57-3f6f1d2a8b13'];
   const source = (time: string) => ({ 'x-minio-source-mtime': time, 'x-minio-source-replication-request': 'true' });
   const mark = async (s3: S3, key: string, time: string): Promise<void> => {
@@ -160,7 +160,7 @@ it('treats a different time of a delete marker as a loss only if the marker hide
   for (const s3 of [old, next]) await s3.deleteBucket('marked', { force: true });
 });
 
-it('counts what it cannot read as a loss, and refuses to compare a deployment with itself', async () => {
+it('the comparison of two deployments counts what it cannot read as a loss, and refuses to compare a deployment with itself', async () => {
   const restricted = clientOf({ ...endpoints[0]!, secretKey: 'wrong-secret' });
   expect(await losses(restricted)).toMatchObject(
     ['servers', 'identities', 'tiers', 'buckets'].map((kind) => ({ kind, difference: 'unreadable' })),
@@ -182,7 +182,7 @@ it('exits with 0 only if nothing would be lost', async () => {
   });
 });
 
-it('shows a few harmless differences of a bucket, and counts the rest', async () => {
+it('the comparison of two deployments shows a few harmless differences of a bucket, and counts the rest', async () => {
   const env = { MC_HOST_old: hostOf(endpoints[0]!), MC_HOST_new: hostOf(endpoints[1]!) };
   for (const s3 of [old, next]) {
     await s3.createBucket('folders');
@@ -198,7 +198,7 @@ it('shows a few harmless differences of a bucket, and counts the rest', async ()
   }
 });
 
-it('ignores how a server formats a document', () => {
+it('the comparison of two deployments ignores how a server formats a document', () => {
   const rule = (xml: string): string => canonicalXml(parseResponse(`<Rule>${xml}</Rule>`)!.children);
   expect(rule('<Prefix>a</Prefix><Date>2030-01-01T00:00:00Z</Date>')).toBe(
     rule('<Date>2030-01-01T00:00:00.000Z</Date><Days>0</Days><Filter><And><Prefix>a</Prefix></And></Filter>'),

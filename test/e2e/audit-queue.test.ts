@@ -68,7 +68,7 @@ it.each([
   expect(webhook.received).not.toContain('');
 });
 
-it('keeps records on the first drive after that drive was replaced', async () => {
+it('the audit queue keeps records on the first drive after that drive was replaced', async () => {
   using folder = temporaryFolder('audit');
   const webhook = await openWebhook('hanging');
   await using server = await ServerProcess.start([String(folder)], webhook.environment);

@@ -55,7 +55,7 @@ function watch(node: TestNode) {
 }
 
 it.each(SEEDS.flatMap((seed) => [1, 2].map((nodes) => ({ nodes, seed }))))(
-  'keeps $nodes node(s) within 512 MiB and 1,024 descriptors in burst $seed',
+  'mts keeps $nodes node(s) within 512 MiB and 1,024 descriptors in burst $seed',
   async ({ nodes, seed }) => {
     const drivesPerNode = DRIVE_COUNTS[seed % DRIVE_COUNTS.length]! / nodes;
     await using cluster = await TestCluster.prepare({ nodes, drivesPerNode, env: ENVIRONMENT });

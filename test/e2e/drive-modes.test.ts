@@ -35,38 +35,41 @@ function directoriesByMode(drives: readonly string[]): Record<string, string[]> 
 it.each([
   { umask: '000', mode: '770' },
   { umask: '022', mode: '750' },
-])('creates every directory of a drive with the mode $mode under the umask $umask', async ({ umask, mode }) => {
-  using folder = temporaryFolder('modes');
-  setUmask(Number.parseInt(umask, 8));
-  const at = (name: string): string => join(String(folder), name);
-  const drives = [1, 2, 3, 4].map((number) => at(`parent/drive${number}`));
-  const expected = { [mode]: expect.any(Array) as unknown };
-  await using server = await ServerProcess.start(drives, {
-    MINIO_CI_CD: 'on',
-    MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
-    MINIO_AUDIT_WEBHOOK_ENDPOINT: `http://127.0.0.1:${await reservePort()}`,
-  });
-  const s3 = clientOf({ url: server.url, ...KEYS });
-  onTestFinished(() => s3.transport.close());
-  await s3.createBucket('data');
-  await s3.put('data', 'a/b/large', randomBytes(1024 * 1024));
-  await s3.request({ method: 'POST', bucket: 'data', key: 'upload', query: { uploads: '' } });
-  await server.mts('admin', 'user', 'add', 'srv', 'ada', 'ada-secret');
-  // The drive is created and healed again.
-  renameSync(at('parent/drive4'), at('lost'));
-  await s3.put('data', 'missed', Buffer.from('x'));
-  await expect.poll(() => existsSync(at('parent/drive4/data/a/b/large/xl.meta')), WAIT).toBe(true);
-  await server.end();
-  expect(directoriesByMode(drives)).toEqual(expected);
-  // Other users' drives can be beside these.
-  expect(modeOf(at('parent'))).toBe((0o777 & ~Number.parseInt(umask, 8)).toString(8));
+])(
+  'the server creates every directory of a drive with the mode $mode under the umask $umask',
+  async ({ umask, mode }) => {
+    using folder = temporaryFolder('modes');
+    setUmask(Number.parseInt(umask, 8));
+    const at = (name: string): string => join(String(folder), name);
+    const drives = [1, 2, 3, 4].map((number) => at(`parent/drive${number}`));
+    const expected = { [mode]: expect.any(Array) as unknown };
+    await using server = await ServerProcess.start(drives, {
+      MINIO_CI_CD: 'on',
+      MINIO_AUDIT_WEBHOOK_ENABLE: 'on',
+      MINIO_AUDIT_WEBHOOK_ENDPOINT: `http://127.0.0.1:${await reservePort()}`,
+    });
+    const s3 = clientOf({ url: server.url, ...KEYS });
+    onTestFinished(() => s3.transport.close());
+    await s3.createBucket('data');
+    await s3.put('data', 'a/b/large', randomBytes(1024 * 1024));
+    await s3.request({ method: 'POST', bucket: 'data', key: 'upload', query: { uploads: '' } });
+    await server.mts('admin', 'user', 'add', 'srv', 'ada', 'ada-secret');
+    // The drive is created and healed again.
+    renameSync(at('parent/drive4'), at('lost'));
+    await s3.put('data', 'missed', Buffer.from('x'));
+    await expect.poll(() => existsSync(at('parent/drive4/data/a/b/large/xl.meta')), WAIT).toBe(true);
+    await server.end();
+    expect(directoriesByMode(drives)).toEqual(expected);
+    // Other users' drives can be beside these.
+    expect(modeOf(at('parent'))).toBe((0o777 & ~Number.parseInt(umask, 8)).toString(8));
 
-  expect(await runMts(['convert', at('parent/drive{1...4}'), at('converted')], {})).toMatchObject({ code: 0 });
-  rmSync(at('parent/drive4/.minio.sys'), { recursive: true });
-  const rebuild = ['format', 'rebuild', '--yes', at('parent/drive4'), '--from', at('parent/drive{1...4}')];
-  expect(await runMts(rebuild, { MINIO_CI_CD: 'on' })).toMatchObject({ code: 0 });
-  expect(directoriesByMode([at('converted'), at('parent/drive4')])).toEqual(expected);
-});
+    expect(await runMts(['convert', at('parent/drive{1...4}'), at('converted')], {})).toMatchObject({ code: 0 });
+    rmSync(at('parent/drive4/.minio.sys'), { recursive: true });
+    const rebuild = ['format', 'rebuild', '--yes', at('parent/drive4'), '--from', at('parent/drive{1...4}')];
+    expect(await runMts(rebuild, { MINIO_CI_CD: 'on' })).toMatchObject({ code: 0 });
+    expect(directoriesByMode([at('converted'), at('parent/drive4')])).toEqual(expected);
+  },
+);
 
 it('doctor names the directories that other users can enter, until its suggested command has run', async () => {
   using folder = temporaryFolder('modes');

@@ -135,7 +135,7 @@ function objectsIn(bucket: string): Record<string, string[]> {
 }
 
 it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
-  'keeps every acknowledged change when four %s drives shut down under load',
+  'the server keeps every acknowledged change when four %s drives shut down under load',
   async (type) => {
     const drives = loopDrives(type);
     await using server = await ServerProcess.start(drives.map(({ path }) => path));
@@ -165,7 +165,7 @@ it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
 );
 
 it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
-  'keeps only complete objects when an %s drive shuts down during its rebuild, and all of them at its end',
+  'the server keeps only complete objects when an %s drive shuts down during its rebuild, and all of them at its end',
   async (type) => {
     const drives = loopDrives(type);
     const victim = drives[1]!;

@@ -104,7 +104,7 @@ async function followModel(server: ServerProcess, beforeRound?: (round: number) 
 }
 
 it(
-  'lists every object on mergerfs while the fuller disk changes, and doctor names it',
+  'the server lists every object on mergerfs while the fuller disk changes, and doctor names it',
   { tags: ['soak'] },
   async () => {
     const fill = mountPool('pool');
@@ -120,7 +120,7 @@ it(
   },
 );
 
-it('heals a corrupted part that is on another disk of the pool than its replacement', async () => {
+it('the server heals a corrupted part that is on another disk of the pool than its replacement', async () => {
   const fill = mountPool('pool');
   fill(1);
   await using server = await serve('pool/one', 'pool/two');
@@ -133,7 +133,7 @@ it('heals a corrupted part that is on another disk of the pool than its replacem
   expect(await mtsOn(server, ['verify', 'srv/files'])).toMatchObject({ code: 0 });
 });
 
-it('stores objects on exFAT, and refuses the keys that it cannot store', { tags: ['soak'] }, async () => {
+it('the server stores objects on exFAT, and refuses the keys that it cannot store', { tags: ['soak'] }, async () => {
   mount('usb', 'mount.exfat-fuse', formattedDevice('mkfs.exfat'));
   await using server = await serve('usb/drive');
   await followModel(server);
@@ -142,7 +142,7 @@ it('stores objects on exFAT, and refuses the keys that it cannot store', { tags:
   await expect.poll(() => stagedOn(server.drives), WAIT).toEqual([]);
 });
 
-it('lists a bucket on another file system than its drive, and says why it cannot be changed', async () => {
+it('the server lists a bucket on another file system than its drive, and says why it cannot be changed', async () => {
   await using server = await serve('drive');
   await send(server, 'PUT', '/files/photos/cat', 'meow');
   run('mv', at('drive/files/photos'), at('photos'));
@@ -161,12 +161,15 @@ it('lists a bucket on another file system than its drive, and says why it cannot
   expect((await findingsOf(server)).filter(({ check }) => check === 'drives')).toEqual([]);
 });
 
-it.each([1, 16])('reads a directory without d_type, %d entries at a time, past one that is removed', (count) => {
-  mount('old', 'mount', formattedDevice('mkfs.ext2', '-O', '^filetype', '-N', '1000'));
-  for (let index = 0; index < 100; index++) mkdirSync(at(`old/${index}`));
-  const names = [...entriesIn(at('old'))].map(({ name }) => name);
-  const entries = entriesIn(at('old'), count);
-  const first = entries.next().value!;
-  rmSync(at(`old/${names.splice(50, 1)[0]}`), { recursive: true });
-  expect(new Set([first, ...entries].map(({ name }) => name))).toEqual(new Set(names));
-});
+it.each([1, 16])(
+  'the server reads a directory without d_type, %d entries at a time, past one that is removed',
+  (count) => {
+    mount('old', 'mount', formattedDevice('mkfs.ext2', '-O', '^filetype', '-N', '1000'));
+    for (let index = 0; index < 100; index++) mkdirSync(at(`old/${index}`));
+    const names = [...entriesIn(at('old'))].map(({ name }) => name);
+    const entries = entriesIn(at('old'), count);
+    const first = entries.next().value!;
+    rmSync(at(`old/${names.splice(50, 1)[0]}`), { recursive: true });
+    expect(new Set([first, ...entries].map(({ name }) => name))).toEqual(new Set(names));
+  },
+);

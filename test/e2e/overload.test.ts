@@ -120,7 +120,7 @@ const HANGS = sampled<[hungCount: number, driveCount: number, env: Record<string
 );
 
 it.each(HANGS)(
-  'keeps serving requests while %i of %i disks hang (environment: %j)',
+  'the server keeps serving requests while %i of %i disks hang (environment: %j)',
   async (hungCount, driveCount, env) => {
     const { drives, send, refused } = await open(driveCount, env);
     execFileSync(
@@ -137,42 +137,45 @@ it.each(HANGS)(
   },
 );
 
-it.each(sampled(['2'], ['1']))('limits a node with %s serving processes to requests_max', async (workers) => {
-  const { server, begin, send, hold, set, refused, untilWaiting } = await open(1, { MTS_REQUEST_WORKERS: workers });
-  await set('api requests_max=3 requests_deadline=50ms');
-  const held = await Promise.all(times(3, hold));
-  for (const path of ['bkt', 'bkt/key?events=x']) expect(await send('GET', path)).toMatchObject(SLOW_DOWN);
-  expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(SLOW_DOWN);
-  expect(await refused('requests_max')).toEqual([3]);
-  await until(() => server.output.includes('`api requests_max` is reached'));
-  expect(await send('GET', 'minio/health/cluster')).toMatchObject(OK);
-  const listener = begin('GET', 'bkt?events=s3:ObjectCreated:*').end();
-  expect(((await once(listener, 'response')) as [IncomingMessage])[0].statusCode).toBe(200);
+it.each(sampled(['2'], ['1']))(
+  'the server limits a node with %s serving processes to requests_max',
+  async (workers) => {
+    const { server, begin, send, hold, set, refused, untilWaiting } = await open(1, { MTS_REQUEST_WORKERS: workers });
+    await set('api requests_max=3 requests_deadline=50ms');
+    const held = await Promise.all(times(3, hold));
+    for (const path of ['bkt', 'bkt/key?events=x']) expect(await send('GET', path)).toMatchObject(SLOW_DOWN);
+    expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(SLOW_DOWN);
+    expect(await refused('requests_max')).toEqual([3]);
+    await until(() => server.output.includes('`api requests_max` is reached'));
+    expect(await send('GET', 'minio/health/cluster')).toMatchObject(OK);
+    const listener = begin('GET', 'bkt?events=s3:ObjectCreated:*').end();
+    expect(((await once(listener, 'response')) as [IncomingMessage])[0].statusCode).toBe(200);
 
-  await set('api requests_deadline=10m');
-  const abandoned = begin('GET', 'bkt').end();
-  const patient = send('PUT', 'bkt/key', LARGE);
-  await untilWaiting(2);
-  abandoned.destroy();
-  await untilWaiting(1);
-  held[0]?.destroy();
-  expect(await patient).toMatchObject(OK);
+    await set('api requests_deadline=10m');
+    const abandoned = begin('GET', 'bkt').end();
+    const patient = send('PUT', 'bkt/key', LARGE);
+    await untilWaiting(2);
+    abandoned.destroy();
+    await untilWaiting(1);
+    held[0]?.destroy();
+    expect(await patient).toMatchObject(OK);
 
-  await hold(0);
-  const beyond = send('GET', 'bkt/key');
-  await untilWaiting(1);
-  await set('api requests_max=4');
-  expect((await beyond).body).toEqual(LARGE);
+    await hold(0);
+    const beyond = send('GET', 'bkt/key');
+    await untilWaiting(1);
+    await set('api requests_max=4');
+    expect((await beyond).body).toEqual(LARGE);
 
-  const killed = workersOf(server);
-  for (const pid of killed) process.kill(pid, 'SIGKILL');
-  if (killed.length === 0) return;
-  await until(() => !workersOf(server).some((pid) => killed.includes(pid)));
-  await until(() => send('GET', 'bkt').catch(() => undefined));
-  await Promise.all(times(4, hold));
-});
+    const killed = workersOf(server);
+    for (const pid of killed) process.kill(pid, 'SIGKILL');
+    if (killed.length === 0) return;
+    await until(() => !workersOf(server).some((pid) => killed.includes(pid)));
+    await until(() => send('GET', 'bkt').catch(() => undefined));
+    await Promise.all(times(4, hold));
+  },
+);
 
-it('refuses a request whose secret key was replaced while it waited', async () => {
+it('the server refuses a request whose secret key was replaced while it waited', async () => {
   const { server, hold, set, untilWaiting } = await open(1, {});
   await server.mts('admin', 'user', 'add', 'srv', 'reader', 'first-secret');
   await server.mts('admin', 'policy', 'attach', 'srv', 'readwrite', '--user', 'reader');
@@ -193,7 +196,7 @@ it('admits 500 transfers with the budget of a 512 MB container', { tags: ['soak'
   expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(OK);
 });
 
-it('reports a lack of file descriptors as overload, and keeps its drives online', async () => {
+it('the server reports a lack of file descriptors as overload, and keeps its drives online', async () => {
   const { server, send, refused } = await open(4, {});
   await send('PUT', 'bkt/old', 'text');
   const requests = [

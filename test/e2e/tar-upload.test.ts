@@ -72,7 +72,7 @@ const TEXTS = [
   ['second', Buffer.alloc(30_000_000, 'confidential')],
 ] as const;
 
-it('stores no file of an archive that does not match its checksum', async () => {
+it('a tar upload stores no file of an archive that does not match its checksum', async () => {
   await send('PUT', '/damaged');
   const headers = { ...EXTRACT, 'content-md5': md5('other') };
   expect((await send('PUT', '/damaged/a.tar', { headers, body: await archiveOf(TEXTS) })).code).toBe('BadDigest');

@@ -35,7 +35,7 @@ async function moveTier(fixture: FixtureDeployment, url: string): Promise<void> 
   await store.idle();
 }
 
-it('returns each version unchanged, completely and in ranges, while its tier is online', async () => {
+it('a read of data that MinIO has tiered returns each version unchanged, completely and in ranges, while its tier is online', async () => {
   using folder = temporaryFolder('tier');
   await using tier = await startTier(folder.toString());
   await using hot = new FixtureDeployment('2025-tiered');

@@ -29,7 +29,7 @@ async function reports(server: ServerProcess): Promise<unknown[]> {
   return [await statusOf(server, 'minio/health/cluster'), /^minio_cluster_health_status\S* (\d)/m.exec(metrics)?.[1]];
 }
 
-it('reports read-only drives, and their recovery, without any request', async () => {
+it('the server reports read-only drives, and their recovery, without any request', async () => {
   using folder = temporaryFolder('read-only');
   const drives = [1, 2, 3, 4].map((number) => join(String(folder), `d${number}`));
   for (const drive of drives) {

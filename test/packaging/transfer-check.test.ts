@@ -17,11 +17,15 @@ async function check(code: string): Promise<void> {
   await checkTransfers(executable, String(folder));
 }
 
-it("accepts a correct executable, and hides the user's environment from it", { tags: ['soak'] }, async () => {
-  vi.stubEnv('USER_SETTING', '1');
-  onTestFinished(() => void vi.unstubAllEnvs());
-  await expect(check('if (process.env.USER_SETTING) process.exit(1);')).resolves.toBeUndefined();
-});
+it(
+  "the release's transfer check accepts a correct executable, and hides the user's environment from it",
+  { tags: ['soak'] },
+  async () => {
+    vi.stubEnv('USER_SETTING', '1');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(check('if (process.env.USER_SETTING) process.exit(1);')).resolves.toBeUndefined();
+  },
+);
 
 for (const [name, requests] of Object.entries({ PUT: /^PUT/, form: /^POST/, multipart: /partNumber=2/ }))
   it(
@@ -34,12 +38,12 @@ for (const [name, requests] of Object.entries({ PUT: /^PUT/, form: /^POST/, mult
     },
   );
 
-it('rejects an executable whose CLI writes a wrong file', { tags: ['soak'] }, async () => {
+it("the release's transfer check rejects an executable whose CLI writes a wrong file", { tags: ['soak'] }, async () => {
   const code = `if (process.argv.includes('./received') && require('node:worker_threads').isMainThread)
     process.on('exit', () => require('node:fs').appendFileSync('received', 'x'));`;
   await expect(check(code)).rejects.toThrow('CLI transfer check: the 20000001 bytes received');
 });
 
-it('rejects an executable whose server does not start, and shows its output', async () => {
+it("the release's transfer check rejects an executable whose server does not start, and shows its output", async () => {
   await expect(check('throw new Error("broken");')).rejects.toThrow(/server startup check[^]*broken/);
 });

@@ -77,27 +77,30 @@ it.each([
   { name: 'a first upload of a part', metaBytes: 90, isReplacement: false },
   { name: 'a part with a large index', metaBytes: 3000, isReplacement: false },
   { name: 'the replacement of a part', metaBytes: 90, isReplacement: true },
-])('keeps $name once it is acknowledged, and never exposes half of it', async ({ metaBytes, isReplacement }) => {
-  const uploads = [1, 2].map((seed) => ({ data: content(2000, seed), meta: content(metaBytes, 10 + seed) }));
-  for (let seed = 1; seed <= scaled(12, 200); seed++) {
-    for (let calls = 0, isAcknowledged = false; !isAcknowledged; calls++) {
-      const files = await untilPowerFails(100 * seed + calls, 1, async ({ disks: [disk], drives: [drive], kill }) => {
-        mkdirSync(`${disk!.path}/.minio.sys/upload`, { recursive: true });
-        for (const index of isReplacement ? [0, 1] : [1]) {
-          const writer = drive!.createPart(`t${index}`, 'data', 1);
-          await writer.write([uploads[index]!.data]);
-          await writer.close();
-          if (index === 1) disk!.fuse = { left: calls, burn: kill };
-          await drive!.commitPart(`t${index}`, 'upload', 'data', 1, uploads[index]!.meta);
-        }
-        isAcknowledged = true;
-      });
-      const [data, meta] = ['part.1', 'part.1.meta'].map((name) => files.get(`/.minio.sys/upload/data/${name}`));
-      const where = `seed ${seed}, after ${calls} calls`;
-      if (isAcknowledged) expect({ data, meta }, where).toEqual(uploads[1]);
-      // Empty metadata counts as none, which is acceptable only if no acknowledged upload made way for it.
-      else if (meta !== undefined && (meta.length > 0 || isReplacement))
-        expect(uploads, where).toContainEqual({ data, meta });
+])(
+  'a drive keeps $name once it is acknowledged, and never exposes half of it',
+  async ({ metaBytes, isReplacement }) => {
+    const uploads = [1, 2].map((seed) => ({ data: content(2000, seed), meta: content(metaBytes, 10 + seed) }));
+    for (let seed = 1; seed <= scaled(12, 200); seed++) {
+      for (let calls = 0, isAcknowledged = false; !isAcknowledged; calls++) {
+        const files = await untilPowerFails(100 * seed + calls, 1, async ({ disks: [disk], drives: [drive], kill }) => {
+          mkdirSync(`${disk!.path}/.minio.sys/upload`, { recursive: true });
+          for (const index of isReplacement ? [0, 1] : [1]) {
+            const writer = drive!.createPart(`t${index}`, 'data', 1);
+            await writer.write([uploads[index]!.data]);
+            await writer.close();
+            if (index === 1) disk!.fuse = { left: calls, burn: kill };
+            await drive!.commitPart(`t${index}`, 'upload', 'data', 1, uploads[index]!.meta);
+          }
+          isAcknowledged = true;
+        });
+        const [data, meta] = ['part.1', 'part.1.meta'].map((name) => files.get(`/.minio.sys/upload/data/${name}`));
+        const where = `seed ${seed}, after ${calls} calls`;
+        if (isAcknowledged) expect({ data, meta }, where).toEqual(uploads[1]);
+        // Empty metadata counts as none, which is acceptable only if no acknowledged upload made way for it.
+        else if (meta !== undefined && (meta.length > 0 || isReplacement))
+          expect(uploads, where).toContainEqual({ data, meta });
+      }
     }
-  }
-});
+  },
+);

@@ -320,7 +320,7 @@ it('durations are formatted in a short form', () => {
   expect([0.191, 2, 35, 1250].map(formatCallTime)).toEqual(['191µs', '2.0ms', '35ms', '1.25s']);
 });
 
-it('does not count an object that MinIO no longer finds as a failure, but does count other errors', () => {
+it('admin heal does not count an object that MinIO no longer finds as a failure, but does count other errors', () => {
   const item = {
     resultId: 1,
     type: 'object',

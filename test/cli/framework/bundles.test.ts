@@ -18,7 +18,7 @@ function install(folder: string): (...args: string[]) => Promise<{ stdout: strin
     promisify(execFile)(process.execPath, ['bin/run.js', ...args], { cwd: folder, env: { HOME: folder } });
 }
 
-it('runs a command from its bundle, also with global flags first and a single dash', async () => {
+it('the bundled CLI runs a command from its bundle, also with global flags first and a single dash', async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
   await mts('cp', '-q', 'files/a.txt', 'files/b.txt');
@@ -29,7 +29,7 @@ it('runs a command from its bundle, also with global flags first and a single da
   await expect(mts('--config-dir', 'ls', 'alias', 'list')).rejects.toThrow(/bundles\/main\.js/);
 });
 
-it('copies a small file without compiling WebAssembly', async () => {
+it('the bundled CLI copies a small file without compiling WebAssembly', async () => {
   using folder = temporaryFolder('bundles');
   const cwd = String(folder);
   writeFileSync(join(cwd, 'hook.cjs'), "WebAssembly.compile = () => { throw new Error('compiled'); };");
@@ -43,7 +43,7 @@ it('copies a small file without compiling WebAssembly', async () => {
   await expect(copy(1024 * 1024)).rejects.toThrow(/compiled/);
 });
 
-it('names missing arguments without the main bundle', async () => {
+it('the bundled CLI names missing arguments without the main bundle', async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
   for (const name of ['cp', 'mirror', 'mb'])
@@ -54,7 +54,7 @@ it('names missing arguments without the main bundle', async () => {
     });
 });
 
-it('runs a command whose code cache is missing or from another version of V8', async () => {
+it('the bundled CLI runs a command whose code cache is missing or from another version of V8', async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
   const bundles = join(String(folder), 'dist/bundles');
@@ -64,21 +64,24 @@ it('runs a command whose code cache is missing or from another version of V8', a
   expect((await mts('ls', 'files')).stdout).toMatch(/ a\.txt\n$/);
 });
 
-it('names each code cache after the exact version of Node.js that wrote it', () => {
+it('the bundled CLI names each code cache after the exact version of Node.js that wrote it', () => {
   const caches = readdirSync(join(import.meta.dirname, '../../../dist/bundles')).filter((name) => name.endsWith('.v8'));
   expect(caches).not.toEqual([]);
   for (const name of caches) expect(name).toMatch(/\.js\.v\d+\.\d+\.\d+.*\.v8$/);
 });
 
-it.each(['transfer', 'mirror', 'main'])('waits for every asynchronous module of the %s bundle', (bundle) => {
-  const text = readFileSync(join(ROOT, `dist/bundles/${bundle}.js`), 'utf8');
-  const names = [...text.matchAll(/(init_\w+)=\s*__esm\(\s*\{\s*async/g)].map(([, name]) => name);
-  const unawaited = new Set([...text.matchAll(/(?<!await\s+)\b(init_\w+)\(\s*\)\s*[;}]/g)].map(([, name]) => name));
-  expect(names).toContain('init_crc');
-  expect(names.filter((name) => unawaited.has(name))).toEqual([]);
-});
+it.each(['transfer', 'mirror', 'main'])(
+  'the bundled CLI waits for every asynchronous module of the %s bundle',
+  (bundle) => {
+    const text = readFileSync(join(ROOT, `dist/bundles/${bundle}.js`), 'utf8');
+    const names = [...text.matchAll(/(init_\w+)=\s*__esm\(\s*\{\s*async/g)].map(([, name]) => name);
+    const unawaited = new Set([...text.matchAll(/(?<!await\s+)\b(init_\w+)\(\s*\)\s*[;}]/g)].map(([, name]) => name));
+    expect(names).toContain('init_crc');
+    expect(names.filter((name) => unawaited.has(name))).toEqual([]);
+  },
+);
 
-it('has every package that is loaded on first use, without node_modules', async () => {
+it('the bundled CLI has every package that is loaded on first use, without node_modules', async () => {
   using folder = temporaryFolder('bundles');
   install(String(folder));
   const names = readdirSync(join(ROOT, 'dist/bundles')).flatMap((file) => /^package-.*(?=\.js$)/.exec(file) ?? []);

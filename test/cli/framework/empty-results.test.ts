@@ -56,11 +56,11 @@ it.each([
   expect(await screenOf(`${line} --json`)).not.toContain(sentence);
 });
 
-it('does not call the result of a failed listing empty', async () => {
+it('the CLI does not call the result of a failed listing empty', async () => {
   expect(await screenOf('ls srv/missing')).toMatch(/^mts: <ERROR> .*\s*$/);
 });
 
-it('shows something on a terminal for every `list` command, and no table without rows', async () => {
+it('the CLI shows something on a terminal for every `list` command, and no table without rows', async () => {
   await runMts(['admin', 'user', 'add', 'srv', 'ann', 'password'], environment);
   const lists = readCommands().flatMap(({ id }) => (id.endsWith(':list') ? [id.replaceAll(':', ' ')] : []));
   for (const words of lists) {

@@ -13,7 +13,7 @@ const modules = Object.fromEntries(
 );
 const isFound = (...args: string[]): boolean => findCommand(ROOT, modules, args) !== undefined;
 
-it('finds commands by their names, whatever follows', () => {
+it('the fast command lookup finds commands by their names, whatever follows', () => {
   for (const line of [
     'ls',
     'ls admin',
@@ -25,7 +25,7 @@ it('finds commands by their names, whatever follows', () => {
     expect(isFound(...line.split(' ')), line).toBe(true);
 });
 
-it('leaves help, topics, aliases and unknown commands to oclif', () => {
+it('the fast command lookup leaves help, topics, aliases and unknown commands to oclif', () => {
   for (const line of [
     'admin',
     'ls --help',

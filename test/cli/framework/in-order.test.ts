@@ -21,7 +21,7 @@ async function run({ failsAt = -1, listingFailsAt = -1 }) {
   return { error, changed };
 }
 
-it('runs the requests concurrently, and reports them in the order of the listing', async () => {
+it('processing a listing runs the requests concurrently, and reports them in the order of the listing', async () => {
   const { error, changed } = await run({});
   expect([error, changed.length, changed[0]]).toEqual([undefined, 200, 4]);
 });
@@ -29,7 +29,7 @@ it('runs the requests concurrently, and reports them in the order of the listing
 it.each([
   ['request', { failsAt: 20 }],
   ['listing', { listingFailsAt: 20 }],
-])('stops after a failed %s, and still reports every change', async (message, failure) => {
+])('processing a listing stops after a failed %s, and still reports every change', async (message, failure) => {
   const { error, changed } = await run(failure);
   expect([error, changed.length < 40]).toEqual([message, true]);
 });

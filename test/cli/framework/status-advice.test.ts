@@ -54,7 +54,7 @@ describe.each(['failed', 'faulty', 'read-only'] as const)('the advice for %s dri
   });
 });
 
-it('does not say that reads work if recent writes are on too few online drives', () => {
+it('cluster status does not say that reads work if recent writes are on too few online drives', () => {
   expect(textOf(withMissedWrites(withFault('failed')))).toMatch(/^DEGRADED Some reads may fail\./);
   expect(textOf(withMissedWrites(serverInfoOf(SIX)))).toMatch(/^DEGRADED Reads and writes work\./);
 });
@@ -62,13 +62,13 @@ it('does not say that reads work if recent writes are on too few online drives',
 it.each([
   ['permission-denied', "Give the drive's files to the server's user."],
   ['root-mount', 'Mount it on its node: `mount /mnt/disk1`.'],
-])('does not advise replacing a drive that MinIO reports as %s', (state, remedy) => {
+])('cluster status does not advise replacing a drive that MinIO reports as %s', (state, remedy) => {
   const text = textOf(withFirstDrive(() => ({ state })));
   expect(text).toContain(remedy);
   expect(text).not.toMatch(/replace/i);
 });
 
-it('keeps a command of the server on one line, apart from the punctuation', () => {
+it('cluster status keeps a command of the server on one line, apart from the punctuation', () => {
   const reason =
     'cannot read .minio.sys/format.json: EACCES; the file mode denies access; run: chmod -R u+rwX /mnt/disk1';
   const info = withFirstDrive((endpoint) => ({
@@ -79,7 +79,7 @@ it('keeps a command of the server on one line, apart from the punctuation', () =
   expect(textOf(info)).toContain('is faulty: cannot read');
 });
 
-it('names the nodes that can be stopped if not all can', () => {
+it('cluster status names the nodes that can be stopped if not all can', () => {
   expect(textOf(withFault('failed'))).toContain(`Only ${nodeName(0)} can be stopped now.`);
 });
 

@@ -167,7 +167,7 @@ it('with drives omitted, reports the original count and how to specify lost driv
   expect(await run({ ...fixture, layout }, target)).toMatchObject({ failures: [] });
 });
 
-it('does not copy data that fails to match its ETag', async () => {
+it('convert does not copy data that fails to match its ETag', async () => {
   const fixture = unpackFixture('2020-fs', root);
   const [drive = ''] = fixture.drives;
   const [bucket, key] = anyObject(fixture);

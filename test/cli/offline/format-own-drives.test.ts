@@ -109,7 +109,7 @@ it.each<[string, () => Scene]>([
     () => ({ nodes: ['peer:9000', 'peer:9000', 'new:9000', 'new:9000'], host: 'new' }),
   ],
   ['the default layout of a new installation', () => ({ environment: { MINIO_CI_CD: '1', MINIO_VOLUMES: '/data' } })],
-])('restores the identities of this machine with %s', async (_, arrange) => {
+])('format rebuild without drive arguments restores the identities of this machine with %s', async (_, arrange) => {
   await applyRebuild(confirmed(await planOf(arrange())), 0);
   expect(drives.map((drive) => readFileSync(formatFile(drive), 'utf8'))).toEqual(formats);
 });
@@ -119,7 +119,7 @@ it('plans nothing if all drives of this machine are formatted', async () => {
   expect((await planOf({})).drives).toEqual([]);
 });
 
-it('does not duplicate the identity of a drive that is mounted at the path of another', async () => {
+it('format rebuild without drive arguments does not duplicate the identity of a drive that is mounted at the path of another', async () => {
   write(formatFile(third), formats[3]!);
   const { drives: planned } = await planOf({});
   expect(planned.map(({ path, bytes }) => [path, Buffer.from(bytes).toString()])).toEqual([[fourth, formats[2]]]);
@@ -164,21 +164,24 @@ it.each<[string, () => Scene, RegExp]>([
     }),
     /127\.0\.0\.1 in the layout may be the machine of the peer/,
   ],
-])('asks the user to name the drives, and writes nothing, with %s', async (_, arrange, message) => {
-  const scene = arrange();
-  const before = treeOf(root);
-  await expect(planOf(scene)).rejects.toMatchObject({
-    message: expect.stringMatching(message) as string,
-    hint: expect.stringContaining('name the drives: mts format rebuild DRIVE...') as string,
-  });
-  expect(treeOf(root)).toBe(before);
-});
+])(
+  'format rebuild without drive arguments asks the user to name the drives, and writes nothing, with %s',
+  async (_, arrange, message) => {
+    const scene = arrange();
+    const before = treeOf(root);
+    await expect(planOf(scene)).rejects.toMatchObject({
+      message: expect.stringMatching(message) as string,
+      hint: expect.stringContaining('name the drives: mts format rebuild DRIVE...') as string,
+    });
+    expect(treeOf(root)).toBe(before);
+  },
+);
 
 it.each<[string, Scene]>([
   ['this machine is the peer', { nodes: ['me:9000', 'me:9000', 'other:9000', 'other:9000'] }],
   ['its server reports the empty drives', { states: ['ok', 'ok', 'unformatted', 'unformatted'] }],
   ['--host names the peer', { host: 'peer' }],
-])('refuses a running node if %s', async (_, scene) => {
+])('format rebuild without drive arguments refuses a running node if %s', async (_, scene) => {
   await expect(planOf(scene)).rejects.toThrow(
     /the server of this machine \(\w+:9000\) is running; nothing was written/,
   );
@@ -188,7 +191,7 @@ it.each<[string, () => Scene]>([
   ['empty', () => ({})],
   ['formatted', () => write(formatFile(third), formats[2]!)],
   ['named', () => ({ drives: [third, fourth] })],
-])('refuses a disk that is mounted at two paths: %s', async (_, arrange) => {
+])('format rebuild without drive arguments refuses a disk that is mounted at two paths: %s', async (_, arrange) => {
   const stat = vi.mocked(promises.stat).getMockImplementation()!;
   vi.mocked(promises.stat).mockImplementation((path, options) => stat(path === fourth ? third : path, options));
   await expect(planOf(arrange())).rejects.toThrow(`${third} and ${fourth} are the same directory`);

@@ -87,7 +87,7 @@ it.each(['2018-xl4', '2025-content'])(
   },
 );
 
-it('copies one bucket below a prefix of another', async () => {
+it('rescue cp to a server copies one bucket below a prefix of another', async () => {
   const fixture = unpackFixture('2020-sets', root);
   const outcomes = await copyTo(fixture, fixture.drives, { bucket: 'saved', key: 'from/2020' });
   expect(new Set(outcomes)).toEqual(new Set(['copied']));

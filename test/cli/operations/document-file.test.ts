@@ -21,17 +21,20 @@ it.each([
   ['{"Statement": [{"Effect": Allow}]}', 1, 27],
   ['{"Statement": [{"Effect": "Allow"}', 1, 35],
   ["{'Statement': []}", 1, 2],
-])('reports the position of the syntax error in %j', async (text, line, column) => {
+])('reading a document file reports the position of the syntax error in %j', async (text, line, column) => {
   await expect(readPolicyFile(saved(text))).rejects.toThrow(
     new RegExp(`^Invalid policy in .*document: line ${line}: invalid JSON: .* \\(column ${column}\\)\\.$`),
   );
 });
 
-it.each(['[]', '"x"', 'null', '{"Version":"2012-10-17"}'])('refuses %j, which is not a policy', async (text) => {
-  await expect(readPolicyFile(saved(text))).rejects.toThrow('expected an object with the fields');
-});
+it.each(['[]', '"x"', 'null', '{"Version":"2012-10-17"}'])(
+  'reading a document file refuses %j, which is not a policy',
+  async (text) => {
+    await expect(readPolicyFile(saved(text))).rejects.toThrow('expected an object with the fields');
+  },
+);
 
-it('reads UTF-16 and refuses a legacy encoding instead of changing the text', async () => {
+it('reading a document file reads UTF-16 and refuses a legacy encoding instead of changing the text', async () => {
   const policy = '{\n"Statement": [{"Resource": "café"}]}';
   expect(await readPolicyFile(saved(Buffer.from(`\uFEFF${policy}`, 'utf16le')))).toBe(policy);
   await expect(readPolicyFile(saved(Buffer.from(policy, 'latin1')))).rejects.toThrow(
@@ -39,7 +42,7 @@ it('reads UTF-16 and refuses a legacy encoding instead of changing the text', as
   );
 });
 
-it('refuses an empty, missing or huge file and a directory', async () => {
+it('reading a document file refuses an empty, missing or huge file and a directory', async () => {
   await expect(readPolicyFile(saved(''))).rejects.toThrow('the document is empty');
   await expect(readPolicyFile(join(directory, 'missing'))).rejects.toThrow(/File .*missing does not exist/);
   await expect(readPolicyFile(saved(' '.repeat(5 * 1024 * 1024)))).rejects.toThrow('larger than 4 MiB');
@@ -53,6 +56,6 @@ it('validates lifecycle rules as a whole without mentioning XML', async () => {
   );
 });
 
-it('reports the line of a syntax error in a CORS file', async () => {
+it('reading a document file reports the line of a syntax error in a CORS file', async () => {
   await expect(readCorsFile(saved('<CORSConfiguration>\n<CORSRule>\n</CORSConfiguration>'))).rejects.toThrow('line 3');
 });

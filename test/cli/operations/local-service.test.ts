@@ -30,7 +30,7 @@ it.each([
   ['a password file', `${START}MINIO_ROOT_PASSWORD_FILE=${at('password')}\nMINIO_KMS_SECRET_KEY_FILE=${at('lost')}`],
   ['the names of 2017', PLAIN.replace('ROOT_USER', 'ACCESS_KEY').replace('ROOT_PASSWORD', 'SECRET_KEY')],
   ['MINIO_CONFIG_ENV_FILE', 'MINIO_CONFIG_ENV_FILE=/more'],
-])('reads the same nodes and credentials from a file with %s', async (_, text) => {
+])('finding the local service reads the same nodes and credentials from a file with %s', async (_, text) => {
   expect(await serviceIn({ [MINIO]: text, '/more': PLAIN })).toMatchObject({
     alias: { url: 'https://127.0.0.1:9100', accessKey: 'operator', secretKey: 'pa$$ "word', source: MINIO },
     nodes: ['https://127.0.0.1:9100', 'https://203.0.113.1:9100', 'https://203.0.113.2:9100'],
@@ -49,11 +49,11 @@ it.each([
   [START, 'does not give both'],
   [`${START}MINIO_ROOT_PASSWORD_FILE=${at('lost')}`, 'cannot be read'],
   [`${VOLUMES}\nMINIO_CONFIG_ENV_FILE=/unreadable`, 'does not give both'],
-])('does not replace missing credentials with the default ones: %j', async (text, reason) => {
+])('finding the local service does not replace missing credentials with the default ones: %j', async (text, reason) => {
   await expect(serviceIn({ [MINIO]: text })).rejects.toThrow(reason);
 });
 
-it('uses TLS for a single node that has a certificate, and trusts that certificate', async () => {
+it('finding the local service uses TLS for a single node that has a certificate, and trusts that certificate', async () => {
   mkdirSync(at('certs'));
   writeFileSync(at('certs/public.crt'), one.cert);
   const service = await serviceIn({ [MINIO]: `MINIO_VOLUMES=/data\nMINIO_OPTS="--certs-dir ${at('certs')}"` });

@@ -64,7 +64,7 @@ it.each(['emptied', 's3/bucket/none'])(
   },
 );
 
-it("replaces root's file in the user's own directory", async () => {
+it("mirror as an ordinary user replaces root's file in the user's own directory", async () => {
   await programs.shell('mkdir new own; echo new > new/file');
   writeFileSync(join(programs.root, 'own/file'), 'old', { mode: 0o644 });
   await programs.ok('mts mirror --overwrite new own');

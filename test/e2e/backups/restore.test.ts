@@ -61,7 +61,7 @@ it('cp and mv keep a tree on its way through two servers', { tags: ['soak'] }, a
   expect(await programs.shell('stat -c %a out; find out ! -type d')).toBe('700\n');
 });
 
-it('restores the files and links of an rclone backup', async () => {
+it('mts restores the files and links of an rclone backup', async () => {
   using programs = new Programs({ s3: server });
   await programs.shell([TREE, OWNERS, MODES].join('\n'));
   await programs.ok('rclone copy --metadata --links home s3:bkt/rclone');
@@ -93,7 +93,7 @@ it('--one-file-system neither copies nor removes below a mount point', async () 
   expect(await programs.shell('find out -type f | sort')).toBe('out/a\nout/mnt/c\n');
 });
 
-it('reports what an ordinary user cannot read, and continues', async () => {
+it('mts reports what an ordinary user cannot read, and continues', async () => {
   using programs = new Programs({}, { isUnprivileged: true });
   await programs.shell(
     'mkdir -p data/a/b site; touch -d 2020-01-01 data/z site/z; ln -s ../data/a/b site/b; chmod 0 data/a',
@@ -128,7 +128,7 @@ const CHAINS = {
 };
 
 it.each(Object.entries(CHAINS).slice(0, scaled(3, Infinity)))(
-  'keeps a directory private through %s',
+  'mts keeps a directory private through %s',
   async (name, script) => {
     using programs = new Programs({ s3: server });
     const [s3, Bucket] = [sdkOf(server), name.replaceAll(' ', '-')];
@@ -142,7 +142,7 @@ it.each(Object.entries(CHAINS).slice(0, scaled(3, Infinity)))(
   },
 );
 
-it('removes no link, and makes no file writable for all, if --links is forgotten', async () => {
+it('mts removes no link, and makes no file writable for all, if --links is forgotten', async () => {
   using programs = new Programs({ s3: server });
   await programs.shell('mkdir home; touch home/a; ln -s /missing home/broken');
   for (const flag of ['--links', '--remove']) await programs.ok(`mts mirror -a ${flag} home s3/bkt/forgotten`);

@@ -44,14 +44,14 @@ async function roundTripsOf(Bucket: string, Objects: ObjectIdentifier[]): Promis
 /** A process deletes up to 128 keys at once. */
 const objects = names(120).map((Key) => ({ Key }));
 
-it('deletes 120 objects in at most six round trips', async () => {
+it('DeleteObjects deletes 120 objects in at most six round trips', async () => {
   await fill('plain', names(120));
   expect(await roundTripsOf('plain', objects)).toBeLessThanOrEqual(6);
   expect(await keys(node(1), 'plain')).toEqual([]);
 });
 
 it(
-  'writes 120 delete markers, and deletes 120 versions, in at most six round trips each',
+  'DeleteObjects writes 120 delete markers, and deletes 120 versions, in at most six round trips each',
   { tags: ['soak'] },
   async () => {
     const Bucket = 'versioned';
@@ -66,7 +66,7 @@ it(
 );
 
 it(
-  'completes overlapping large requests with repeated keys, while a writer holds one key',
+  'DeleteObjects completes overlapping large requests with repeated keys, while a writer holds one key',
   { tags: ['soak'] },
   async () => {
     await fill('overlap', names(40));

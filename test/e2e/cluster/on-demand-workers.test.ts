@@ -48,7 +48,7 @@ async function writeAndRead(s3: S3Client, Key: string, size: number): Promise<vo
   expect(Buffer.compare(await got.Body!.transformToByteArray(), Body)).toBe(0);
 }
 
-it('starts workers under load and retires them afterwards without failing a request', async () => {
+it('a node starts workers under load and retires them afterwards without failing a request', async () => {
   using folder = temporaryFolder('on-demand');
   const marker = join(folder.toString(), 'under-load');
   // Every write needs both nodes, so cutting any connection between them would fail it.

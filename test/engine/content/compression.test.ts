@@ -101,7 +101,7 @@ describe.each(ENCRYPTIONS)('a compressed object, encrypted by %o,', (encryption)
   });
 });
 
-it('stores incompressible data uncompressed, and text in less than half its size', async () => {
+it('compression stores incompressible data uncompressed, and text in less than half its size', async () => {
   const noise = randomBytes(MIB);
   const content = await NewContent.ofObject({ isCompressed: true }, NAME, undefined);
   expect((await store(content, noise)).stored.length).toBe(noise.length + 10 + 4 * 8);

@@ -133,7 +133,7 @@ it('content is stored unchanged if no encryption is requested', async () => {
   expect(content.metaSys.size).toBe(0);
 });
 
-it('refuses a write before it starts if the requested KMS key is missing', async () => {
+it('the content layer refuses a write before it starts if the requested KMS key is missing', async () => {
   for (const [encryption, key, code] of [
     [{ kind: 'SSE-S3' }, undefined, 'kms-key-missing'],
     [{ kind: 'SSE-KMS' }, undefined, 'kms-key-missing'],
@@ -168,7 +168,7 @@ it.each<ContentEncoding>([sealed, { isCompressed: true }, { ...sealed, isCompres
 );
 
 it.each<ContentEncoding>([{ isCompressed: true }, { ...sealed, isCompressed: true }])(
-  'reads an object that MinIO restored from a tier, whose part has the stored size as its actual size: %o',
+  'the content layer reads an object that MinIO restored from a tier, whose part has the stored size as its actual size: %o',
   async (keeping) => {
     const bytes = Buffer.alloc(300_000, 'compressible ');
     const created = await NewContent.ofObject(keeping, NAME, kms);

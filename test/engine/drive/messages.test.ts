@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { BatchBuffer, bytesAt } from '../../../src/engine/drive/messages.js';
 
-it('keeps the byte strings of each batch apart, whatever their sizes and number', () => {
+it('the encoding of drive messages keeps the byte strings of each batch apart, whatever their sizes and number', () => {
   const batch = new BatchBuffer();
   const many = Array.from({ length: 40 }, (_, index) => (index % 9 === 4 ? 70_000 : 10_000));
   for (const sizes of [[], [0], [20_000, 0, 5], many, [3]]) {

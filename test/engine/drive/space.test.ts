@@ -169,7 +169,7 @@ describe('a sweep', () => {
   });
 });
 
-it('removes and moves nothing once another drive is mounted at its path', async () => {
+it('a sweep removes and moves nothing once another drive is mounted at its path', async () => {
   const formatAs = (id: string): void =>
     writeFileSync(
       at('.minio.sys/format.json'),

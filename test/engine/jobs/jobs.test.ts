@@ -64,7 +64,7 @@ async function ended({ jobs }: Store, id: string): Promise<JobStatus> {
   return jobs.status(id);
 }
 
-it('does not count the checkpoints of a task that hangs as progress', async () => {
+it('the job runner does not count the checkpoints of a task that hangs as progress', async () => {
   const { seen, node } = await setUp();
   seen.blockAt = 'key-03';
   const { jobs } = node();
@@ -76,7 +76,7 @@ it('does not count the checkpoints of a task that hangs as progress', async () =
   await expect.poll(idleMs, { timeout: 60_000 }).toBeGreaterThan(0);
 });
 
-it('runs each task on one node, and reports the job on every node', async () => {
+it('the job runner runs each task on one node, and reports the job on every node', async () => {
   const { seen, node } = await setUp();
   const [first, second] = [node(), node()];
   const { id } = await first.jobs.start(REQUEST);
@@ -87,7 +87,7 @@ it('runs each task on one node, and reports the job on every node', async () => 
   await expect(first.jobs.cancel('other')).rejects.toMatchObject({ code: 'job-not-found' });
 });
 
-it('continues at the checkpoint after a cancellation and after a restart', async () => {
+it('the job runner continues at the checkpoint after a cancellation and after a restart', async () => {
   const { seen, node } = await setUp();
   const first = node();
   seen.blockAt = 'key-03';
@@ -127,7 +127,7 @@ function mortal(locker: Locker): Locker & { readonly die: () => void } {
   };
 }
 
-it("continues the task of a dead node at its checkpoint, on a node that has none of the set's drives", async () => {
+it("the job runner continues the task of a dead node at its checkpoint, on a node that has none of the set's drives", async () => {
   const { scope, seen, node } = await setUp();
   const { id: deploymentId, pools } = scope.context.deployment;
   const remote = pools[0]!.sets[0]!.drives.map((drive) =>
@@ -146,7 +146,7 @@ it("continues the task of a dead node at its checkpoint, on a node that has none
   expect(seen).toMatchObject({ visited: [...KEYS, 'key-06'].sort(), finished: ['completed'] });
 });
 
-it('fails a job that skipped an item, and retries the item when it is resumed', async () => {
+it('the job runner fails a job that skipped an item, and retries the item when it is resumed', async () => {
   const { seen, node } = await setUp();
   const store = node();
   seen.failAt = 'key-05';
@@ -162,7 +162,7 @@ it('fails a job that skipped an item, and retries the item when it is resumed', 
   expect(await ended(store, id)).toMatchObject({ state: 'completed', failed: { objects: 0 }, failures: [] });
 });
 
-it('waits after a quorum error, and fails after any other error', async () => {
+it('the job runner waits after a quorum error, and fails after any other error', async () => {
   const { seen, node } = await setUp();
   const store = node();
   seen.failAt = 'key-05';

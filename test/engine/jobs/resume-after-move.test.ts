@@ -63,7 +63,7 @@ it('a resync walks all current sets again, because keys may have moved behind it
   expect([...visited].sort()).toEqual([...KEYS, 'moved']);
 });
 
-it('refuses to continue at checkpoints if a resize has changed the number of sets', async () => {
+it('a job refuses to continue at checkpoints if a resize has changed the number of sets', async () => {
   await using pools = new TwoPools([1, 1]);
   const { id, open } = await canceled(pools, {});
   const [old, other] = pools.deployment.pools;

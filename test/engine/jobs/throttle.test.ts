@@ -58,11 +58,11 @@ it.each([[[40]], [[30, 40, 70, 110]], [[900, 40]]])(
   },
 );
 
-it('does not pause on an idle server', async () => {
+it('the throttle does not pause on an idle server', async () => {
   expect(await simulated(workingShare([200], false))).toBe(1);
 });
 
-it('limits a job, a drive rebuild and the scanner together to the largest of their shares', async () => {
+it('the throttle limits a job, a drive rebuild and the scanner together to the largest of their shares', async () => {
   const active = new Set<Throttle>();
   const { jobs, heal, scanner } = DEFAULT_SPEEDS;
   const shares = await simulated(
@@ -73,7 +73,7 @@ it('limits a job, a drive rebuild and the scanner together to the largest of the
   expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
 });
 
-it("counts the work after an item's last call of pace, such as the verification of a large copy", async () => {
+it("the throttle counts the work after an item's last call of pace, such as the verification of a large copy", async () => {
   const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
   const timing = { clock, schedule: scheduleByTimers };
   const throttle = new Throttle({ ...timing, isBusy: () => true, speed: () => DEFAULT_SPEEDS.jobs });

@@ -60,7 +60,7 @@ describe('update', () => {
   });
 });
 
-it('refuses a lock token that is used after its lock was released', async () => {
+it('the store refuses a lock token that is used after its lock was released', async () => {
   const { documents } = open();
   await documents.write(PATH, COUNTER.encode(1), SETUP);
   const released = await new LocalLocker().acquire(['name'], 'write', { timeoutMs: 1000 });
@@ -70,7 +70,7 @@ it('refuses a lock token that is used after its lock was released', async () => 
   expect(await documents.load(PATH, COUNTER)).toBe(1);
 });
 
-it('checks the lock once for simultaneous changes of drives, and again for later ones', async () => {
+it('the store checks the lock once for simultaneous changes of drives, and again for later ones', async () => {
   const { drives } = open();
   const check = vi.fn<() => void>();
   const lock = heldLock({ check });

@@ -202,7 +202,7 @@ describe.each([
   });
 });
 
-it('keeps the data directory that each record names when metadata changes', async () => {
+it('the store keeps the data directory that each record names when metadata changes', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(420_000);
   const files = await put(testSet, 'key', bytes);
@@ -218,7 +218,7 @@ it('keeps the data directory that each record names when metadata changes', asyn
   expect(await heal(testSet, 'key', 'parity')).toBe('ok');
 });
 
-it('heals shards that are all corrupt, each in another stripe', async () => {
+it('the store heals shards that are all corrupt, each in another stripe', async () => {
   await using testSet = await TestSet.begin(4);
   const files = await put(testSet, 'key', content(4 * 1024 * 1024));
   rewrite(testSet, 'key', SLOTS, ({ version }, folder, slot) => {
@@ -232,7 +232,7 @@ it('heals shards that are all corrupt, each in another stripe', async () => {
   expect(files.changed()).toEqual([]);
 });
 
-it('does not treat a version as dangling if a drive still has its data under the metadata from before a copy onto itself', async () => {
+it('the store does not treat a version as dangling if a drive still has its data under the metadata from before a copy onto itself', async () => {
   await using testSet = await TestSet.begin(4);
   const files = await put(testSet, 'key', content(1000));
   rewrite(testSet, 'key', [0], ({ version }) => ({ version: { ...version, modTimeNs: version.modTimeNs + 1n } }));

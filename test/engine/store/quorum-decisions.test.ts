@@ -98,11 +98,11 @@ it.each<[string, DriveVersions[], string]>([
     ),
     '1 on 0123',
   ],
-])('decides whether a key exists if %s', (_, responses, expected) => {
+])('the quorum decision decides whether a key exists if %s', (_, responses, expected) => {
   expect(decided(responses)).toBe(expected);
 });
 
-it('takes the greater ID of two versions with the same time', () => {
+it('the quorum decision takes the greater ID of two versions with the same time', () => {
   const twin = objectEntry(2, { modTimeNs: 1n });
   for (const held of [
     [old, twin],
@@ -111,7 +111,7 @@ it('takes the greater ID of two versions with the same time', () => {
     expect(decideVersion(drives(held, 4), undefined)).toMatchObject({ agreed: { version: { versionId: uuid(2) } } });
 });
 
-it('keeps a free version that any drive has, unless a drive still uses its data', () => {
+it('the quorum decision keeps a free version that any drive has, unless a drive still uses its data', () => {
   const free = freeEntry(3);
   const decide = (...responses: DriveVersions[]): unknown => decideFreeVersion(responses, uuid(3))?.slots;
   expect(decide('unknown', [free, old], [freeEntry(4)], [markerEntry(3)])).toEqual([1]);
@@ -127,13 +127,16 @@ it.each<[DriveVersions[], boolean, boolean]>([
   [drives([young], 1, 'unknown', 3), false, false],
   [drives([objectEntry(2, WIDE)], 4, 'absent', 4), true, true],
   [drives([objectEntry(2, WIDE), objectEntry(1, WIDE)], 4, [objectEntry(1, WIDE)], 4), true, true],
-])('finds a newer version than the decided one, and whether listings show it (%#)', (responses, hasNewer, isListed) => {
-  const decision = decideVersion(responses, undefined);
-  expect(hasNewerVersion(responses, undefined, decision)).toBe(hasNewer);
-  expect(skipsListedVersion(responses, undefined, decision)).toBe(isListed);
-});
+])(
+  'the quorum decision finds a newer version than the decided one, and whether listings show it (%#)',
+  (responses, hasNewer, isListed) => {
+    const decision = decideVersion(responses, undefined);
+    expect(hasNewerVersion(responses, undefined, decision)).toBe(hasNewer);
+    expect(skipsListedVersion(responses, undefined, decision)).toBe(isListed);
+  },
+);
 
-it('reports that drives are split between versions only if a write quorum of them responds and disagrees', () => {
+it('the quorum decision reports that drives are split between versions only if a write quorum of them responds and disagrees', () => {
   const split = (...responses: DriveVersions[]): unknown => splitOf(responses, undefined);
   expect(split([old], [old], [old], 'unknown')).toBeUndefined();
   expect(split([old], [young], 'unknown', 'unknown')).toBeUndefined();
@@ -143,17 +146,17 @@ it('reports that drives are split between versions only if a write quorum of the
   expect(new Set([...splits, undefined]).size).toBe(5);
 });
 
-it('lists every version on any drive for salvage, the most complete copy first', () => {
+it('the quorum decision lists every version on any drive for salvage, the most complete copy first', () => {
   const responses = drives([young, tagged('a', { size: 11 })], 1, [tagged('b')], 2, 'unknown', 1);
   expect(heldVersions(responses).map(textOf)).toEqual(['2 on 0', '1 on 12', '1 on 0']);
 });
 
-it('accepts only a missing file or bucket as proof that a drive lacks an object', () => {
+it('the quorum decision accepts only a missing file or bucket as proof that a drive lacks an object', () => {
   const codes = ['file-not-found', 'volume-not-found', 'drive-unformatted'] as const;
   expect(codes.map((code) => versionsOfError(new StorageError(code, '')))).toEqual(['absent', 'absent', 'unknown']);
 });
 
-it('names what is missing, and a key that conflicts with the file of another object', () => {
+it('the quorum decision names what is missing, and a key that conflicts with the file of another object', () => {
   const errors = [undefined, 'null', uuid(1)].map((versionId) => notFoundError({ bucket: 'b', key: 'k', versionId }));
   expect(errors.map(({ code, message }) => `${code}: ${message.split(' ', 2)[1]}`)).toEqual([
     'object-not-found: object',
@@ -164,7 +167,7 @@ it('names what is missing, and a key that conflicts with the file of another obj
   expect(() => requireWriteQuorum(outcomes, 1, 'Writing', { bucket: 'b', key: 'k' })).toThrow('conflicts with a file');
 });
 
-it('lists neither free versions nor a deleted one that few drives have', () => {
+it('the quorum decision lists neither free versions nor a deleted one that few drives have', () => {
   const purged = objectEntry(2, PURGED);
   expect(mergeVersions(drives([freeEntry(3), old], 4))).toEqual([old]);
   expect(mergeVersions([[purged, old], [old], 'unknown', 'unknown'])).toEqual([old]);

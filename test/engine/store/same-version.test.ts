@@ -81,7 +81,7 @@ describe.each([
   });
 });
 
-it('is read and healed with low parity after drives with slot numbers were replaced', async () => {
+it('an object is read and healed with low parity after drives with slot numbers were replaced', async () => {
   const bytes = content(900_000);
   await using testSet = await TestSet.begin(4);
   // Their shards begin at different drives.

@@ -9,7 +9,7 @@ import { scaled } from '../../support/soak.js';
 const READ = { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::ada-files/*' };
 
 it(
-  'reports full access or no access to a bucket only if every real request is allowed or denied accordingly',
+  'the server reports full access or no access to a bucket only if every real request is allowed or denied accordingly',
   { timeout: 600_000 },
   async () => {
     const server = await AccessServer.start();

@@ -125,7 +125,7 @@ it('exports and imports settings that only mts supports', async () => {
   expect({ ...(await filesOf('app')), ...(await filesOf('logs')) }).toEqual(there);
 });
 
-it('reports each refused file with its reason', async () => {
+it('an import of bucket settings reports each refused file with its reason', async () => {
   await s3.createBucket('known');
   const files = {
     'top.txt': '',
@@ -152,7 +152,7 @@ it('reports each refused file with its reason', async () => {
   });
 });
 
-it('neither creates nor changes a bucket that has a refused file, and imports the others', async () => {
+it('an import of bucket settings neither creates nor changes a bucket that has a refused file, and imports the others', async () => {
   const valid = { 'lifecycle.xml': ofMinio['lifecycle.xml'], 'tagging.xml': ofMinio['tagging.xml'] };
   await s3.createBucket('misspelt-quota');
   const files = {
@@ -172,7 +172,7 @@ it('neither creates nor changes a bucket that has a refused file, and imports th
   expect(await filesOf('valid')).toHaveProperty(['valid/lifecycle.xml']);
 });
 
-it('can be limited to one bucket', async () => {
+it('an import of bucket settings can be limited to one bucket', async () => {
   const files = { ...inFolder('one', ofMinio), ...inFolder('two', ofMinio) };
   // mc sends the whole archive even when it imports one bucket.
   const answer = await s3.request({
@@ -188,7 +188,7 @@ it('can be limited to one bucket', async () => {
   await expect(admin.exportBuckets('two')).rejects.toMatchObject({ code: 'NoSuchBucket' });
 });
 
-it('refuses a body that is not an archive, with the reason', async () => {
+it('an import of bucket settings refuses a body that is not an archive, with the reason', async () => {
   const damaged = archiveOf(inFolder('hurt', ofMinio));
   damaged[60]! ^= 1;
   const sent = s3.request({

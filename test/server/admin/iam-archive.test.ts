@@ -32,7 +32,7 @@ async function withKey(): Promise<{ server: AccessServer; importFiles: (files: o
 
 const key = (changes: object): object => ({ svcaccts: { nightly: { parent: 'shop', ...NIGHTLY, ...changes } } });
 
-it('refuses an invalid archive with the path of the problem, and changes nothing', async () => {
+it('an IAM import refuses an invalid archive with the path of the problem, and changes nothing', async () => {
   const { server, importFiles } = await withKey();
   const newUser = { users: { newcomer: { secretKey: 'newcomer-secret', status: 'enabled' } } };
   for (const [files, message] of [

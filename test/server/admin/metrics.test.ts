@@ -84,7 +84,7 @@ it('no endpoint declares a metric twice', () => {
     expect(names.filter((name, index) => names.indexOf(name) !== index)).toEqual([]);
 });
 
-it('reports requests with the label values of MinIO', async () => {
+it('the metrics endpoint reports requests with the label values of MinIO', async () => {
   await s3.put('photos', 'a/b', Buffer.from('hello'), { headers: { 'x-amz-server-side-encryption': 'AES256' } });
   await expect.poll(() => values(NODE, 'minio_s3_requests_total', { api: 'putobject' }), POLL).toEqual([1]);
   expect(
@@ -99,7 +99,7 @@ it('reports requests with the label values of MinIO', async () => {
   expect(await values(RESOURCE, 'minio_node_mem_total_max')).toHaveLength(1);
 });
 
-it('reports usage and quotas of the buckets that exist', async () => {
+it('the metrics endpoint reports usage and quotas of the buckets that exist', async () => {
   expect(await values(BUCKET, 'minio_bucket_quota_total_bytes')).toEqual([]);
   await adminCall('PUT', 'set-bucket-quota', { bucket: 'photos' }, '{"size":500000,"quotatype":"hard"}');
   expect(await values(BUCKET, 'minio_bucket_quota_total_bytes', { bucket: 'photos' })).toEqual([500_000]);
@@ -114,7 +114,7 @@ it('the counters of the scanner keep growing across cycles', async () => {
     await expect.poll(async () => (await values(V3, `minio_scanner_${name}`))[0], POLL).toBeGreaterThan(1);
 });
 
-it('counts the requests in flight of a bucket, and those that wait for a frozen service', async () => {
+it('the metrics endpoint counts the requests in flight of a bucket, and those that wait for a frozen service', async () => {
   const upload = request(`${server.url}/photos/slow`, { method: 'PUT', headers: { 'content-length': 2 } });
   upload.on('response', (response) => response.resume()).write('a');
   const inflight = (): Promise<number[]> =>

@@ -97,7 +97,7 @@ async function grantEverywhere({ here, there }: Cluster): Promise<void> {
 const remainsOfAlice = ({ documents }: Cluster): string[] =>
   [...documents.stored].flatMap(([path, text]) => (text.includes('alice') ? path : []));
 
-it("removes a user's credentials and memberships from all processes, without reading those of other users", async () => {
+it("a revocation removes a user's credentials and memberships from all processes, without reading those of other users", async () => {
   const cluster = await openCluster();
   const { documents, here } = cluster;
   for (let n = 0; n < 50; n++)
@@ -118,7 +118,7 @@ it.each<[string, (cluster: Cluster) => void, boolean]>([
     ({ there }) => there.writes.add(Array<string>(5000).fill('sts/x/identity.json')),
     true,
   ],
-])('removes all credentials of a deleted user even if another node %s', async (_, disturb, reloads) => {
+])('a revocation removes all credentials of a deleted user even if another node %s', async (_, disturb, reloads) => {
   const cluster = await openCluster();
   await grantEverywhere(cluster);
   disturb(cluster);
@@ -127,7 +127,7 @@ it.each<[string, (cluster: Cluster) => void, boolean]>([
   expect(cluster.here.reloadAll.mock.calls.length > 0).toBe(reloads);
 });
 
-it('removes a user whose creation this node has missed', async () => {
+it('a revocation removes a user whose creation this node has missed', async () => {
   const cluster = await openCluster();
   await cluster.here.removeAlice();
   await cluster.there.changes.latest();

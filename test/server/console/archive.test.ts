@@ -66,7 +66,7 @@ async function downloadAfter(refusals: number): Promise<string> {
   return (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)).text();
 }
 
-it('requests an object again after a 503', async () => {
+it('a zip download requests an object again after a 503', async () => {
   const zip = await downloadAfter(1);
   expect(zip).toContain('content');
   expect(zip).not.toContain('NOT-INCLUDED');

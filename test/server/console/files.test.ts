@@ -150,7 +150,7 @@ it('a long folder is fetched on scroll, and only the visible rows are drawn', as
 });
 
 it(
-  'shows the contents of a folder whose listing arrives just as the listing request is canceled',
+  'the console shows the contents of a folder whose listing arrives just as the listing request is canceled',
   { tags: ['soak'] },
   async () => {
     const page = await openConsole(browser, server.url);

@@ -35,7 +35,7 @@ afterAll(async () => {
   root[Symbol.dispose]();
 });
 
-it('shows a not-found page for an unknown view', async () => {
+it('the console shows a not-found page for an unknown view', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, KEYS);
   for (const address of ['nowhere', 'cluster/nowhere', 'access/nowhere', 'live/nowhere', '100%']) {
@@ -47,7 +47,7 @@ it('shows a not-found page for an unknown view', async () => {
   await page.context().close();
 });
 
-it('shows what uses the disk space, and how many drives were counted', async () => {
+it('the console shows what uses the disk space, and how many drives were counted', async () => {
   const page = await openConsole(browser, server.url);
   await logIn(page, KEYS);
   await page.goto(`${server.url}${ROOT}cluster/space`);

@@ -365,7 +365,7 @@ describe('state is shown truthfully', () => {
   });
 });
 
-it('deletes all versions of an object or folder, but not other keys that start with the same characters', async () => {
+it('the console deletes all versions of an object or folder, but not other keys that start with the same characters', async () => {
   await put('s3/purged');
   await setVersioning('purged', 'Enabled');
   for (const key of ['a', 'a', 'ab', 'dir/x', 'dir/x', 'dir/y', 'dir2']) await put(`s3/purged/${key}`, 'data');
@@ -400,7 +400,7 @@ it('says that a new bucket lacks versioning, and enables it on the next attempt'
   expect(await get('s3/partial?versioning')).toContain('Enabled');
 });
 
-it('reports an action that fails after its dialog was closed', async () => {
+it('the console reports an action that fails after its dialog was closed', async () => {
   await put('admin/add-user?accessKey=leaver', { secretKey: 'first-secret' });
   await open('access/users');
   await click('Delete leaver');

@@ -69,14 +69,14 @@ it.each(Object.entries(FAILURES))(
   },
 );
 
-it('does not wait for an event that hangs right after an outage', async () => {
+it('event delivery does not wait for an event that hangs right after an outage', async () => {
   const { seen, add } = await start((record) => (record === 'bad:1' ? FAILURES.outage : undefined));
   await add(['bad:1'], 100);
   await add(['hangs:1', ...records(20, 'good')], 10_000);
   expect(seen.delivered).toHaveLength(20);
 });
 
-it('gives up on an event whose error could also mean an outage only while the target accepts other events', async () => {
+it('event delivery gives up on an event whose error could also mean an outage only while the target accepts other events', async () => {
   const { delivery, seen, add } = await start((record) => (record === 'a:1' ? FAILURES.ambiguous : undefined));
   await add(['a:1', 'a:2', 'b:1'], MINUTE);
   expect(delivery.state).toMatchObject({ waiting: 2, deadLetters: 0 });
@@ -85,7 +85,7 @@ it('gives up on an event whose error could also mean an outage only while the ta
   expect(seen.delivered.at(-1)).toBe('a:2');
 });
 
-it('drops the oldest dead letters at the limit, and replays only what fits in the queue', async () => {
+it('event delivery drops the oldest dead letters at the limit, and replays only what fits in the queue', async () => {
   let failure = FAILURES.rejected as Error;
   const { delivery, add } = await start(() => failure, 3);
   for (const record of records(5, 'k')) await add([record], 10_000);
@@ -99,7 +99,7 @@ it('drops the oldest dead letters at the limit, and replays only what fits in th
   expect(delivery.state).toMatchObject({ waiting: 3, deadLetters: 1, refused: 2 });
 });
 
-it('keeps a rejected event in the queue while the dead-letter store cannot be written', async () => {
+it('event delivery keeps a rejected event in the queue while the dead-letter store cannot be written', async () => {
   const { delivery, add } = await start(() => FAILURES.rejected);
   const write = vi.spyOn(delivery.deadLetters, 'add').mockRejectedValue(new Error('ENOSPC'));
   await add(['a:1'], MINUTE);

@@ -16,7 +16,7 @@ async function allOf(queue: EventQueue<QueueRecord>): Promise<(string | undefine
   return records;
 }
 
-it('keeps all events and their order over restarts, though the clock was set back meanwhile', async () => {
+it('an event queue keeps all events and their order over restarts, though the clock was set back meanwhile', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const reported = ['put', 'changed', 'deleted', 'put again'];
@@ -25,7 +25,7 @@ it('keeps all events and their order over restarts, though the clock was set bac
   expect(await allOf(await open(path))).toEqual(reported);
 });
 
-it('continues a queue that MinIO left', async () => {
+it('an event queue continues a queue that MinIO left', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const left = join(path, 'b3ea4ddf-5be9-4a1a-b52d-6cd1d1d3a5d9.event');
@@ -36,7 +36,7 @@ it('continues a queue that MinIO left', async () => {
   expect(await allOf(await open(path))).toEqual(['put', 'deleted']);
 });
 
-it('writes a deferred event to disk only if it is still undelivered after 200 ms', async () => {
+it('an event queue writes a deferred event to disk only if it is still undelivered after 200 ms', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const queue = await open(path);
@@ -52,7 +52,7 @@ it('writes a deferred event to disk only if it is still undelivered after 200 ms
   expect(await allOf(await open(path))).toEqual(['late']);
 });
 
-it('counts deferred events against its limit, also after a restart', async () => {
+it('an event queue counts deferred events against its limit, also after a restart', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const queue = await open(path);
@@ -62,7 +62,7 @@ it('counts deferred events against its limit, also after a restart', async () =>
   expect(await (await open(path)).add(event('a'), 2, true)).toBe(false);
 });
 
-it('creates nothing in the mount point of a drive that is not mounted', async () => {
+it('an event queue creates nothing in the mount point of a drive that is not mounted', async () => {
   using folder = temporaryFolder('queue');
   const onFailure = vi.fn();
   const queue = await EventQueue.open(join(String(folder), '.minio.sys/mts/events/target'), 100, event, onFailure);

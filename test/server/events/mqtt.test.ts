@@ -26,7 +26,7 @@ it('reports invalid MQTT target settings', async () => {
     );
 });
 
-it('reports a missing permission to publish', async () => {
+it('an MQTT target reports a missing permission to publish', async () => {
   const eve = { username: 'eve', password: 'eve-secret', qos: '0' };
   const targets = await openTargets('mqtt', { ...broker.settings, ...eve });
   await targets.publish(targets.names, change('a', 1));

@@ -25,7 +25,7 @@ describeNamespaceFormat(
 const tried = (settings: Record<string, string>, authorities: readonly string[] = []): Promise<void> =>
   testConnection('mysql', { ...server.settings, ...settings }, authorities);
 
-it('applies the TLS mode and variables in the DSN', async () => {
+it('a MySQL target applies the TLS mode and variables in the DSN', async () => {
   await tried({ dsn_string: `${server.address}?tls=true&parseTime=true&time_zone=%27%2B00%3A00%27` }, [one.cert]);
   await tried({ dsn_string: `${server.address}?tls=skip-verify&charset=utf8mb4` });
   await tried({ dsn_string: `${server.address}?tls=preferred` });

@@ -38,13 +38,16 @@ it('reports invalid NATS target settings', async () => {
     );
 });
 
-it.each(['on', 'off'])('reports a missing permission to publish, with JetStream %s', async (jetstream) => {
-  const targets = await opened({ ...eve, jetstream });
-  await targets.publish(targets.names, change('a', 1));
-  const hasReceived = expect.poll(() => targets.states().get('primary:nats')?.fault);
-  await hasReceived.toMatch(/Permissions Violation for Publish to "events": allow the user to publish/);
-  await targets.close();
-});
+it.each(['on', 'off'])(
+  'a NATS target reports a missing permission to publish, with JetStream %s',
+  async (jetstream) => {
+    const targets = await opened({ ...eve, jetstream });
+    await targets.publish(targets.names, change('a', 1));
+    const hasReceived = expect.poll(() => targets.states().get('primary:nats')?.fault);
+    await hasReceived.toMatch(/Permissions Violation for Publish to "events": allow the user to publish/);
+    await targets.close();
+  },
+);
 
 it('publishes to subscribers without JetStream', async () => {
   await server.query(async (connection) => {
@@ -58,7 +61,7 @@ it('publishes to subscribers without JetStream', async () => {
   });
 });
 
-it('verifies the TLS certificate', async () => {
+it('a NATS target verifies the TLS certificate', async () => {
   await using other = await NatsServer.start(true);
   const settings = { ...other.settings, jetstream: 'off', tls: 'on' };
   await expect(testConnection('nats', settings)).rejects.toThrow(/certificate is not trusted/);
@@ -67,7 +70,7 @@ it('verifies the TLS certificate', async () => {
   await testConnection('nats', { ...settings, tls_skip_verify: 'on' });
 });
 
-it('verifies the TLS certificate against an IP address', async () => {
+it('a NATS target verifies the TLS certificate against an IP address', async () => {
   const tryWith = async ({ cert, key }: typeof one): Promise<void> => {
     using folder = temporaryFolder('nats-tls');
     const file = join(folder.toString(), 'server.pem');
@@ -121,7 +124,7 @@ resolver_preload: { ${account.getPublicKey()}: "${accountJwt}" }`);
   await expect(tried('text')).rejects.toThrow(/is not a NATS credentials file/);
 });
 
-it('starts with the TLS handshake if `tls_handshake_first` is on', async () => {
+it('a NATS target starts with the TLS handshake if `tls_handshake_first` is on', async () => {
   // The server has this option only since 2.10.4, so a TLS proxy stands in front of it.
   const proxy = createServer({ cert: one.cert, key: one.key }, (client) => {
     const upstream = connect(server.port, '127.0.0.1').on('error', () => client.destroy());

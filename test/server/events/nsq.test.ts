@@ -32,7 +32,7 @@ async function tryUpgrade({ cert, key }: typeof one): Promise<void> {
   await testConnection('nsq', { nsqd_address: `127.0.0.1:${port}`, topic: 'events', tls: 'on' }, [cert]);
 }
 
-it('verifies the TLS certificate against an IP address', async () => {
+it('an NSQ target verifies the TLS certificate against an IP address', async () => {
   await tryUpgrade(ipOnly);
   await expect(tryUpgrade(nameOnly)).rejects.toThrow(/certificate is for another host/);
 });

@@ -20,14 +20,14 @@ describeNamespaceFormat(
 const tried = (change: Record<string, string>): Promise<void> =>
   testConnection('postgres', { ...server.settings, ...change });
 
-it('uses the tables that MinIO created', async () => {
+it('a PostgreSQL target uses the tables that MinIO created', async () => {
   await server.query('CREATE TABLE minio_objects (key VARCHAR PRIMARY KEY, value JSONB)');
   await server.query('CREATE TABLE minio_events (event_time TIMESTAMP WITH TIME ZONE NOT NULL, event_data JSONB)');
   await tried({ format: 'namespace', table: 'MinIO_Objects' });
   await tried({ table: 'minio_events' });
 });
 
-it('accepts a connection URL, and applies its TLS mode', async () => {
+it('a PostgreSQL target accepts a connection URL, and applies its TLS mode', async () => {
   const { connection, folder } = server;
   await tried({ connection_string: server.url });
   const wanted = `${connection} sslmode=verify-full sslrootcert=${folder}/public.crt search_path='public'`;

@@ -39,7 +39,7 @@ it.each([
   [{ user: 'app:secret@', token: 'abc' }, 'Bearer abc'],
   [{ token: 'Splunk abc' }, 'Splunk abc'],
   [{ token: 'abc', isTokenVerbatim: true }, 'abc'],
-])('sends nothing but the event, authenticated by %j', async (options, authorization) => {
+])('a webhook target sends nothing but the event, authenticated by %j', async (options, authorization) => {
   const { requests, send } = await connect(() => undefined, options);
   await send();
   expect(requests).toEqual([`POST /in ${authorization} {}`]);
@@ -62,7 +62,7 @@ it.each([301, 302, 307, 308])('posts the event again after a %i redirect', async
   expect(requests).toEqual(['POST /in Bearer abc {}', 'POST /in/ Bearer abc {}']);
 });
 
-it.each([302, 303])('accepts a %i redirect to a result page', async (status) => {
+it.each([302, 303])('a webhook target accepts a %i redirect to a result page', async (status) => {
   const { requests, send } = await connect(({ url, method }, response) =>
     url === '/in'
       ? response.writeHead(status, { location: '/done' })
@@ -72,7 +72,7 @@ it.each([302, 303])('accepts a %i redirect to a result page', async (status) => 
   expect(requests.at(-1)).toBe('GET /done');
 });
 
-it('does not send credentials to another host', async () => {
+it('a webhook target does not send credentials to another host', async () => {
   const { requests, send } = await connect(
     ({ url, socket }, response) =>
       url === '/in' && response.writeHead(307, { location: `http://localhost:${socket.localPort}/other` }),
@@ -82,7 +82,7 @@ it('does not send credentials to another host', async () => {
   expect(requests).toEqual(['POST /in Bearer abc {}', 'POST /other {}']);
 });
 
-it('reports a redirect loop', async () => {
+it('a webhook target reports a redirect loop', async () => {
   const { send } = await connect((_, response) => response.writeHead(307, { location: '/in' }));
   await expect(send()).rejects.toThrow(/redirects more than 10 times/);
 });
@@ -90,10 +90,13 @@ it('reports a redirect loop', async () => {
 it.each<[string, Handler]>([
   ['a redirect loop', (_, response) => response.writeHead(307, { location: '/in' })],
   ['a response that is not HTTP', ({ socket }) => socket.end('oops\r\n\r\n')],
-])('treats %s as a failure that may be caused by the event, not only by an outage', async (_, handle) => {
-  const { send } = await connect(handle);
-  await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
-});
+])(
+  'a webhook target treats %s as a failure that may be caused by the event, not only by an outage',
+  async (_, handle) => {
+    const { send } = await connect(handle);
+    await expect(send()).rejects.toMatchObject({ name: 'RejectedError', isAmbiguous: true });
+  },
+);
 
 it('classifies the failures of a webhook', async () => {
   let status = 0;
@@ -119,7 +122,7 @@ it.each([
   [503, { 'Retry-After': '1' }, true],
   [503, {}, false],
 ])(
-  'decides whether status %d with the headers %j means that the webhook is overloaded: %s',
+  'a webhook target decides whether status %d with the headers %j means that the webhook is overloaded: %s',
   async (status, headers, expected) => {
     const { send } = await connect((_, response) => response.writeHead(status, headers));
     expect(await send().catch(isOverload)).toBe(expected);

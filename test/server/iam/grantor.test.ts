@@ -41,22 +41,25 @@ it.each([
   ['a console session', { tokenRevokeType: 'console' }, true],
   ['an LDAP login', { ldapUser: 'ada' }, true],
   ['an OpenID login', { iss: 'https://id.example.org' }, true],
-])('decides whether %s may create an access key that outlives the creating credentials', (_, claims, mayOutlive) => {
-  const grantor = grantorWith({ claims });
-  expect(() => grantor.checkNewKey({ ...OWN, expires: { ms: END_MS } })).not.toThrow();
-  for (const key of [OWN, { ...OWN, expires: { ms: END_MS + 1000 } }]) {
-    if (mayOutlive) expect(() => grantor.checkNewKey(key)).not.toThrow();
-    else expect(() => grantor.checkNewKey(key)).toThrow('would outlive key');
-  }
-});
+])(
+  'the check of delegated permissions decides whether %s may create an access key that outlives the creating credentials',
+  (_, claims, mayOutlive) => {
+    const grantor = grantorWith({ claims });
+    expect(() => grantor.checkNewKey({ ...OWN, expires: { ms: END_MS } })).not.toThrow();
+    for (const key of [OWN, { ...OWN, expires: { ms: END_MS + 1000 } }]) {
+      if (mayOutlive) expect(() => grantor.checkNewKey(key)).not.toThrow();
+      else expect(() => grantor.checkNewKey(key)).toThrow('would outlive key');
+    }
+  },
+);
 
-it('keeps a key from extending its own expiry, unless it may attach policies', () => {
+it('the check of delegated permissions keeps a key from extending its own expiry, unless it may attach policies', () => {
   const change = { expires: { ms: undefined } };
   expect(() => grantorWith({}).checkKeyChange('key', change)).toThrow('would outlive');
   expect(() => grantorWith({}, true).checkKeyChange('key', change)).not.toThrow();
 });
 
-it('keeps a restricted key from creating a wider one, or from widening itself', () => {
+it('the check of delegated permissions keeps a restricted key from creating a wider one, or from widening itself', () => {
   const grantor = grantorWith({ session: parsePolicy(documentOf(allow('s3:*', 'shop/*'))) });
   const create = (policy?: object) => (): void => grantor.checkNewKey({ ...OWN, policy, expires: { ms: END_MS } });
   expect(create(documentOf(allow('s3:GetObject', 'shop/public/*')))).not.toThrow();
@@ -65,13 +68,13 @@ it('keeps a restricted key from creating a wider one, or from widening itself', 
   expect(() => grantor.checkKeyChange('key', { policy: null })).toThrow('could have permissions');
 });
 
-it('does not treat a policy with the aws:username variable as granting the same permissions to two different users', () => {
+it('the check of delegated permissions does not treat a policy with the aws:username variable as granting the same permissions to two different users', () => {
   const home = [[parsePolicy(documentOf(allow('s3:*', 'home/${aws:username}/*')))]];
   expect([true, false].map((isSameUser) => isWithin(home, home, { isSameUser, rules: 'aws' }))).toEqual([true, false]);
 });
 
 it(
-  'never treats a generated policy as a subset of another if it allows a request that the other denies',
+  'the check of delegated permissions never treats a generated policy as a subset of another if it allows a request that the other denies',
   () => {
     const isValid = (statement: object, bucket?: string): boolean => {
       try {

@@ -103,7 +103,7 @@ it.each([POLICY, ATTACHMENT, GROUP])(
 );
 
 it.each([POLICY, GROUP])(
-  'keeps denying the affected users if the missing document %s is still in use, so that MinIO cannot have deleted it',
+  'the server keeps denying the affected users if the missing document %s is still in use, so that MinIO cannot have deleted it',
   async (path) => {
     await using site = await deployment();
     site.scene.attributeToMinio(IDENTITIES + path, '.minio.sys');
@@ -113,7 +113,7 @@ it.each([POLICY, GROUP])(
   },
 );
 
-it('denies no user for a group that MinIO deleted while a drive was offline', async () => {
+it('the server denies no user for a group that MinIO deleted while a drive was offline', async () => {
   await using site = await deployment();
   site.scene.attributeToMinio(IDENTITIES + GROUP, '.minio.sys');
   site.erase(pathOf.attachedToGroup('staff'));
@@ -122,7 +122,7 @@ it('denies no user for a group that MinIO deleted while a drive was offline', as
 });
 
 it.each(['remains', 'record'])(
-  'denies no user because of the %s of a group that mts created and MinIO deleted',
+  'the server denies no user because of the %s of a group that mts created and MinIO deleted',
   async (left) => {
     await using site = await deployment();
     for (const path of [pathOf.attachedToGroup('staff'), GROUP])
@@ -133,7 +133,7 @@ it.each(['remains', 'record'])(
   },
 );
 
-it('denies all users if a group document is lost through damage, even if the group has no policy', async () => {
+it('the server denies all users if a group document is lost through damage, even if the group has no policy', async () => {
   await using site = await deployment();
   site.erase(pathOf.attachedToGroup('staff'));
   for (const drive of site.scene.testSet.paths.slice(1))
@@ -157,7 +157,7 @@ it.each(['before', 'after'])(
 );
 
 it.each(['before', 'after'])(
-  'denies no user because of an attached policy that another server deleted %s this server started',
+  'the server denies no user because of an attached policy that another server deleted %s this server started',
   async (when) => {
     await using site = await deployment();
     const early = await site.start();
@@ -168,14 +168,14 @@ it.each(['before', 'after'])(
   },
 );
 
-it('denies no user because of an attached policy that was deleted on purpose, for example by a peer site', async () => {
+it('the server denies no user because of an attached policy that was deleted on purpose, for example by a peer site', async () => {
   await using site = await deployment();
   const { lossOf, changes } = await site.start();
   await changes.make((draft) => draft.remove(POLICY));
   expect([lossOf('ann'), (await site.start()).lossOf('ann')]).toEqual([undefined, undefined]);
 });
 
-it('reads no record of an unrelated loss at a start with an offline drive, and finds one of release 0.5', async () => {
+it('the server reads no record of an unrelated loss at a start with an offline drive, and finds one of release 0.5', async () => {
   await using site = await deployment();
   const { context, faulty } = site.scene.testSet;
   await site.lose(ATTACHMENT);

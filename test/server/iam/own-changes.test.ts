@@ -29,13 +29,13 @@ async function detach(response: () => Promise<void>) {
   return { identities, policies, outcome };
 }
 
-it('applies its own revocation that was committed but reported as failed', async () => {
+it('a process applies its own revocation that was committed but reported as failed', async () => {
   const { policies, outcome } = await detach(() => Promise.reject(new StorageError('write-quorum', 'timed out')));
   expect(await outcome).toMatchObject({ code: 'write-quorum' });
   expect(policies()).toEqual([]);
 });
 
-it('applies its own revocation at the check after a suspension, before the drives have responded', async () => {
+it('a process applies its own revocation at the check after a suspension, before the drives have responded', async () => {
   const { identities, policies } = await detach(() => new Promise(() => {}));
   await identities.reload([]);
   expect(policies()).toEqual([]);

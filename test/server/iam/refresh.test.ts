@@ -32,7 +32,7 @@ it('loads a change that an earlier, failed refresh had already listed', async ()
   expect(await identities.refresh()).toEqual([]);
 });
 
-it('does not finish a refresh before a change that another refresh is still reading is loaded', async () => {
+it('the IAM cache does not finish a refresh before a change that another refresh is still reading is loaded', async () => {
   documents.stored.set(ALICE, JSON.stringify(alice('on')));
   const read = documents.read.bind(documents);
   let second: Promise<boolean> | undefined;
@@ -50,7 +50,7 @@ it.each<[string, () => Promise<unknown>]>([
   ['an announcement', () => identities.learn([ALICE])],
   ['a lookup', () => identities.look('alice')],
   ['its own write', () => identities.keep(ALICE, alice('on'))],
-])('detects the deletion of an account that it loaded through %s', async (_, load) => {
+])('the IAM cache detects the deletion of an account that it loaded through %s', async (_, load) => {
   documents.stored.set(ALICE, JSON.stringify(alice('on')));
   await load();
   expect(identities.lacks('alice')).toBe(false);
@@ -60,7 +60,7 @@ it.each<[string, () => Promise<unknown>]>([
   expect(await identities.refresh()).toEqual([]);
 });
 
-it('retries an announced deletion until it can be read', async () => {
+it('the IAM cache retries an announced deletion until it can be read', async () => {
   const path = 'policydb/users/alice.json';
   documents.stored.set(path, JSON.stringify({ version: 1, policy: 'readwrite' }));
   await identities.refresh();
@@ -89,7 +89,7 @@ it("an access key that is loaded on demand becomes visible only together with it
   expect([...new Set(seen), isIncomplete()]).toEqual([false, false]);
 });
 
-it('does not track access keys that were looked up and do not exist', async () => {
+it('the IAM cache does not track access keys that were looked up and do not exist', async () => {
   expect(await identities.look('mistyped')).toBe(false);
   expect(await identities.refresh()).toEqual([]);
 });

@@ -8,7 +8,7 @@ const ALLOW = { Effect: 'Allow', Action: 's3:*', Resource: 'arn:aws:s3:::*' };
 const denial = (key: string): object =>
   policyOf({ Effect: 'Deny', Action: 's3:*', Resource: `arn:aws:s3:::files/${key}` });
 
-it('denies the users of a policy that it cannot decrypt, until it has the key or the policy is replaced', async () => {
+it('a server denies the users of a policy that it cannot decrypt, until it has the key or the policy is replaced', async () => {
   const server = await AccessServer.start();
   await server.status(ROOT, 'PUT', '/files');
   await server.status(ROOT, 'PUT', '/files/secret', { body: 'secret' });

@@ -95,7 +95,7 @@ it("quarantines a rejoining site's null version if the other sites have one with
   for (const site of [a, b]) expect(await contentsOf(site, 'differs'), site.name).toEqual(['of a', 'of b']);
 });
 
-it("restores a quarantined null version without replacing the other sites' null version that has not been replicated yet", async () => {
+it("site replication restores a quarantined null version without replacing the other sites' null version that has not been replicated yet", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   for (const site of [a, b]) {
@@ -110,7 +110,7 @@ it("restores a quarantined null version without replacing the other sites' null 
   for (const site of [a, b]) expect(await contentsOf(site, 'key'), site.name).toEqual(['of a', 'of b']);
 });
 
-it('gives a rejoining site the identities of the other sites, whatever it changed while it was removed', async () => {
+it('site replication gives a rejoining site the identities of the other sites, whatever it changed while it was removed', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const denial = { Effect: 'Deny', Action: 's3:*', Resource: 'arn:aws:s3:::*' };
@@ -143,7 +143,7 @@ it('gives a rejoining site the identities of the other sites, whatever it change
   }
 });
 
-it('shows the object locks that a rejoining site adds, and drops the lifecycle rule that emptied that site', async () => {
+it('site replication shows the object locks that a rejoining site adds, and drops the lifecycle rule that emptied that site', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.makeBucket('vault', true);
@@ -171,7 +171,7 @@ it('if a new site has a user with the name of an existing user, replaces that us
   await expect(a.join([b], true)).rejects.toThrow('The members have another user anna');
 });
 
-it('refuses a site that was restored from a backup older than its last join, even if the refusing site was offline during that join', async () => {
+it('site replication refuses a site that was restored from a backup older than its last join, even if the refusing site was offline during that join', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');
@@ -198,7 +198,7 @@ it('refuses a site that was restored from a backup older than its last join, eve
   for (const site of [a, c, d]) expect(await site.keys('docs')).toEqual(['deed']);
 });
 
-it('refuses replicated changes from a clone of a site, and from a sender that does not identify itself', async () => {
+it('site replication refuses replicated changes from a clone of a site, and from a sender that does not identify itself', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.makeBucket('docs');

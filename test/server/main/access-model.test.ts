@@ -64,7 +64,7 @@ async function check(
   };
 }
 
-it('has a route for each operation of the server', () => {
+it('the model in this test has a route for each operation of the server', () => {
   expect(new Set(ROUTES.map(([operation]) => operation))).toEqual(new Set(operations.map((row) => row.operation)));
 });
 
@@ -118,7 +118,7 @@ function casesOf({ needs, isAny }: Call, turn: number): Case[] {
 }
 
 it(
-  'allows each route with exactly the permissions that it needs, and denies it without any one of them',
+  'the server allows each route with exactly the permissions that it needs, and denies it without any one of them',
   DEPTH,
   async () => {
     const world = await World.open();
@@ -146,7 +146,7 @@ it(
 );
 
 it(
-  'allows the same requests as a reference model while user, group, session and bucket policies change',
+  'the server allows the same requests as a reference model while user, group, session and bucket policies change',
   DEPTH,
   async () => {
     const world = await World.open();
@@ -182,7 +182,7 @@ it(
   },
 );
 
-it('allows the same SFTP operations and website requests as a reference model', DEPTH, async () => {
+it('the server allows the same SFTP operations and website requests as a reference model', DEPTH, async () => {
   const world = await World.open();
   for (const [index, route] of SFTP_ROUTES.entries()) {
     const cases = casesOf(route[1](world.objects[0]!, world.objects[6]!), index % 2);
@@ -215,7 +215,7 @@ it('allows the same SFTP operations and website requests as a reference model', 
   expect(outcomes.size).toBe(2 * routes.length);
 });
 
-it('refuses each admin route to a user who has every action but those of the route', async () => {
+it('the server refuses each admin route to a user who has every action but those of the route', async () => {
   const listed = ADMIN_ROUTES.flatMap(({ requests }) =>
     requests.map(({ method, target }) => `${method} ${target.replace(/^\/minio\/\w+\/v\d\/|\?.*/g, '')}`),
   );

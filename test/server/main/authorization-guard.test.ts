@@ -6,7 +6,7 @@ import { guardLocalPolicies } from '../../../src/server/main/node/authorization-
 import { ServedSettings } from '../../../src/server/main/node/served-settings.js';
 import { AccessServer, ROOT } from '../../support/servers/access-fixture.js';
 
-it.each(['policy_plugin', 'policy_opa'])('denies users until the stored %s is removed', async (name) => {
+it.each(['policy_plugin', 'policy_opa'])('the server denies users until the stored %s is removed', async (name) => {
   const errors: string[] = [];
   const served = new ServedSettings({}, silentLog);
   const check = guardLocalPolicies(served, { ...silentLog, error: (message) => errors.push(message) });
@@ -21,7 +21,7 @@ it.each(['policy_plugin', 'policy_opa'])('denies users until the stored %s is re
   expect(check).not.toThrow();
 });
 
-it('refuses to store the settings of an authorization plugin, and serves only the root user if a plugin is configured', async () => {
+it('the server refuses to store the settings of an authorization plugin, and serves only the root user if a plugin is configured', async () => {
   const server = await AccessServer.start();
   const ada = await server.addUser('ada', { Effect: 'Allow', Action: 's3:*', Resource: 'arn:aws:s3:::*' });
   const answer = await server.admin('PUT', 'set-config-kv', 'policy_plugin url=http://127.0.0.1:1/');
@@ -31,7 +31,7 @@ it('refuses to store the settings of an authorization plugin, and serves only th
   expect([await server.status(ada, 'GET', '/'), await server.status(ROOT, 'GET', '/')]).toEqual([403, 200]);
 });
 
-it('refuses the credentials of LDAP users whom the settings no longer cover', () => {
+it('the server refuses the credentials of LDAP users whom the settings no longer cover', () => {
   const user = 'uid=ada,ou=people,dc=test';
   const covers = (ldap: Record<string, string>): boolean =>
     openSources(

@@ -108,7 +108,7 @@ function actionsOf(...names: readonly OperationName[]): string[] {
   return [...new Set(s3Actions(rows.flatMap(({ actions, deferred }) => actions ?? deferred)))];
 }
 
-it('refuses each S3 operation whose action is denied, however the request is sent', async () => {
+it('the server refuses each S3 operation whose action is denied, however the request is sent', async () => {
   const scene = await Scene.open();
   const before = await scene.state();
   const paths: Record<string, (sent: TableRequest) => Promise<{ status: number }>> = {
@@ -142,7 +142,7 @@ it('refuses each S3 operation whose action is denied, however the request is sen
   expect(faults).toEqual([]);
 });
 
-it('refuses each admin call whose action is denied, however it is sent, and every admin call with a presigned URL', async () => {
+it('the server refuses each admin call whose action is denied, however it is sent, and every admin call with a presigned URL', async () => {
   const scene = await Scene.open();
   const faults: string[] = [];
   const routes = [
@@ -284,7 +284,7 @@ const EQUIVALENTS: readonly Equivalent[] = [
   },
 ];
 
-it('refuses forms, replicas and batch jobs that have the effect of a denied operation', async () => {
+it('the server refuses forms, replicas and batch jobs that have the effect of a denied operation', async () => {
   const scene = await Scene.open();
   await scene.asRoot('PUT', '/elsewhere');
   const faults: string[] = [];
@@ -309,7 +309,7 @@ it('refuses forms, replicas and batch jobs that have the effect of a denied oper
   expect(faults).toEqual([]);
 });
 
-it("refuses admin calls that read or write what a user's or a bucket's policy denies", async () => {
+it("the server refuses admin calls that read or write what a user's or a bucket's policy denies", async () => {
   const scene = await Scene.open();
   const call = async (method: string, path: string, body: string | Buffer = ''): Promise<boolean> => {
     const response = await scene.signed({ method, target: `/minio/admin/v3/${path}`, headers: {}, body });
@@ -359,7 +359,7 @@ it("refuses admin calls that read or write what a user's or a bucket's policy de
   expect(await scene.server.status(key, 'GET', '/minio/admin/v3/export-bucket-metadata')).toBe(200);
 });
 
-it('refuses the calls of a peer site that the owner of its service account is denied', async () => {
+it('the server refuses the calls of a peer site that the owner of its service account is denied', async () => {
   const [scene, peer] = [await Scene.open(), await AccessServer.start()];
   const site = async (name: string, server: AccessServer): Promise<[string, object]> => {
     const { deploymentID } = (await (await server.admin('GET', 'info')).json()) as { deploymentID: string };
@@ -423,7 +423,7 @@ it('refuses the calls of a peer site that the owner of its service account is de
   expect(faults).toEqual([]);
 });
 
-it('records the authenticated identity however a request is sent, and the reason for a denial', async () => {
+it('the server records the authenticated identity however a request is sent, and the reason for a denial', async () => {
   const records: { accessKey?: string; parentUser?: string; userAgent: string; error?: string }[] = [];
   const receiver = createServer((message, response) => {
     void text(message).then((lines) => {

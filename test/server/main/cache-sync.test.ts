@@ -74,7 +74,7 @@ it('a process that was unreachable applies every missed change within 5 s of its
   }
 });
 
-it('holds the first request after an outage until the missed changes are loaded, without a full reload', async () => {
+it('a process holds the first request after an outage until the missed changes are loaded, without a full reload', async () => {
   const drives = new Drives();
   const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
   await vi.advanceTimersByTimeAsync(60_000);
@@ -89,7 +89,7 @@ it('holds the first request after an outage until the missed changes are loaded,
   expect(reader.state).toMatchObject({ cached: drives.values, fullReloads: 0 });
 });
 
-it('fails a change that cannot be written to the change log', async () => {
+it('a process fails a change that cannot be written to the change log', async () => {
   const writer = await startProcess(new Drives());
   writer.state.isCutOff = true;
   await expect(writer.change('alice')).rejects.toThrow('too few drives');
@@ -109,7 +109,7 @@ it.each(['{"version":2}', 'not JSON'])(
   },
 );
 
-it('repeats a requested full reload until the drives are back', async () => {
+it('a process repeats a requested full reload until the drives are back', async () => {
   const drives = new Drives();
   const { sync, state } = await startProcess(drives);
   drives.values.set('changed by an older release', 1);
@@ -121,7 +121,7 @@ it('repeats a requested full reload until the drives are back', async () => {
   expect(state.cached).toEqual(drives.values);
 });
 
-it('reads a changed document soon after its drives are back', async () => {
+it('a process reads a changed document soon after its drives are back', async () => {
   const { sync } = await startProcess(new Drives());
   const document = { isReadable: false, isLoaded: false };
   sync.follow('other/', {
@@ -135,7 +135,7 @@ it('reads a changed document soon after its drives are back', async () => {
   expect(document.isLoaded).toBe(true);
 });
 
-it('holds requests after a suspension until the other nodes are reachable again', async () => {
+it('a process holds requests after a suspension until the other nodes are reachable again', async () => {
   const drives = new Drives();
   const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
   reader.state.isCutOff = true;
@@ -148,7 +148,7 @@ it('holds requests after a suspension until the other nodes are reachable again'
   expect(await served).toEqual(drives.values);
 });
 
-it('holds requests briefly, and only at first, while a changed document cannot be read', async () => {
+it('a process holds requests briefly, and only at first, while a changed document cannot be read', async () => {
   const { sync } = await startProcess(new Drives());
   await vi.advanceTimersByTimeAsync(100);
   const document = { isReadable: false, isLoaded: false };

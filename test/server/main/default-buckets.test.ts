@@ -5,7 +5,7 @@ import { defaultBuckets } from '../../../src/server/main/settings/index.js';
 import { createDefaultBuckets } from '../../../src/server/main/upkeep/default-buckets.js';
 import { openApiOn, override, openApi } from '../../support/servers/api-fixture.js';
 
-it('creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {
+it('MINIO_DEFAULT_BUCKETS creates the missing buckets with their anonymous access, and leaves existing ones private', async () => {
   const api = await openApiOn('drives');
   await api.store.makeBucket('existing', {});
   const buckets = defaultBuckets({ MINIO_DEFAULT_BUCKETS: 'logs, assets:download;existing:public' });
@@ -18,7 +18,7 @@ it('creates the missing buckets with their anonymous access, and leaves existing
   expect(Object.fromEntries(statuses)).toEqual({ assets: 200, existing: 403, logs: 403 });
 });
 
-it('does not prevent startup if a bucket cannot be created yet', async () => {
+it('MINIO_DEFAULT_BUCKETS does not prevent startup if a bucket cannot be created yet', async () => {
   const api = await openApi();
   const store = override(api.store, {
     makeBucket: () => Promise.reject(new StorageError('write-quorum', 'no quorum')),

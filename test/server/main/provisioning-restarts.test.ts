@@ -124,7 +124,7 @@ it('logs the changes that the provisioning file makes, including the removal of 
   ]);
 });
 
-it('applies skipped entries of an unchanged provisioning file once the cause is corrected', async () => {
+it('a start applies skipped entries of an unchanged provisioning file once the cause is corrected', async () => {
   using server = deployment();
   await server.start(MORE);
   const path = join(server.folder, 'own.json');
@@ -134,7 +134,7 @@ it('applies skipped entries of an unchanged provisioning file once the cause is 
   expect((await server.start(file)).state).toMatchObject({ users: [{ policies: ['own'] }] });
 });
 
-it('replaces a large Deny policy along with other changes, although its old and new text together exceed the size limit', async () => {
+it('a start replaces a large Deny policy along with other changes, although its old and new text together exceed the size limit', async () => {
   using server = deployment();
   const denying = (prefix: string): object => {
     const Resource = Array.from({ length: 400 }, (_, index) => `arn:aws:s3:::files/${prefix}/${index}`).sort();
@@ -159,7 +159,7 @@ it('a read-only server starts with a provisioning file, and reports what it has 
   ]);
 });
 
-it('reports differences but applies nothing while the provisioning record of an earlier release is unreadable', async () => {
+it('a start reports differences but applies nothing while the provisioning record of an earlier release is unreadable', async () => {
   using server = deployment();
   await server.start(MORE);
   const system = join(server.drive, '.minio.sys');
@@ -169,7 +169,7 @@ it('reports differences but applies nothing while the provisioning record of an 
   expect((await server.start({ users: [user('ann')] })).state).toHaveProperty('users');
 });
 
-it("does not set a user's secret key while the list of their retired secret keys is unreadable, but can still remove the user", async () => {
+it("a start does not set a user's secret key while the list of their retired secret keys is unreadable, but can still remove the user", async () => {
   using server = deployment();
   await server.start({ ...MORE, users: [user('ann')] }, ['admin user add srv ann second-secret']);
   const [system, shards] = ['', 'mts/retired-secrets'].map((path) => join(server.drive, '.minio.sys', path));
@@ -180,7 +180,7 @@ it("does not set a user's secret key while the list of their retired secret keys
   expect(state).toMatchObject({ users: [{ accessKey: 'bob' }] });
 });
 
-it('keeps neither a removed secret key nor its plain digest on the drives', async () => {
+it('a start keeps neither a removed secret key nor its plain digest on the drives', async () => {
   using server = deployment();
   await server.start({ users: [user('ann')] }, ['admin user remove srv ann']);
   const stored = readdirSync(join(server.drive, '.minio.sys/mts'), { recursive: true, withFileTypes: true })

@@ -71,7 +71,7 @@ it.each(['info', 'remove'])(
   },
 );
 
-it('warns of the entries that it skips because their user was removed', async () => {
+it('a start with a provisioning file warns of the entries that it skips because their user was removed', async () => {
   using folder = temporaryFolder('provisioning');
   await restarting(String(folder))(FIRST, 'admin user remove srv ann');
   const warn = vi.fn<Log['warn']>();
@@ -82,7 +82,7 @@ it('warns of the entries that it skips because their user was removed', async ()
   ]);
 });
 
-it('does not restore a removed user whom mts apply had created', async () => {
+it('a start with a provisioning file does not restore a removed user whom mts apply had created', async () => {
   using folder = temporaryFolder('provisioning');
   const [restart, path] = [restarting(String(folder)), join(String(folder), 'next.json')];
   writeFileSync(path, JSON.stringify(FIRST));
@@ -90,7 +90,7 @@ it('does not restore a removed user whom mts apply had created', async () => {
   expect((await restart({ ...FIRST, buckets: [{ name: 'more' }] }))['users']).toEqual(revoked['users']);
 });
 
-it('does not start with an invalid provisioning file, or on empty drives with a file that cannot be applied', async () => {
+it('the server does not start with an invalid provisioning file, or on empty drives with a file that cannot be applied', async () => {
   using folder = temporaryFolder('provisioning');
   await expect(start(String(folder), { bukets: [] })).rejects.toThrow('did you mean "buckets"');
   expect(existsSync(join(String(folder), 'drive'))).toBe(false);

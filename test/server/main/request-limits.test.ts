@@ -26,13 +26,13 @@ it.each([256, 1024, 20_000])('divides %i open files without exceeding them', (fi
   }
 });
 
-it('has room for thousands of connections and uploads with the usual limits', () => {
+it('the server has room for thousands of connections and uploads with the usual limits', () => {
   const { busyMax, partFiles } = fileLimits({ ...MACHINE, filesMax: 65_536, setSize: 16, ownDriveCount: 16 });
   expect(busyMax).toBeGreaterThan(25_000);
   expect(partFiles / 16).toBeGreaterThan(1200);
 });
 
-it('starts waiting requests in order, and refuses those beyond the queue at once', async () => {
+it('the request queue starts waiting requests in order, and refuses those beyond the queue at once', async () => {
   const queue = new RequestQueue();
   queue.setLimits({ runningMax: 1, waitingMax: 2, waitMs: 600_000 });
   const [running, first, second, beyond] = [queue.enter(), queue.enter(), queue.enter(), queue.enter()];
@@ -62,7 +62,7 @@ it.each([
   [368, '/shelf{a...c}/d{1...30}', Infinity],
   [1024, '/d{1...1000}', Infinity],
   [50, '/d{1...16}', 200],
-])('starts %i pool threads for %s with a task limit of %d', (size, line, tasksMax) => {
+])('the server starts %i pool threads for %s with a task limit of %d', (size, line, tasksMax) => {
   expect(threadPoolSize(line.split(' '), {}, tasksMax)).toBe(size);
   expect(threadPoolSize([], { MINIO_VOLUMES: line }, tasksMax)).toBe(size);
 });

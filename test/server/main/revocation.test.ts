@@ -156,7 +156,7 @@ describe('credentials', () => {
   });
 });
 
-it('shows neither the paths of webhook URLs nor database passwords', async () => {
+it('the admin API shows neither the paths of webhook URLs nor database passwords', async () => {
   const server = await AccessServer.start({
     MINIO_NOTIFY_WEBHOOK_ENDPOINT_ONE: 'http://127.0.0.1/services/hidden?code=hidden',
     MINIO_AUDIT_WEBHOOK_ENDPOINT: 'http://hidden@127.0.0.1/hidden',

@@ -24,7 +24,7 @@ it('settings that need a restart keep their startup values', async () => {
   expect([served.atStart.text('site.region'), served.latest.text('site.region')]).toEqual(['eu-1', 'eu-2']);
 });
 
-it('gives a worker that starts later the settings that its node started with', async () => {
+it('the server gives a worker that starts later the settings that its node started with', async () => {
   const { served, documents, store } = open();
   store(region('eu-1'));
   await served.load(documents);
@@ -46,13 +46,13 @@ it.each([
   expect(logged).toEqual([expect.stringMatching(complaint)]);
 });
 
-it('does not report the settings as loaded if a refresh runs before the first load', async () => {
+it('the server does not report the settings as loaded if a refresh runs before the first load', async () => {
   const { served } = open();
   await served.refresh();
   expect(served.isRead).toBe(false);
 });
 
-it('repeats a failed read at each reload, until it succeeds', async () => {
+it('the server repeats a failed read at each reload, until it succeeds', async () => {
   const { served, documents, store } = open();
   await served.load(documents);
   store(region('eu-2'));
@@ -64,7 +64,7 @@ it('repeats a failed read at each reload, until it succeeds', async () => {
   expect(read).toHaveBeenCalledTimes(5);
 });
 
-it('does not replace settings with those of an earlier, slower read', async () => {
+it('the server does not replace settings with those of an earlier, slower read', async () => {
   const { served, documents, store } = open();
   await served.load(documents);
   let finish = (): void => undefined;

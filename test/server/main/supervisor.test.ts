@@ -51,7 +51,7 @@ async function supervise() {
 it.each<[string, (link: FakeLink) => unknown]>([
   ['does not respond', (link) => (link.isSuspended = true)],
   ['cannot reach its main process', (link) => (link.status.isConnected = false)],
-])('stops using a worker that %s, and then replaces it', async (_, fail) => {
+])('the worker supervisor stops using a worker that %s, and then replaces it', async (_, fail) => {
   const { node, beat, first, second } = await supervise();
   fail(first);
   await beat(3);
@@ -71,7 +71,7 @@ it('retires a worker only when its connections have closed, and reuses it if the
   expect([node.available, node.logged]).toEqual([[first, node.forked[2]], []]);
 });
 
-it('starts no worker from the files of another release', async () => {
+it('the worker supervisor starts no worker from the files of another release', async () => {
   const { node, beat, first, second } = await supervise();
   node.isSame = false;
   first.kill('SIGKILL');
@@ -80,7 +80,7 @@ it('starts no worker from the files of another release', async () => {
   expect(node.logged.filter((message) => message.includes('installed files'))).toHaveLength(1);
 });
 
-it('starts request workers under a sustained load that they can share, and retires them after the load has been low for a while', () => {
+it('the worker supervisor starts request workers under a sustained load that they can share, and retires them after the load has been low for a while', () => {
   const demand = new Demand();
   const after = (seconds: number, sample: Partial<LoadSample>): boolean | undefined =>
     Array.from({ length: seconds }, () =>
@@ -95,7 +95,7 @@ it('starts request workers under a sustained load that they can share, and retir
   expect(after(1, idle)).toBe(false);
 });
 
-it('counts neither waiting for a core nor the work of other threads as load', () => {
+it('the worker supervisor counts neither waiting for a core nor the work of other threads as load', () => {
   let times = { elapsedMs: 0, activeMs: 0, cpuMs: 0 };
   const meter = new LoadMeter(() => times);
   expect(meter.sample()).toBe(0);

@@ -18,7 +18,7 @@ function drain(backlog: Backlog, result: Parameters<Backlog['finish']>[1]): stri
   return keys;
 }
 
-it('keeps a bounded number of keys, and counts all changes', () => {
+it('the replication backlog keeps a bounded number of keys, and counts all changes', () => {
   const backlog = new Backlog();
   for (let i = 0; i < 25_000; i++) backlog.add(`key-${i}`, pending);
   expect(backlog.totals().all).toMatchObject({ count: 25_000, bytes: 250_000, sinceMs: 5 });
@@ -29,7 +29,7 @@ it('keeps a bounded number of keys, and counts all changes', () => {
   expect(drain(backlog, sent)).toEqual(['new']);
 });
 
-it('does not hand out a key again while it is being sent', () => {
+it('the replication backlog does not hand out a key again while it is being sent', () => {
   const backlog = new Backlog();
   backlog.add('note', pending);
   const first = backlog.take()!;

@@ -56,7 +56,7 @@ it.each([
   ['its own, written before the deleted one', {}, 0, true],
   ['a replica', { 'x-amz-replication-status': 'REPLICA' }, -5000, true],
 ])(
-  "decides by time and origin whether to delete the target's null version if that version is %s",
+  "a replicated deletion decides by time and origin whether to delete the target's null version if that version is %s",
   async (_, headers, writtenMs, isDeleted) => {
     const reply: Reply = (asked, response) => {
       const status = asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;

@@ -413,7 +413,7 @@ it('a plain S3 target gets no version twice after a new rule is added, and only 
   await expectCopies();
 });
 
-it('marks an unresponsive target as offline although new writes keep starting transfers', async () => {
+it('replication marks an unresponsive target as offline although new writes keep starting transfers', async () => {
   await a.replicate(bucket, link.address);
   link.disposition = () => new Promise(() => undefined);
   let writes = 0;
@@ -509,7 +509,7 @@ it('a change of the rules does not send replicas back to a source that has delet
   expect(await a.contents(bucket)).toEqual([]);
 });
 
-it('verifies many versions at once without a warning about abort listeners', async () => {
+it('replication verifies many versions at once without a warning about abort listeners', async () => {
   const warned = vi.spyOn(process, 'emitWarning');
   onTestFinished(() => warned.mockRestore());
   await a.replicate(bucket, link.address);

@@ -49,7 +49,7 @@ const CAREFUL = {
   ],
 };
 
-it('does not serve an object that replaced the one whose tags allowed the read', async () => {
+it('a GET does not serve an object that replaced the one whose tags allowed the read', async () => {
   let replace = (): Promise<unknown> => Promise.resolve();
   const api = await openApi({
     realTime: true,

@@ -31,7 +31,7 @@ async function expectContent(Key: string, index: number): Promise<void> {
   expect(Buffer.alloc(SIZE, index).equals(await Body!.transformToByteArray()), Key).toBe(true);
 }
 
-it('reads the next large file while one is being committed, and keeps the order of equal names', async () => {
+it('the extraction of a tar archive reads the next large file while one is being committed, and keeps the order of equal names', async () => {
   const put = api.store.put.bind(api.store);
   const started: string[] = [];
   vi.spyOn(api.store, 'put').mockImplementation(async (...args) => {
@@ -45,7 +45,7 @@ it('reads the next large file while one is being committed, and keeps the order 
   await expectContent('b', 1);
 });
 
-it('reports a failure of the last commit', async () => {
+it('the extraction of a tar archive reports a failure of the last commit', async () => {
   const put = api.store.put.bind(api.store);
   vi.spyOn(api.store, 'put').mockImplementation(async (...args) => {
     await put(...args);
@@ -54,7 +54,7 @@ it('reports a failure of the last commit', async () => {
   await expect(upload(['c'])).rejects.toMatchObject({ $metadata: { httpStatusCode: 507 } });
 });
 
-it('skips the unread content of a refused file', async () => {
+it('the extraction of a tar archive skips the unread content of a refused file', async () => {
   vi.spyOn(api.store, 'put').mockRejectedValueOnce(new StorageError('object-name-invalid', 'The name is invalid'));
   await upload(['d', 'e'], { 'minio-snowball-ignore-errors': 'true' });
   await expectContent('e', 1);

@@ -49,7 +49,7 @@ it('files of an archive become objects with the metadata of the request', async 
   ]);
 });
 
-it('reports entries that cannot be stored or read, unless errors are ignored', async () => {
+it('the extraction of a tar archive reports entries that cannot be stored or read, unless errors are ignored', async () => {
   const archive = await archiveOf({ 'a/../../b': 'x', c: 'y' });
   await expect(keysAfter('strict', archive)).rejects.toMatchObject({ name: 'XMinioInvalidObjectName' });
   expect(await keysAfter('lenient', archive, { 'minio-snowball-ignore-errors': 'true' })).toEqual(['c', 'folder/']);
@@ -108,11 +108,14 @@ it('no file is stored from an archive that fails the checksum of gzip', async ()
   expect((await api.client().send(new ListObjectsV2Command({ Bucket: 'damaged' }))).KeyCount).toBe(0);
 });
 
-it.each(['storage-full', 'write-quorum'] as const)('reports %s even if errors are to be ignored', async (code) => {
-  using _put = vi.spyOn(api.store, 'put').mockRejectedValue(new StorageError(code, 'The write failed'));
-  const upload = keysAfter(code, await archiveOf({ a: 'x' }), { 'minio-snowball-ignore-errors': 'true' });
-  await expect(upload).rejects.toMatchObject({ $metadata: { httpStatusCode: code === 'storage-full' ? 507 : 503 } });
-});
+it.each(['storage-full', 'write-quorum'] as const)(
+  'the extraction of a tar archive reports %s even if errors are to be ignored',
+  async (code) => {
+    using _put = vi.spyOn(api.store, 'put').mockRejectedValue(new StorageError(code, 'The write failed'));
+    const upload = keysAfter(code, await archiveOf({ a: 'x' }), { 'minio-snowball-ignore-errors': 'true' });
+    await expect(upload).rejects.toMatchObject({ $metadata: { httpStatusCode: code === 'storage-full' ? 507 : 503 } });
+  },
+);
 
 it('a tar directory entry that states a size is read as having no content', async () => {
   const archive = await archiveOf({ a: 'x' });
@@ -122,10 +125,13 @@ it('a tar directory entry that states a size is read as having no content', asyn
   expect(await keysAfter('sized', archive)).toEqual(['a', 'folder/']);
 });
 
-it.each([1, 512, 3_000_000])('accepts %i zero bytes after a gzip member only at the end', async (count) => {
-  const archive = await archiveOf({ a: 'x' });
-  const [first, second] = [gzipSync(archive.subarray(0, 1024)), gzipSync(archive.subarray(1024))];
-  const zeros = Buffer.alloc(count);
-  expect(await keysAfter(`padded-${count}`, Buffer.concat([first, second, zeros]))).toEqual(['a', 'folder/']);
-  await expect(keysAfter(`gap-${count}`, Buffer.concat([first, zeros, second]))).rejects.toThrow('tar archive');
-});
+it.each([1, 512, 3_000_000])(
+  'the extraction of a tar archive accepts %i zero bytes after a gzip member only at the end',
+  async (count) => {
+    const archive = await archiveOf({ a: 'x' });
+    const [first, second] = [gzipSync(archive.subarray(0, 1024)), gzipSync(archive.subarray(1024))];
+    const zeros = Buffer.alloc(count);
+    expect(await keysAfter(`padded-${count}`, Buffer.concat([first, second, zeros]))).toEqual(['a', 'folder/']);
+    await expect(keysAfter(`gap-${count}`, Buffer.concat([first, zeros, second]))).rejects.toThrow('tar archive');
+  },
+);

@@ -56,7 +56,7 @@ it.each([
   ['/b/k?AWSAccessKeyId=ada&X-Amz-Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
   ['/b/k', { authorization: 'AWS4-HMAC-SHA256' }, 'REST-HEADER', 'AWS4-HMAC-SHA256'],
 ])(
-  'derives the authentication type and signature version of %s with the headers %j',
+  'the server derives the authentication type and signature version of %s with the headers %j',
   (url, headers, authType, version) => {
     expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([
       [authType],
@@ -176,11 +176,11 @@ describe('aws:SourceIp', () => {
   });
 });
 
-it('refuses to start with an invalid list of trusted proxies', async () => {
+it('the server refuses to start with an invalid list of trusted proxies', async () => {
   await expect(AccessServer.start({ MTS_TRUSTED_PROXIES: 'nginx' })).rejects.toThrow('MTS_TRUSTED_PROXIES is invalid');
 });
 
-it('applies a condition on the copy source to every spelling of the object', async () => {
+it('the server applies a condition on the copy source to every spelling of the object', async () => {
   const server = await AccessServer.start();
   for (const target of ['/bkt', '/bkt/private', '/bkt/public']) await server.status(ROOT, 'PUT', target, { body: '' });
   const operators = ['StringEquals', 'ForAllValues:StringLike'];
@@ -215,7 +215,7 @@ it('authorizes the copy source and the lock that a query names', async () => {
   expect(await put('?x-amz-object-lock-legal-hold=ON')).toBe(403);
 });
 
-it('lists metadata and tags only of the objects for which the user may get them', async () => {
+it('the server lists metadata and tags only of the objects for which the user may get them', async () => {
   const server = await AccessServer.start();
   await server.status(ROOT, 'PUT', '/files');
   for (const key of ['closed', 'denied', 'open', 'private']) {
@@ -301,7 +301,7 @@ it.each([
   { NumericLessThan: { 's3:object-lock-remaining-retention-days': 30 } },
   { NumericGreaterThan: { 's3:object-lock-remaining-retention-days': 100_000 } },
   { DateLessThan: { 's3:object-lock-retain-until-date': '2100-01-01T00:00:00Z' } },
-])('applies a Deny with %j to the removal of a retention', async (Condition) => {
+])('the server applies a Deny with %j to the removal of a retention', async (Condition) => {
   const server = await AccessServer.start();
   await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   await server.status(ROOT, 'PUT', '/files/a', { body: 'x' });
@@ -323,7 +323,7 @@ it.each([
   [{ username: 'olga' }, 'olga'],
   [{ username: ['olga'] }, 'generated'],
   [{ ldapUsername: 'anna' }, 'anna'],
-])('takes aws:username from the claims %j', (claims, name) => {
+])('the server takes aws:username from the claims %j', (claims, name) => {
   const who = { user: 'generated', groups: [], claims } as unknown as Requester;
   const request = { message: { headers: {} }, target: parseTarget('/') } as RawRequest;
   expect(new AuthorizationContext(request, who, { now: () => 0 }).commonValues('username')).toEqual([name]);

@@ -27,7 +27,7 @@ function putWithQueryHeader(path: string, name: string, value: string): Promise<
   return follow('PUT', presign({ method: 'PUT', path, query, signedHeaders: { [name]: value } }));
 }
 
-it('applies a signed header from the query, with the limits of a header', async () => {
+it('the server applies a signed header from the query, with the limits of a header', async () => {
   expect((await putWithQueryHeader('/photos/typed', 'content-type', 'text/csv')).status).toBe(200);
   expect((await send('HEAD', '/photos/typed')).headers['content-type']).toBe('text/csv');
   expect((await putWithQueryHeader('/photos/a', 'content-md5', md5('other'))).code).toBe('BadDigest');
@@ -45,20 +45,20 @@ it('blocks a public ACL in the query', async () => {
   expect((await follow('PUT', hoisted)).status).toBe(403);
 });
 
-it.each(['0', '3'])('does not let a chunked body replace a signed length of %s', async (length) => {
+it.each(['0', '3'])('the server does not let a chunked body replace a signed length of %s', async (length) => {
   const signedHeaders = { 'content-length': length };
   const target = presign({ method: 'PUT', path: '/photos/a', query: `content-length=${length}`, signedHeaders });
   expect((await follow('PUT', target, { 'transfer-encoding': 'chunked' }, '4\r\nlong\r\n0\r\n\r\n')).status).toBe(403);
 });
 
-it('verifies a presigned URL beside a foreign Authorization header', async () => {
+it('the server verifies a presigned URL beside a foreign Authorization header', async () => {
   const foreign = { authorization: 'Bearer application' };
   const target = presign({ method: 'GET', path: '/photos/cat' });
   expect((await follow('GET', target, foreign)).body).toBe('meow');
   expect((await follow('GET', target.replace('/cat', '/dog'), foreign)).code).toBe('SignatureDoesNotMatch');
 });
 
-it('treats a URL with a signature of a CDN as anonymous', async () => {
+it('the server treats a URL with a signature of a CDN as anonymous', async () => {
   await send('PUT', '/public');
   await send('PUT', '/public/cat', 'meow');
   const query = '?Expires=1&Signature=abc&Key-Pair-Id=K';
@@ -68,7 +68,7 @@ it('treats a URL with a signature of a CDN as anonymous', async () => {
   expect((await follow('GET', `/public/cat${query}`)).body).toBe('meow');
 });
 
-it('accepts a signature for the wrong region only in requests that discover the region', async () => {
+it('the server accepts a signature for the wrong region only in requests that discover the region', async () => {
   const inRegion = (target: string, region = 'eu-west-1'): Promise<RawResponse> =>
     request(api.port, { method: 'GET', target, region });
   expect((await inRegion('/photos?location')).body).toContain('>us-east-1<');
@@ -79,12 +79,12 @@ it('accepts a signature for the wrong region only in requests that discover the 
   expect((await inRegion('/photos/cat', 'US')).body).toBe('meow');
 });
 
-it('serves path-style requests to the host name minio.DOMAIN', async () => {
+it('the server serves path-style requests to the host name minio.DOMAIN', async () => {
   const { headers } = sign({ method: 'GET', target: '/photos/cat', headers: { host: 'minio.example.test' } });
   expect((await follow('GET', '/photos/cat', headers)).body).toBe('meow');
 });
 
-it.each(['md5', 'sha512'])('verifies an %s checksum', async (name) => {
+it.each(['md5', 'sha512'])('the server verifies an %s checksum', async (name) => {
   const headers = { [`x-amz-checksum-${name}`]: createHash(name).update('right').digest('base64') };
   expect((await send('PUT', '/photos/summed', 'right', headers)).status).toBe(200);
   expect((await send('PUT', '/photos/summed', 'wrong', headers)).code).toBe('BadDigest');

@@ -61,7 +61,7 @@ it('streams records, then statistics and the end', async () => {
   expect(all.events).toContain('Progress');
 });
 
-it('accepts an expression that is much longer than other XML values', async () => {
+it('S3 Select accepts an expression that is much longer than other XML values', async () => {
   const ids = Array.from({ length: 40_000 }, (_, n) => 19_999 + n).join();
   expect((await select(`SELECT name FROM S3Object WHERE id IN (${ids}) AND id > 0`)).rows).toBe('name 19999\n');
 });
@@ -94,7 +94,7 @@ it.each<[string, string, Partial<SelectObjectContentCommandInput>]>([
     { ScanRange: { Start: 1 }, InputSerialization: { CSV, CompressionType: 'GZIP' } },
   ],
   ['NoSuchKey', 'SELECT * FROM S3Object', { Key: 'absent.csv' }],
-])('reports an invalid query with the error code %s', async (name, expression, options) => {
+])('S3 Select reports an invalid query with the error code %s', async (name, expression, options) => {
   await expect(select(expression, options)).rejects.toMatchObject({ name });
 });
 

@@ -30,7 +30,7 @@ it.each([
   expect((await query(expression, content, JSON_TO_JSON)).trim().replaceAll('\n', ' ')).toBe(rows);
 });
 
-it('keeps the position of missing and equally named columns in CSV output', async () => {
+it('a query on JSON keeps the position of missing and equally named columns in CSV output', async () => {
   const content = '{"src":{"city":"Oslo"},"dst":{"city":"Rome"}}\n{"dst":{"city":[1,2]}}';
   const rows = await query('SELECT s.src.city, s.dst.city FROM S3Object s', content, {
     ...JSON_TO_JSON,
@@ -48,14 +48,17 @@ it.each([
   ['{"a":"\\x"}', 'Line 1: Invalid JSON: invalid escape sequence'],
   [Buffer.from('{}\n{"a":"ü"}', 'latin1'), 'Line 2: "\ufffd" is not valid UTF-8'],
   ['['.repeat(100_000), 'nested more than 1000 levels'],
-])('names the line of an error (case %#)', async (content, message) => {
+])('a query on JSON names the line of an error (case %#)', async (content, message) => {
   await expect(query('SELECT a FROM S3Object', content, JSON_TO_JSON)).rejects.toThrow(message);
 });
 
-it.each(['31/01/2024', '45322'])('refuses to compare the date %s with an ISO date as text', async (day) => {
-  const rows = query("SELECT * FROM S3Object WHERE day > '2024-01-01'", JSON.stringify({ day }), JSON_TO_JSON);
-  await expect(rows).rejects.toThrow(`Line 1: "${day}" is not a timestamp`);
-});
+it.each(['31/01/2024', '45322'])(
+  'a query on JSON refuses to compare the date %s with an ISO date as text',
+  async (day) => {
+    const rows = query("SELECT * FROM S3Object WHERE day > '2024-01-01'", JSON.stringify({ day }), JSON_TO_JSON);
+    await expect(rows).rejects.toThrow(`Line 1: "${day}" is not a timestamp`);
+  },
+);
 
 it('agrees with JSON.parse, wherever the chunks end', async () => {
   // Fills the sample at the start of the object, which is read in one piece.
@@ -94,7 +97,7 @@ it('streams the arrays of a large document, and builds only the members that are
   await expect(query(ALL, content, JSON_TO_JSON)).rejects.toMatchObject({ code: 'OverMaxRecordSize' });
 });
 
-it('gives each line to exactly one of two adjacent scan ranges', async () => {
+it('a query on JSON gives each line to exactly one of two adjacent scan ranges', async () => {
   const content = '{"a":1}\r\n\n  {"a":2} {"a":3}\n{"a":4}';
   for (let cut = 0; cut <= content.length; cut++) {
     const parts = [

@@ -7,7 +7,7 @@ import { until } from '../../support/wait.js';
 
 const MIB = 1024 * 1024;
 
-it('refuses a Parquet row group that exceeds the hard memory limit, and reads one that exceeds only the memory budget', async () => {
+it('a query refuses a Parquet row group that exceeds the hard memory limit, and reads one that exceeds only the memory budget', async () => {
   const source = sourceOf(parquetFile(12, 25), MIB);
   const firstRow = async (columns: string): Promise<string> => {
     const request = requestOf(`SELECT ${columns} FROM S3Object LIMIT 1`, { input: { kind: 'parquet' } });

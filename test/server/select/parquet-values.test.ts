@@ -56,7 +56,7 @@ it.each([
   ['{"id":1234567890123456789,"2":[{"é":null}]}', json('{"id": 1234567890123456789, "2": [{"é": null}]}')],
   ['{"k":[7,"x"]}', variant('010100016b', '0201000009' + '03020002040c070578')],
   ['{"type":"Point","coordinates":[0,0]}', geo('{"columns":{"a":{"encoding":"WKB"}}}', POINT)],
-])('reads a structured Parquet value as the JSON %s', async (expected, file) => {
+])('a query reads a structured Parquet value as the JSON %s', async (expected, file) => {
   expect(await query(ALL, file, OPTIONS)).toBe(`{"a":${expected}}\n`);
 });
 
@@ -67,11 +67,11 @@ it.each([
   ['VARIANT has more than', () => variant('c10000f001', '00')],
   // Both items of each array are the next array.
   ['VARIANT has more than', () => variant('010000', `${'0302000000'.repeat(40)}00`)],
-])('refuses a value before it fills the heap: %s', async (message, file) => {
+])('a query refuses a value before it fills the heap: %s', async (message, file) => {
   await expect(query(ALL, file(), OPTIONS)).rejects.toThrow(message);
 });
 
-it('survives GeoParquet metadata that does not fit in the heap', async () => {
+it('a query survives GeoParquet metadata that does not fit in the heap', async () => {
   const options = { signal: new AbortController().signal, queue: new QueryQueue({ heapMb: 64 }) };
   const run = async (): Promise<void> => {
     const source = sourceOf(geo(nested(4_000_000), POINT));

@@ -19,7 +19,7 @@ it('converts every type without loss', async () => {
   expect(await query(typed, types, { input })).toBe('3.5,0,0.5,12345678901234567891.12\n');
 });
 
-it('reads flat and nested columns across pages and row groups, each byte once', async () => {
+it('a query on Parquet reads flat and nested columns across pages and row groups, each byte once', async () => {
   const source = sourceOf(groups);
   const rows = await query('SELECT * FROM S3Object', source, { input, output: AS_JSON });
   const expected = Array.from({ length: 30_000 }, (_, n) =>
@@ -29,7 +29,7 @@ it('reads flat and nested columns across pages and row groups, each byte once', 
   expect(source.readBytes).toBeLessThanOrEqual(groups.length + 8);
 });
 
-it('reads only the footer for a count, and follows a FROM path', async () => {
+it('a query on Parquet reads only the footer for a count, and follows a FROM path', async () => {
   const source = sourceOf(groups);
   expect(await query('SELECT COUNT(*) FROM S3Object', source, { input })).toBe('30000\n');
   expect(source.readBytes).toBe(groups.readUInt32LE(groups.length - 8) + 16);
@@ -44,7 +44,7 @@ it('scans the row groups that start in a range', async () => {
   expect(await Promise.all(counts)).toEqual(['20000,0\n', '10000,20000\n']);
 });
 
-it('reports corrupted files as client errors', async () => {
+it('a query on Parquet reports corrupted files as client errors', async () => {
   await expect(query('SELECT * FROM S3Object', 'id,name\n1,a\n', { input })).rejects.toThrow('not a Parquet file');
   // Lists in lists that each claim 32 million items.
   const lists = Buffer.from(`19${'f980a0c20f'.repeat(20)}`, 'hex');

@@ -40,7 +40,7 @@ function endless(line: string): Source & { isOpen: boolean; readBytes: number } 
   };
 }
 
-it('sends heartbeats while a query computes or waits, limits the queue, and cancels on disconnect', async () => {
+it('S3 Select sends heartbeats while a query computes or waits, limits the queue, and cancels on disconnect', async () => {
   const queue = new QueryQueue({ running: 1, waiting: 2 });
   const source = endless(`${'a'.repeat(500_000)}\n`);
   // One record takes minutes to match, so only stopping the thread can end this query.
@@ -72,7 +72,7 @@ it('pauses for a client that does not read, and gives its thread to a waiting qu
   await expect(textOf(stalled.results)).rejects.toMatchObject({ code: 'RequestTimeout' });
 });
 
-it('survives a query that exceeds the memory limit, a refused query and a failing source', async () => {
+it('S3 Select survives a query that exceeds the memory limit, a refused query and a failing source', async () => {
   const queue = new QueryQueue({ running: 1, heapMb: 24 });
   const huge = start(
     queue,
@@ -101,7 +101,7 @@ function limitBuffers(bytes: number): void {
   onTestFinished(() => void (charges.buffers.max = Infinity));
 }
 
-it('runs queries that exceed the whole memory one after the other, and leaves room for uploads', async () => {
+it('S3 Select runs queries that exceed the whole memory one after the other, and leaves room for uploads', async () => {
   limitBuffers(48 * MIB);
   const queue = new QueryQueue();
   const file = sourceOf(parquetFile(12, 3), MIB);
@@ -123,7 +123,7 @@ it('runs queries that exceed the whole memory one after the other, and leaves ro
   await until(() => charges.memory.used === 0);
 });
 
-it('waits for the memory of other requests, and is refused at the deadline', async () => {
+it('a query waits for the memory of other requests, and is refused at the deadline', async () => {
   limitBuffers(100 * MIB);
   const queue = new QueryQueue();
   charges.buffers.add(90 * MIB);

@@ -149,7 +149,7 @@ it('a killed client leaves no object', async () => {
   expect(await countOf('large')).toBe(0);
 });
 
-it('lists a directory of more than one page', { tags: ['soak'] }, async () => {
+it('an SFTP client lists a directory of more than one page', { tags: ['soak'] }, async () => {
   const session = await Session.open({ sftpPort: ports[0] }, ADA);
   await session.call('writeFile', `${HOME}/one`, 'x');
   const names = Array.from({ length: 1051 }, (_, index) => `file ${index}`).sort();

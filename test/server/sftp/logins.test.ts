@@ -30,7 +30,7 @@ const logsIn = async (server: AccessServer, accessKey: string, secretKey: string
 const logsInWithKey = async (server: AccessServer, accessKey: string, keyFile: string): Promise<boolean> =>
   (await new OpenSsh(testFolder(), server.sftpPort, { accessKey, keyFile }).sftp(['pwd'])).isOk;
 
-it('accepts the passwords of users and access keys, but not temporary credentials', async () => {
+it('the SFTP server accepts the passwords of users and access keys, but not temporary credentials', async () => {
   const server = await startSftp();
   await server.addUser('ada', EVERYTHING);
   await server.admin('PUT', 'add-service-account', { ...keysOf('app'), targetUser: 'ada' });
@@ -93,7 +93,7 @@ it('throttles wrong passwords, also in concurrent logins and for user names with
   expect(await attempt('right')).toBe('ok');
 });
 
-it('accepts only valid certificates of a trusted CA', async () => {
+it('the SFTP server accepts only valid certificates of a trusted CA', async () => {
   const folder = testFolder();
   const cas = KEY_TYPES.map((type, index) => generateKey(folder, `ca${index}`, ...type));
   const keys = KEY_TYPES.map((type, index) => generateKey(folder, `key${index}`, ...type));
@@ -131,7 +131,7 @@ it('accepts only valid certificates of a trusted CA', async () => {
     expect(await withCertificate('-n eve,ada -O source-address=127.0.0.0/8', cas[index], file), file).toBe(true);
 });
 
-it('accepts the passwords and public keys of LDAP users who have a policy', async () => {
+it('the SFTP server accepts the passwords and public keys of LDAP users who have a policy', async () => {
   await using ldap = await LdapServer.start();
   const folder = testFolder();
   const keys = KEY_TYPES.map((type, index) => generateKey(folder, `key${index}`, ...type));
@@ -200,7 +200,7 @@ it('offers only the chosen algorithms', async () => {
     expect((await client.sftp(['ls'], ...flags)).isOk).toBe(false);
 });
 
-it('names an invalid option, and reads PKCS #8 host keys', async () => {
+it('the SFTP server names an invalid option, and reads PKCS #8 host keys', async () => {
   const folder = testFolder();
   const locked = generateKey(folder, 'locked', '-N', 'a passphrase', '-a', '1');
   await expect(readSftpSettings(['address=:22'], silentLog)).rejects.toThrow(/needs a host key/);

@@ -179,7 +179,7 @@ describe('a revocation', () => {
   });
 });
 
-it('refuses file operations that objects cannot support, and leaves the file unchanged', async () => {
+it('the SFTP server refuses file operations that objects cannot support, and leaves the file unchanged', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   await session.call('writeFile', 'docs/d/a', 'original');
@@ -221,7 +221,7 @@ it('refuses file operations that objects cannot support, and leaves the file unc
   expect([await session.text('docs/d/a'), await session.names('/')]).toEqual(['original', ['docs/', 'empty/']]);
 });
 
-it('ends the session after a failure that first appears at close, once the other uploads are stored', async () => {
+it('the SFTP server ends the session after a failure that first appears at close, once the other uploads are stored', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   await session.call('writeFile', 'docs/a', 'original');
@@ -234,7 +234,7 @@ it('ends the session after a failure that first appears at close, once the other
   expect([await next.text('docs/a'), await next.text('docs/b')]).toEqual(['original', 'x']);
 });
 
-it('refuses overlapping writes and huge gaps when they are written, and an upload that needs a missing KMS when it is opened', async () => {
+it('the SFTP server refuses overlapping writes and huge gaps when they are written, and an upload that needs a missing KMS when it is opened', async () => {
   const server = await startSftp(KMS);
   const session = await Session.open(server);
   for (const offset of [9, 11, 2048 * MIB]) {
@@ -249,7 +249,7 @@ it('refuses overlapping writes and huge gaps when they are written, and an uploa
   await expect((await Session.open(server)).openFile('docs/a', 'w')).rejects.toThrow(/KMS/);
 });
 
-it('loses no file when a rename races with its reverse or with an upload', async () => {
+it('the SFTP server loses no file when a rename races with its reverse or with an upload', async () => {
   const server = await startSftp();
   const [one, other] = [await Session.open(server), await Session.open(server)];
   const contents = async (directory: string): Promise<string[]> =>
@@ -271,7 +271,7 @@ it('loses no file when a rename races with its reverse or with an upload', async
   expect(await one.text('docs/race/a')).toBe('new');
 });
 
-it('lets a user navigate to their home directory without showing other names, and replaces a file whose key is also a prefix', async () => {
+it('the SFTP server lets a user navigate to their home directory without showing other names, and replaces a file whose key is also a prefix', async () => {
   const server = await startSftp();
   await server.status(ROOT, 'PUT', '/docs/eve/secret');
   const listing = { ...allow('s3:ListBucket', 'docs'), Condition: { StringLike: { 's3:prefix': 'ada/*' } } };
@@ -285,7 +285,7 @@ it('lets a user navigate to their home directory without showing other names, an
   for (const name of ['a', 'a/b', 'a']) expect(await session.status('writeFile', `docs/ada/${name}`, name)).toBe('ok');
 });
 
-it("lists the folders that the user's policies name, as the console does, in addition to the stored folders", async () => {
+it("the SFTP server lists the folders that the user's policies name, as the console does, in addition to the stored folders", async () => {
   const server = await startSftp();
   for (const key of ['home/eve/a', 'home/team/a']) await server.status(ROOT, 'PUT', `/docs/${key}`);
   const patterns = [
@@ -311,7 +311,7 @@ it("lists the folders that the user's policies name, as the console does, in add
   for (const path of ['docs/home/eve', '.minio.sys/buckets']) expect(await bob.status('stat', path)).not.toBe('ok');
 });
 
-it('never mixes two versions in one download', async () => {
+it('the SFTP server never mixes two versions in one download', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   await server.status(ROOT, 'PUT', '/docs/a', { body: 'a'.repeat(4 * MIB) });
@@ -320,7 +320,7 @@ it('never mixes two versions in one download', async () => {
   await expect(session.read(handle, 4 * MIB - 1, 1)).rejects.toThrow(/was replaced/);
 });
 
-it('limits handles, waiting writes, packets, sessions and pending logins', async () => {
+it('the SFTP server limits handles, waiting writes, packets, sessions and pending logins', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   const handle = await session.openFile('docs/a', 'w');

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { Session, startSftp, statusOf } from '../../support/servers/sftp-fixture.js';
 
-it('refuses to remove, merge or misuse files and directories, and leaves them as they are', async () => {
+it('the SFTP server refuses to remove, merge or misuse files and directories, and leaves them as they are', async () => {
   const session = await Session.open(await startSftp());
   const files = ['docs/one/a', 'docs/two/a'];
   for (const path of files) await session.call('writeFile', path, path);

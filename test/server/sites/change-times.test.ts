@@ -9,7 +9,7 @@ import { WAIT } from '../../support/sites/site.js';
 
 const settled = (...sites: Member[]): Promise<void> => expect.poll(() => pendingWork(sites), WAIT).toEqual([]);
 
-it('keeps the changes that a site with a slow clock makes after it has joined again', async () => {
+it('site replication keeps the changes that a site with a slow clock makes after it has joined again', async () => {
   skewClocks();
   shortenTimers();
   skipArgon2();
@@ -52,7 +52,7 @@ it('keeps the changes that a site with a slow clock makes after it has joined ag
   await settled(a, b);
 });
 
-it('deletes a bucket on a returning site that had created it again by a faster clock', async () => {
+it('site replication deletes a bucket on a returning site that had created it again by a faster clock', async () => {
   skewClocks();
   shortenTimers();
   skipArgon2();

@@ -4,7 +4,7 @@ import type { SiteContext } from '../../../src/server/sites/context.js';
 import { Exchange } from '../../../src/server/sites/exchange.js';
 import type { SiteState } from '../../../src/server/sites/state.js';
 
-it('waits for the deletions of a peer again after another node has handled a rejoin', async () => {
+it('a node waits for the deletions of a peer again after another node has handled a rejoin', async () => {
   const site = { deploymentID: 'id-of-b', name: 'b' };
   const stateAt = (updatedMs: number) => ({ peers: [site], updatedMs }) as unknown as SiteState;
   let isAhead = false;

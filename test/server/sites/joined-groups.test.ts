@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { Member, shortenTimers, skipArgon2 } from '../../support/models/sites/member.js';
 import { keyOf, WAIT } from '../../support/sites/site.js';
 
-it('keeps the members of a joining site when another one is added right after the join', async () => {
+it('a group keeps the members that a joining site brought when another member is added right after the join', async () => {
   shortenTimers();
   skipArgon2();
   await using a = await Member.start('a');

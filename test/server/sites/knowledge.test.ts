@@ -83,7 +83,7 @@ it('a re-created bucket or user inherits nothing from the deleted one of the sam
   }
 });
 
-it('replaces a folder object that a site with a fast clock has written', LONG, async () => {
+it('a site replaces a folder object that a site with a fast clock has written', LONG, async () => {
   skewClocks();
   await using a = await Member.start('a');
   await using b = await Member.start('b');

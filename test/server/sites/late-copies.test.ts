@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { Member, shortenTimers } from '../../support/models/sites/member.js';
 import { WAIT } from '../../support/sites/site.js';
 
-it('refuses a late replica of a null version whose deletion is still being replicated, and accepts a newer null version', async () => {
+it('a site refuses a late replica of a null version whose deletion is still being replicated, and accepts a newer null version', async () => {
   shortenTimers();
   await using a = await Member.start('a');
   await using b = await Member.start('b');

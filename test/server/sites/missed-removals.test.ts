@@ -71,7 +71,7 @@ class Group {
   }
 }
 
-it("waits for a slow MinIO site's member list after a start, and after an outage of the peer that exchanges the change", async () => {
+it("a site waits for a slow MinIO site's member list after a start, and after an outage of the peer that exchanges the change", async () => {
   const group = new Group();
   group.silenceThird();
   expect(await group.check()).toEqual([undefined, TIMEOUT_MS]);
@@ -120,7 +120,7 @@ it('learns from a returning MinIO site that this site was removed, and remembers
   for (const pauseMs of [3000, 60_000]) expect((await group.check(pauseMs))[0]).toEqual(REMOVED);
 });
 
-it.each([false, true])('accepts a site again once the third site lists it (mts: %s)', async (isMts) => {
+it.each([false, true])('a site accepts a site again once the third site lists it (mts: %s)', async (isMts) => {
   const group = new Group(isMts);
   group.removeSelf(JOINED_MS + 1);
   expect(await group.check()).toEqual([REMOVED, 0]);
@@ -128,7 +128,7 @@ it.each([false, true])('accepts a site again once the third site lists it (mts: 
   expect(await group.check()).toEqual([undefined, 0]);
 });
 
-it("ignores a member list that is older than this site's join, and forgets a known removal when this site joins again", async () => {
+it("a site ignores a member list that is older than this site's join, and forgets a known removal when this site joins again", async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS - 1);
   expect(await group.check()).toEqual([undefined, 0]);

@@ -74,7 +74,7 @@ it('a follower refuses changes while the primary is offline, but disables an acc
   expect([await a.accepts(keyOf('anna')), await b.accepts(keyOf('anna'))]).toEqual([true, true]);
 });
 
-it('keeps concurrent changes of one group on both sites', async () => {
+it('site replication keeps concurrent changes of one group on both sites', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const names = ['anna', 'bert', 'cleo', 'dora', 'emil', 'fred'];
@@ -85,7 +85,7 @@ it('keeps concurrent changes of one group on both sites', async () => {
   for (const { iam } of [a, b]) expect((await iam.groups.info('team')).members?.toSorted()).toEqual(names);
 });
 
-it('fails over to a promoted site, lists the changes that only the former primary had, and fails back', async () => {
+it('site replication fails over to a promoted site, lists the changes that only the former primary had, and fails back', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const mts = commandOf(a, b);
@@ -140,7 +140,7 @@ it('fails over to a promoted site, lists the changes that only the former primar
   expect(await mts('admin replicate status b')).toMatchObject({ code: 0 });
 });
 
-it('refuses changes after the primary was restored from a backup and then made more changes than its follower has, until a site is promoted', async () => {
+it('site replication refuses changes after the primary was restored from a backup and then made more changes than its follower has, until a site is promoted', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.join([b]);
@@ -163,7 +163,7 @@ it('refuses changes after the primary was restored from a backup and then made m
   expect([await usersOf(a), (await statusOf(b)).saved]).toMatchObject([[], [{ site: 'a' }]]);
 });
 
-it('refuses changes when two sites both claim to be the primary of the same term', async () => {
+it('site replication refuses changes when two sites both claim to be the primary of the same term', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');

@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { Member, shortenTimers } from '../../support/models/sites/member.js';
 import { WAIT } from '../../support/sites/site.js';
 
-it('passes on a version that the lost site had sent to only one of the others', async () => {
+it('a remaining site passes on a version that the lost site had sent to only one of the others', async () => {
   shortenTimers();
   await using a = await Member.start('a');
   await using b = await Member.start('b');

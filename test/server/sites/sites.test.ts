@@ -53,7 +53,8 @@ const userItem = (name: string): object => ({
   iamUser: { accessKey: name, userReq: { secretKey: keyOf(name).secretKey, status: 'enabled' } },
 });
 
-it('sends the objects that were there before the sites joined', () => expectSameVersions(a, b, 1, 'older'));
+it('site replication sends the objects that were there before the sites joined', () =>
+  expectSameVersions(a, b, 1, 'older'));
 
 it('replicates buckets, their settings and their objects, also from a request worker', () => bucketsFollow(b, a));
 
@@ -142,7 +143,7 @@ describe('calls of peers', () => {
   });
 });
 
-it('reports the transfers to each peer under the metric names of MinIO', async () => {
+it('site replication reports the transfers to each peer under the metric names of MinIO', async () => {
   const metrics = await new (await loadAdmin()).Admin(a.s3).metrics('cluster');
   expect(metrics).toMatch(
     new RegExp(`^minio_cluster_replication_sent_count\\{endpoint="[^"]+:${b.server.port}".* [1-9]`, 'm'),
@@ -163,7 +164,7 @@ it('protects the shared service account and the site rules, and exports neither'
   ]);
 });
 
-it('refuses to add sites with the reason, and to a user who may not read all secret keys', async () => {
+it('site replication refuses to add sites with the reason, and to a user who may not read all secret keys', async () => {
   const add = (...sites: TestSite['asNewSite'][]): Promise<unknown> => a.admin.addSites(sites, OPTIONS);
   await expect(add(a.asNewSite, b.asNewSite)).rejects.toThrow(/already replicate/);
   await expect(add(a.asNewSite, { ...a.asNewSite, name: 'twin' })).rejects.toThrow(/same deployment ID/);

@@ -40,7 +40,7 @@ it(
   },
 );
 
-it("reports a user of the primary who has the name of this site's root user, until that user is removed", async () => {
+it("a site reports a user of the primary who has the name of this site's root user, until that user is removed", async () => {
   await using a = await TestSite.start('a');
   await using b = await TestSite.start('b');
   await a.join(b);
@@ -54,7 +54,7 @@ it("reports a user of the primary who has the name of this site's root user, unt
   await expect.poll(waits, WAIT).toBe('');
 });
 
-it("replaces a delete marker of a lifecycle rule with a peer's marker, so that removing one marker restores the object", async () => {
+it("a site replaces a delete marker of a lifecycle rule with a peer's marker, so that removing one marker restores the object", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b', { env: { MINIO_SCANNER_CYCLE: '1s' } });
   await a.join([b]);

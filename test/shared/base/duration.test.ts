@@ -75,13 +75,13 @@ it.each([
   );
 });
 
-it('keeps the values of resync ages and environment variables', () => {
+it('the duration parser keeps the values of resync ages and environment variables', () => {
   const accepted = TEXTS.filter((text) => RELEASED.resyncAndEnvironment.test(text));
   expect(accepted.length).toBeGreaterThan(500);
   expect(accepted.filter((text) => parseGoDurationMs(text) !== sum(text))).toEqual([]);
 });
 
-it('keeps the values of durations in admin API queries', () => {
+it('the duration parser keeps the values of durations in admin API queries', () => {
   const accepted = [
     ...TEXTS.filter((text) => RELEASED.setting.test(text.trim())),
     '5sec',

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { mapParallel } from '../../../src/shared/base/index.js';
 
-it('returns results in input order and runs no more tasks than the limit', async () => {
+it('a parallel map returns results in input order and runs no more tasks than the limit', async () => {
   let [running, most] = [0, 0];
   const results = await mapParallel([5, 1, 3, 0, 2], 2, async (turns) => {
     most = Math.max(most, ++running);

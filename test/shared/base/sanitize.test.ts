@@ -18,7 +18,7 @@ it.each([
   expect(sanitize(sanitize(text))).toBe(sanitize(text));
 });
 
-it('keeps what is not secret', () => {
+it('sanitizing keeps what is not secret', () => {
   const text = 'GET http://s3:9000/b/token=a@b?continuation-token=1&TokenRevokeType=app&LDAPUsername=zoë';
   expect(sanitize(text)).toBe(text);
 });
@@ -27,7 +27,7 @@ it('escapes line breaks, terminal codes and direction overrides', () => {
   expect(sanitize('a\nb\r\u001b[2J\u009b\u2028\u202e')).toBe('a\\nb\\r\\u001b[2J\\u009b\\u2028\\u202e');
 });
 
-it('gives every log destination one line without secrets', () => {
+it('sanitizing gives every log destination one line without secrets', () => {
   const lines: string[] = [];
   const kept = new RecentLog(
     humanLog((line) => lines.push(line), false),
@@ -44,7 +44,7 @@ it('gives every log destination one line without secrets', () => {
   for (const line of lines) expect(line).not.toMatch(/hunter2|\p{Cc}/u);
 });
 
-it('keeps credentials out of audit records, and object names exact', () => {
+it('sanitizing keeps credentials out of audit records, and object names exact', () => {
   const record = auditRecord({
     name: 'GetObject',
     key: 'a\nb',

@@ -20,13 +20,13 @@ it('the pool of shared buffers keeps at most 64 MiB', () => {
   expect(countCommon(use(pool, 40, 4 * MIB), use(pool, 40, 3 * MIB))).toBe(16);
 });
 
-it('reuses the buffers of a new load after an earlier load has filled it with another size', () => {
+it('the pool of shared buffers reuses the buffers of a new load after an earlier load has filled it with another size', () => {
   const pool = new SharedMemory();
   use(pool, 40, 4 * MIB);
   expect(countCommon(use(pool, 20, MIB), use(pool, 20, MIB))).toBe(20);
 });
 
-it('drops its buffers when it is idle', () => {
+it('the pool of shared buffers drops its buffers when it is idle', () => {
   const pool = new SharedMemory();
   const before = use(pool, 3, MIB);
   vi.advanceTimersByTime(20_000);

@@ -22,21 +22,21 @@ function openPool(threadCountMax: number, idleMs = 3_600_000, firstIdleMs = idle
   return { workers, request: (request = 'id') => pool.pick().request(request) };
 }
 
-it('reuses an idle thread, and spreads concurrent jobs over at most the given number', async () => {
+it('a thread pool reuses an idle thread, and spreads concurrent jobs over at most the given number', async () => {
   const { workers, request } = openPool(2);
   expect(await request()).toBe(await request());
   const ids = await Promise.all([request(), request(), request(), request()]);
   expect(ids).toEqual([...workers, ...workers].map(({ threadId }) => threadId));
 });
 
-it('fails the jobs of a thread that throws, and replaces the thread', async () => {
+it('a thread pool fails the jobs of a thread that throws, and replaces the thread', async () => {
   const { workers, request } = openPool(1);
   const results = await Promise.allSettled([request('throw'), request('throw')]);
   expect(results).toMatchObject(Array(2).fill({ reason: { message: 'a test thread failed' } }));
   expect(await request()).toBe(workers[1]!.threadId);
 });
 
-it('stops an idle thread, and starts another for the next job', async () => {
+it('a thread pool stops an idle thread, and starts another for the next job', async () => {
   const { workers, request } = openPool(1, 1);
   await request();
   await once(workers[0]!, 'exit');
@@ -44,7 +44,7 @@ it('stops an idle thread, and starts another for the next job', async () => {
   expect(workers).toHaveLength(2);
 });
 
-it('keeps the first thread after the others have stopped', async () => {
+it('a thread pool keeps the first thread after the others have stopped', async () => {
   const { workers, request } = openPool(3, 1, 3_600_000);
   const responses = [request(), request(), request()];
   await Promise.all([...responses, ...workers.slice(1).map((worker) => once(worker, 'exit'))]);
@@ -54,7 +54,7 @@ it('keeps the first thread after the others have stopped', async () => {
   expect(workers).toHaveLength(4);
 });
 
-it('stops the first thread after its own idle time', async () => {
+it('a thread pool stops the first thread after its own idle time', async () => {
   const { workers, request } = openPool(2, 3_600_000, 1);
   const [, second] = await Promise.all([request(), request(), once(workers[0]!, 'exit')]);
   expect(await request()).toBe(second);

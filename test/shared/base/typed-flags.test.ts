@@ -35,7 +35,7 @@ test.each(['--force=maybe', '--force=', '-r=no'])('the invalid flag value in %s 
   expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);
 });
 
-test('uses the last value of a repeated option, unless the option takes several', () => {
+test('flag parsing uses the last value of a repeated option, unless the option takes several', () => {
   const options = { name: { type: 'option' }, header: { type: 'option', multiple: true } } as const;
   expect(lenient(options).name).toMatchObject({ multiple: true });
   expect(lastValues({ name: ['a', 'b'], header: ['c', 'd'], force: true }, options)).toEqual({

@@ -57,7 +57,7 @@ it.each([
   },
 );
 
-it('keeps a legal hold against an earlier release, although a copy onto the version has renewed its time', () => {
+it('a replica keeps a legal hold against an earlier release, although a copy onto the version has renewed its time', () => {
   const metaSys = withChangeTime(new Map(), 'legalHold', MOD_TIME_NS - 1_000_000_000n);
   const update = { metaUser: new Map(), tags: undefined, lock: { legalHold: 'OFF' as const } };
   const result = updatedReplica(

@@ -10,7 +10,7 @@ const whole = answer(200, DATA, { 'content-length': '10', etag: '"a-2"' });
 const partial = (range: string, body: string): Reply =>
   answer(206, body, { 'content-length': String(body.length), ...(range && { 'content-range': `bytes ${range}` }) });
 
-it('leaves an absent size and time unknown', async () => {
+it('the client leaves an absent size and time unknown', async () => {
   await withServer([answer(200, '', { 'last-modified': 'soon' })], async (s3) => {
     const head = await s3.head('bkt', 'k');
     expect(head).toMatchObject({ sizeBytes: undefined, modifiedAt: undefined, etag: '' });

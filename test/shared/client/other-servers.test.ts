@@ -305,7 +305,7 @@ test('keys count as deleted if a server lists only the failures', async () => {
   });
 });
 
-test('reports http to a TLS server and https to a plain server as such', async () => {
+test('reports a wrong scheme as such: http to a TLS server, and https to a plain server', async () => {
   await withServer([answer(400, 'Client sent an HTTP request to an HTTPS server.')], async (s3) => {
     await expect(s3.headBucket('bkt')).rejects.toMatchObject({ code: 'BadRequest' });
     await expect(s3.listObjects('bkt')).rejects.toThrow(/requires TLS: .* https:\/\//);

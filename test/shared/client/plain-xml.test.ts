@@ -23,7 +23,7 @@ const { element } = fc.letrec<{ element: string }>((tie) => ({
     .map(([name, attribute, content]) => `<${name}${attribute}>${content}</${name}>`),
 }));
 
-it('builds the same tree as the full parser, and accepts nothing that it rejects', () => {
+it('the fast XML parser builds the same tree as the full parser, and accepts nothing that it rejects', () => {
   let accepted = 0;
   const prolog = fc.constantFrom('', '<?xml version="1.0" encoding="UTF-8"?>\n', ' ', '<?xml?>');
   const rest = fc.oneof(fc.constant(''), fc.constant(''), text);

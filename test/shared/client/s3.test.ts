@@ -10,7 +10,7 @@ import { answer, withServer, type Reply } from '../../support/doubles/fake-serve
 const error = (code: string, more = ''): string =>
   `<?xml version="1.0"?><Error><Code>${code}</Code><Message>words</Message>${more}</Error>`;
 
-test('retries a request to a busy server', async () => {
+test('the S3 client retries a request to a busy server', async () => {
   await withServer([answer(503, error('SlowDown')), answer(500), answer(200, 'ok')], async (s3, asked) => {
     const { body } = await s3.get('bkt', 'k');
     body.resume();
@@ -18,7 +18,7 @@ test('retries a request to a busy server', async () => {
   });
 });
 
-test('does not count SlowDown as an attempt while the server serves other requests', async () => {
+test('the S3 client does not count SlowDown as an attempt while the server serves other requests', async () => {
   let client: S3;
   let refusals = 0;
   const reply: Reply = (asked, response) => {
@@ -38,7 +38,7 @@ test.each([
   { code: 'SignatureDoesNotMatch', isStream: true, isAccepted: false, sent: 1 },
   { code: 'SignatureDoesNotMatch', isStream: false, isAccepted: true, sent: 1 },
 ])(
-  'sends a body again only if it may have been altered in transit: %j',
+  'the S3 client sends a body again only if it may have been altered in transit: %j',
   async ({ code, isStream, isAccepted, sent }) => {
     const reply: Reply = (asked, response) =>
       (asked.method === 'PUT' ? answer(403, error(code)) : answer(200))(asked, response);
@@ -59,7 +59,7 @@ test('reconnects if the connection breaks before the response', async () => {
   });
 });
 
-test('does not retry a rejected request, and keeps every field of the error', async () => {
+test('the S3 client does not retry a rejected request, and keeps every field of the error', async () => {
   const body = error(
     'AccessDenied',
     '<BucketName>bkt</BucketName><Key>k</Key><Resource>/bkt/k</Resource><RequestId>R</RequestId><HostId>H</HostId>',
@@ -120,7 +120,7 @@ test('discovers the region with a GET if a HEAD is rejected without details', as
   );
 });
 
-test('limits the number of region redirects', async () => {
+test('the S3 client limits the number of region redirects', async () => {
   let count = 0;
   const wander = (_asked: unknown, response: { writeHead(status: number): { end(body: string): void } }): void => {
     response.writeHead(400).end(error('AuthorizationHeaderMalformed', `<Region>r-${(count += 1)}</Region>`));

@@ -6,7 +6,7 @@ import { Transport } from '../../../src/shared/client/transport.js';
 
 const REQUESTS = 20;
 
-it('prints no warning when many concurrent requests share a signal', async () => {
+it('the S3 client prints no warning when many concurrent requests share a signal', async () => {
   const waiting: ServerResponse[] = [];
   const server = createServer((_, response) => {
     if (waiting.push(response) === REQUESTS) for (const one of waiting) one.end();

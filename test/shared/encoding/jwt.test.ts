@@ -10,13 +10,16 @@ it('signs tokens that another implementation accepts', async () => {
   expect(payload).toEqual(CLAIMS);
 });
 
-it.each(['HS256', 'HS384', 'HS512'] as const)('accepts %s only if the caller allows it', async (alg) => {
-  const token = await new SignJWT(CLAIMS).setProtectedHeader({ alg }).sign(Buffer.from(SECRET));
-  expect(verifyJwt(token, SECRET, [alg])).toEqual(CLAIMS);
-  expect(verifyJwt(token, SECRET, [alg === 'HS512' ? 'HS256' : 'HS512'])).toBeUndefined();
-});
+it.each(['HS256', 'HS384', 'HS512'] as const)(
+  'JWT verification accepts %s only if the caller allows it',
+  async (alg) => {
+    const token = await new SignJWT(CLAIMS).setProtectedHeader({ alg }).sign(Buffer.from(SECRET));
+    expect(verifyJwt(token, SECRET, [alg])).toEqual(CLAIMS);
+    expect(verifyJwt(token, SECRET, [alg === 'HS512' ? 'HS256' : 'HS512'])).toBeUndefined();
+  },
+);
 
-it('rejects unsigned, truncated and extended tokens, and those of another secret', () => {
+it('JWT verification rejects unsigned, truncated and extended tokens, and those of another secret', () => {
   const token = signJwt(CLAIMS, SECRET);
   for (const invalid of [new UnsecuredJWT(CLAIMS).encode(), token.slice(0, -4), `${token}.`, signJwt(CLAIMS, 'x')]) {
     expect(decodeJwt(invalid)).toEqual(CLAIMS);

@@ -48,7 +48,7 @@ it.each([
   expect(message.isPaused()).toBe(false);
 });
 
-it('stops reading ahead of its reader, however small the chunks are', async () => {
+it('the reader of an HTTP body stops reading ahead of its reader, however small the chunks are', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');
@@ -64,7 +64,7 @@ it('stops reading ahead of its reader, however small the chunks are', async () =
   expect(size).toBe(1_000_000);
 });
 
-it('fails if the connection broke before the reader was created', async () => {
+it('the reader of an HTTP body fails if the connection broke before the reader was created', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');

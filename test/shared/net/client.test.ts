@@ -12,7 +12,7 @@ function client(peer: string, headers: IncomingHttpHeaders, proxies?: readonly s
 
 const FORGED = { 'x-forwarded-for': '192.0.2.1', 'x-real-ip': '192.0.2.2', 'x-forwarded-proto': 'https' };
 
-it('treats forwarded headers as unverified while no proxies are configured', () => {
+it('the server treats forwarded headers as unverified while no proxies are configured', () => {
   expect(client('::ffff:203.0.113.9', FORGED)).toEqual({
     address: '203.0.113.9',
     unverifiedAddresses: ['192.0.2.1', '192.0.2.2'],
@@ -22,7 +22,7 @@ it('treats forwarded headers as unverified while no proxies are configured', () 
   });
 });
 
-it.each([[[]], [['10.0.0.0/8']]])('ignores the headers of a peer that is not among %j', (proxies) => {
+it.each([[[]], [['10.0.0.0/8']]])('the server ignores the headers of a peer that is not among %j', (proxies) => {
   expect(client('203.0.113.9', FORGED, proxies)).toEqual({
     address: '203.0.113.9',
     unverifiedAddresses: [],
@@ -63,6 +63,6 @@ describe('behind a trusted proxy', () => {
   });
 });
 
-it.each(['proxy.example.com', '10.0.0.0/33', '10.0.0.0/', '::/129'])('refuses %s as a proxy', (network) => {
+it.each(['proxy.example.com', '10.0.0.0/33', '10.0.0.0/', '::/129'])('the server refuses %s as a proxy', (network) => {
   expect(() => new TrustedProxies([network])).toThrow('is not an IP address or a CIDR range');
 });

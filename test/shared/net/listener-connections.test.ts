@@ -51,7 +51,7 @@ it.each([false, true])('closing waits for the unsent bytes of an ended response 
   await closed;
 });
 
-it('serves uploads that offer an upgrade to HTTP/2, on one connection', async () => {
+it('the listener serves uploads that offer an upgrade to HTTP/2, on one connection', async () => {
   const sockets = new Set<Socket>();
   const { address } = await open((message, response) => {
     sockets.add(message.socket);
@@ -83,7 +83,7 @@ it.each([0, 100, 20_000, 70_000, 5_000_000])(
   },
 );
 
-it('does not write the error for a malformed request into the body of the previous response', async () => {
+it('the listener does not write the error for a malformed request into the body of the previous response', async () => {
   const { dial } = await open((_, response) => response.writeHead(200, { 'Content-Length': 10 }).write('first'));
   const received: Buffer[] = [];
   const socket = dial().on('data', (chunk: Buffer) => received.push(chunk));

@@ -9,7 +9,7 @@ it('refuses the names that Windows reserves, anywhere in a path', () => {
   expect(names.flatMap(positions).filter((path) => windowsNameProblem(path) === undefined)).toEqual([]);
 });
 
-it('accepts names that only resemble them', () => {
+it('accepts names that only resemble those that Windows reserves', () => {
   const names = ['console', 'null', 'COM10', 'a.con', 'con x', '.aux', ' a', 'a..b', "#%&+;=[]'~", '日本'];
   expect(names.flatMap(positions).filter(windowsNameProblem)).toEqual([]);
 });

@@ -7,7 +7,7 @@ import { temporaryFolder } from '../../support/folders.js';
 it.each([
   ['', [['a', 'é'], ['c', 'd'], ['e']]],
   ['/missing', [['a', 'é', 'c', 'd', 'e']]],
-])('keeps its items in order, and leaves no file in the temporary directory "%s"', (below, expected) => {
+])('a spool keeps its items in order, and leaves no file in the temporary directory "%s"', (below, expected) => {
   using folder = temporaryFolder('spool');
   for (const name of ['TMPDIR', 'TEMP']) vi.stubEnv(name, `${String(folder)}${below}`);
   onTestFinished(() => void vi.unstubAllEnvs());

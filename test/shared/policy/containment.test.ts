@@ -101,7 +101,7 @@ function twice(statement: object): [object, object] {
   return [statement, statement];
 }
 
-it('needs one inner layer within each outer layer, and treats the root user as unlimited', () => {
+it('the comparison of policies needs one inner layer within each outer layer, and treats the root user as unlimited', () => {
   const [all, narrow] = [layer(ALL), layer(allow(GET, 'a/*'))];
   const compare = (inner: Policy[][], outer: Policy[][]): boolean =>
     isWithin(inner, outer, { isSameUser: true, rules: 'aws' });

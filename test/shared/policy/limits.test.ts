@@ -40,20 +40,20 @@ it.each([
   ],
   ['many values in any case', like('StringEqualsIgnoreCase', many(200, String))],
   ['many variables', { Resource: `arn:aws:s3:::${'${aws:Referer}'.repeat(130)}` }],
-])('fails with the name of the limit if a Deny has %s', (_, costly) => {
+])('policy evaluation fails with the name of the limit if a Deny has %s', (_, costly) => {
   const budget = new EvaluationBudget();
   expect(() => decideMany([ALLOW, { ...ALLOW, Effect: 'Deny', ...costly }], budget)).toThrow('policy evaluation limit');
   expect(budget.spent).toBeLessThan(7_000_000);
 });
 
-it('refuses even the cheapest decision once a request has exceeded its budget', () => {
+it('policy evaluation refuses even the cheapest decision once a request has exceeded its budget', () => {
   const budget = new EvaluationBudget();
   const exceed = (): number => budget.run([], 0, (left) => (left.steps = -1));
   expect(exceed).toThrow('policy evaluation limit');
   expect(() => decideMany([ALLOW], budget)).toThrow('policy evaluation limit');
 });
 
-it('decides and analyzes a policy for 2,000 buckets within the budget', () => {
+it('policy evaluation decides and analyzes a policy for 2,000 buckets within the budget', () => {
   const Resource = many(2000, (index) => [`arn:aws:s3:::b${index}`, `arn:aws:s3:::b${index}/*`]).flat();
   const document = validatePolicy({ Statement: [{ ...ALLOW, Resource }] });
   expect(decideMany(document.Statement)).toEqual(new Set(['allowed']));

@@ -80,7 +80,7 @@ describe('the check for policies that grant less than on MinIO', () => {
   });
 });
 
-it('reports a Deny of a bucket policy, unless it is limited to anonymous requests', () => {
+it('the migration check reports a Deny of a bucket policy, unless it is limited to anonymous requests', () => {
   const denial = deny('s3:PutObject', 'docs/*', { Principal: { AWS: ['*'] } });
   const limited = { ...denial, ...when('StringEquals', 'aws:principaltype', 'Anonymous') };
   const corrections = (statement: object): unknown[] =>
@@ -133,12 +133,12 @@ describe('the log', () => {
   });
 });
 
-it('reports a statement with an admin action whose single S3 action reached all buckets', () => {
+it('the migration check reports a statement with an admin action whose single S3 action reached all buckets', () => {
   const [found] = narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/*')] });
   expect(found?.text).toContain('it applies only to the buckets that it names');
 });
 
-it('does not report a statement with an admin action as granting less than on MinIO if its resources include all buckets', () => {
+it('the migration check does not report a statement with an admin action as granting less than on MinIO if its resources include all buckets', () => {
   expect(narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/* *')] })).toEqual([]);
 });
 

@@ -42,7 +42,7 @@ it.each([
   ['cn=staff,ou=groups,dc=test', ['ldap']],
   ['olga', ['openId']],
   ['arn:minio:iam:::role/abc', ['openId']],
-])('accepts a Deny for %s, and applies it to %j', (principal, expected) => {
+])('a bucket policy accepts a Deny for %s, and applies it to %j', (principal, expected) => {
   const policy = denying(principal);
   checkPrincipals(policy);
   const request = { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined };
@@ -58,11 +58,11 @@ it.each([
   '111122223333',
   '${aws:username}',
   '',
-])('refuses a Deny for %j', (principal) => {
+])('bucket policy validation refuses a Deny for %j', (principal) => {
   expect(() => checkPrincipals(denying(principal))).toThrow(/^Statement\[0\]\.Principal: .* matches no requester/);
 });
 
-it('warns of an Allow that names users, which has no effect', () => {
+it('bucket policy validation warns of an Allow that names users, which has no effect', () => {
   const warnings: string[] = [];
   const listener = policyWarnings(
     { ...silentLog, warn: (text) => warnings.push(text) },

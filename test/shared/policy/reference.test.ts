@@ -81,7 +81,7 @@ const isUnreported = ({ action, key }: Probe): boolean =>
   key.includes('${') || key.endsWith('/') || action.startsWith('kms:');
 
 it(
-  "allows what both AWS's and MinIO's rules allow, and reports each policy that grants less for it",
+  "the server allows what both AWS's and MinIO's rules allow, and reports each policy that grants less for it",
   DEPTH,
   async () => {
     const counts = { allowed: 0, narrowed: 0 };

@@ -35,19 +35,19 @@ it.each([
   [condition('StringNotEquals', 's3:ExistingObjectTag', 'a'), 'the tag key is missing'],
   [condition('StringNotEquals', 'aws:username/ada', 'a'), 'take a tag key'],
   [condition('StringEquals', 'aws:username', { a: 1 }), 'found an object'],
-])('refuses %j in every kind of policy', (changes, message) => {
+])('policy validation refuses %j in every kind of policy', (changes, message) => {
   expect(() => validatePolicy(policy(changes))).toThrow(message);
   expect(() => validatePolicy(policy({ Principal: '*', ...changes }), 'docs')).toThrow(
     'NotAction' in changes ? 'NotAction' : message,
   );
 });
 
-it('refuses mixed services, and a principal that the policy of an identity would ignore', () => {
+it('policy validation refuses mixed services, and a principal that the policy of an identity would ignore', () => {
   expect(() => validatePolicy(policy({ Action: ['admin:Heal', 's3:GetObject'] }))).toThrow('not a valid admin action');
   expect(() => validatePolicy(policy({ Principal: { AWS: 'ada' } }))).toThrow('only for bucket policies');
 });
 
-it('reports the line, and limits depth and size', () => {
+it('policy validation reports the line, and limits depth and size', () => {
   const bytes = (text: string): Buffer => Buffer.from(text);
   const text = JSON.stringify(policy(condition('IpAdress', 'aws:SourceIp', '10.0.0.1')), null, 1);
   expect(() => validatePolicy(bytes(text))).toThrow(/^line 9: Statement\[0\]\.Condition\.IpAdress: /);
@@ -57,7 +57,7 @@ it('reports the line, and limits depth and size', () => {
     expect(() => validatePolicy(input)).toThrow(expect.objectContaining({ code: 'policy-invalid' }) as Error);
 });
 
-it('accepts what AWS and the SDKs write, and gives the form that MinIO stores', () => {
+it('policy validation accepts what AWS and the SDKs write, and gives the form that MinIO stores', () => {
   const Resource = ['arn:aws:s3:::docs', 'arn:aws:s3:::docs/*'];
   const Action = ['s3:GetObject', 's3:GetObjectAcl'];
   const Statement = {
@@ -84,12 +84,15 @@ it('still loads a stored policy that would be refused today', () => {
   expect(decide(directory.policies(['old']), options)).toBe('allowed');
 });
 
-it.each([{ Principal: {} }, { Principal: '' }, { NotPrincipal: null }])('reads %j as not set', (changes) => {
-  expect(validatePolicy(policy(changes))).toEqual(validatePolicy(policy({})));
-  expect(() => validatePolicy(policy(changes), 'docs')).toThrow('Principal');
-});
+it.each([{ Principal: {} }, { Principal: '' }, { NotPrincipal: null }])(
+  'policy validation reads %j as not set',
+  (changes) => {
+    expect(validatePolicy(policy(changes))).toEqual(validatePolicy(policy({})));
+    expect(() => validatePolicy(policy(changes), 'docs')).toThrow('Principal');
+  },
+);
 
-it('accepts actions of other AWS services in NotAction, but not a misspelt service or STS action', () => {
+it('policy validation accepts actions of other AWS services in NotAction, but not a misspelt service or STS action', () => {
   const except = (NotAction: string[]): object => policy({ Effect: 'Deny', Action: null, NotAction });
   const NotAction = ['s3:GetObject', 'iam:*', 'sts:GetSessionToken', 'kms:Decrypt'];
   expect(validatePolicy(except(NotAction)).Statement).toMatchObject([{ NotAction }]);

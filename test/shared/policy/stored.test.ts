@@ -86,7 +86,7 @@ it.each<[object, string | undefined]>([
   [{ Resource: [`${S3}docs/*`, `${S3}docs2/*`] }, 'docs2/* is not in the bucket docs'],
   [{ Resource: undefined }, 'required field is missing'],
   [{ Action: undefined, NotAction: 's3:GetObject' }, 'not supported in bucket policies'],
-])('checks a bucket policy with %j', (changes, message) => {
+])('accepts or refuses a bucket policy with %j', (changes, message) => {
   const parse = (): unknown => parseBucketPolicy(of({ ...PUBLIC, ...changes }), 'docs');
   if (message === undefined) expect(parse).not.toThrow();
   else expect(parse).toThrow(message);

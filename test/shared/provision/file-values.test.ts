@@ -96,7 +96,7 @@ it.each<[string, RequestListener]>([
   ],
   ['the content of the URL is empty', (_, response) => response.end('\n')],
   ['the URL cannot be read (UND_ERR_SOCKET)', (request) => request.socket.destroy()],
-])('refuses a reference if %s', async (message, respond) => {
+])('reading a provisioning file refuses a reference if %s', async (message, respond) => {
   const server = createServer(respond);
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');

@@ -36,7 +36,7 @@ it.each([
   ],
   ['a number from a variable', PLAIN.replace('7', '$(env:DAYS)')],
   ['an unset variable in a comment', `# $(env:UNSET)\n${PLAIN}`],
-])('reads a file with %s like a plain one', async (_, content) => {
+])('mts apply reads a file with %s like a plain one', async (_, content) => {
   expect(await read(content, { DAYS: '7' })).toEqual(await read(PLAIN));
 });
 
@@ -48,12 +48,12 @@ it.each([
   ['$$(env:ODD)', '$(env:ODD)'],
   ['$(base64Decoder:$(base64Encoder:pässword))', 'pässword'],
   ['$(urlDecoder:a+b%2F)$(urlEncoder:a b/*~)', 'a b/a+b%2F%2A~'],
-])('reads the secret key %s as text, and resolves its references', async (written, secretKey) => {
+])('mts apply reads the secret key %s as text, and resolves its references', async (written, secretKey) => {
   const variables = { ODD: '"a": [b] #c $(env:D)', FILE: save('secret', '\uFEFFfrom a file\r\n') };
   expect((await read(withSecret(written), variables)).users.get('app')).toEqual({ secretKey });
 });
 
-it('takes a whole document from a URL, and leaves policy variables as they are', async () => {
+it('mts apply takes a whole document from a URL, and leaves policy variables as they are', async () => {
   const server = createServer(({ url }, response) => response.writeHead(url === '/' ? 200 : 404).end(POLICY));
   onTestFinished(() => void server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -96,13 +96,13 @@ it.each([
   ['the limit is 32 levels', '['.repeat(100_000)],
   ['too deep nesting through an alias', 'users: &a [*a]'],
   ['at most 100000 aliases', ['x-0: &a0 a', ...bomb].join('\n')],
-])('refuses a file with "%s", without showing a secret', async (message, content) => {
+])('mts apply refuses a file with "%s", without showing a secret', async (message, content) => {
   const error = String(await read(content, { EMPTY: '' }).then(() => 'accepted', String));
   expect(error).toContain(message);
   expect(error).not.toContain('hunter22');
 });
 
-it('reads 2,000 users that share an anchor', async () => {
+it('mts apply reads 2,000 users that share an anchor', async () => {
   const users = Array.from({ length: 2000 }, (_, index) => `- {accessKey: user${index}, policies: *p}`);
   expect((await read(['x-p: &p [readonly]', 'users:', ...users].join('\n'))).users.size).toBe(2000);
 });
@@ -115,14 +115,14 @@ it.each([
   [{ Filter: { Prefix: 'log' } }, true],
   [{ Expiration: { Days: 30, ExpiredObjectAllVersions: true } }, true],
   [{ NoncurrentVersionExpiration: { NoncurrentDays: 90 } }, true],
-])('decides whether the rule change %j can expire more objects', (change, isRisky) => {
+])('mts apply decides whether the rule change %j can expire more objects', (change, isRisky) => {
   const rule = { Status: 'Enabled', Filter: { Prefix: 'logs/' }, Expiration: { Days: 30 } };
   expect(risksOf({ lifecycle: { Rules: [rule] } }, { lifecycle: { Rules: [{ ...rule, ...change }] } }).length > 0).toBe(
     isRisky,
   );
 });
 
-it('asks before a rule that keeps more versions is removed or moved, because MinIO obeys only the first', () => {
+it('mts apply asks before a rule that keeps more versions is removed or moved, because MinIO obeys only the first', () => {
   const keeping = (...counts: number[]) => ({
     lifecycle: {
       Rules: counts.map((NewerNoncurrentVersions) => ({

@@ -127,7 +127,7 @@ it('applying a file grants no unintended access between its steps, and a new run
   }
 });
 
-it('does not interrupt a user whose policy is extended, and who joins a group', async () => {
+it('mts apply does not interrupt a user whose policy is extended, and who joins a group', async () => {
   const policy = (...keys: string[]): Entry => ({
     policy: {
       Version: '2012-10-17',

@@ -121,7 +121,7 @@ it.each<[string, object[], object[], object[]]>([
   },
 );
 
-it('applies the other fields and entries when the server rejects a request', async () => {
+it('a start with a provisioning file applies the other fields and entries when the server rejects a request', async () => {
   await started({ lifecycle: { Rules: [rule('a', 'a/', 30)] } }, {});
   await target.iam.users.put('ann', 'first-secret', 'enabled');
   const file = await fileOf({

@@ -12,7 +12,7 @@ const count = (more: Partial<SpaceCount>): SpaceCount => ({
 });
 const UNCOUNTED = [{ drive: '/d3', reason: 'offline' }];
 
-it('has no figures until a drive is counted', () => {
+it('the space report has no figures until a drive is counted', () => {
   expect(spaceReport([count({ uncounted: UNCOUNTED })], 0, 0)).toEqual({ drives: 1, uncounted: UNCOUNTED });
 });
 
@@ -59,7 +59,7 @@ it('sums the sets, takes the latest figures of a shared file system, and explain
   ]);
 });
 
-it('uses its own count of inodes if a file system has none, and reports no negative age', () => {
+it('the space report uses its own count of inodes if a file system has none, and reports no negative age', () => {
   const fileSystems = [
     { id: 'btrfs', atMs: 0, ...use(100, 0) },
     { id: 'xfs', atMs: 0, ...use(100, 50) },

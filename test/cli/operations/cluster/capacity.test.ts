@@ -35,7 +35,7 @@ it('measures the growth of stored data without parity, and does not mistake a re
   expect(measure(meter, 4550, [], [1, 2, 3])).toBeUndefined();
 });
 
-it('counts a file system that two drives share once', () => {
+it('the capacity of a cluster counts a file system that two drives share once', () => {
   expect(measure(new CapacityMeter(), 0, Array<number>(6).fill(200), [], 8)).toMatchObject({
     usedBytes: 300,
     freeBytes: 1200,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { Changes } from '../../../../src/cli/operations/events/changes.js';
 
-it('reports a changed file once it is idle, and a file that keeps changing after five seconds', () => {
+it('the queue of watched changes reports a changed file once it is idle, and a file that keeps changing after five seconds', () => {
   const changes = new Changes(() => {});
   const taken: unknown[] = [];
   changes.add('once', 0);
@@ -15,7 +15,7 @@ it('reports a changed file once it is idle, and a file that keeps changing after
   ]);
 });
 
-it('records that events were missed instead of keeping an unbounded number of changed names', () => {
+it('the queue of watched changes records that events were missed instead of keeping an unbounded number of changed names', () => {
   const changes = new Changes(() => {});
   for (let index = 0; index < 20_000; index += 1) changes.add(String(index), 0);
   expect([changes.take(1_000).length, changes.takeGap(), changes.takeGap()]).toEqual([10_000, true, false]);

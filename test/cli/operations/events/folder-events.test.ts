@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { watchFiles } from '../../../../src/cli/operations/events/folder-events.js';
 import { temporaryFolder } from '../../../support/folders.js';
 
-it('reports the files of a new directory, and a deleted file', async () => {
+it('watching a directory reports the files of a new directory, and a deleted file', async () => {
   using folder = temporaryFolder('folder-events');
   const root = String(folder);
   writeFileSync(join(root, 'old'), '');
@@ -17,7 +17,7 @@ it('reports the files of a new directory, and a deleted file', async () => {
   expect([...seen].sort()).toEqual(['new/deep/file', 'old']);
 });
 
-it('refuses a directory that does not exist', async () => {
+it('watching a directory refuses a directory that does not exist', async () => {
   using folder = temporaryFolder('folder-events');
   const watching = watchFiles(join(String(folder), 'missing'), new AbortController().signal, () => undefined);
   await expect(watching).rejects.toMatchObject({ code: 'ENOENT' });

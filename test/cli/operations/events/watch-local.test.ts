@@ -32,7 +32,7 @@ describe('watching a directory', () => {
   });
 });
 
-it('reports nothing in excluded directories or in one that was moved away, and no temporary file', async () => {
+it('watching a directory reports nothing in excluded directories or in one that was moved away, and no temporary file', async () => {
   const scene = new Scene('s/skip/ s/gone/deep/ s/gone2/');
   const names: string[] = [];
   const listener = { onChange: (name: string) => names.push(name), onShortage: () => names.push('shortage') };

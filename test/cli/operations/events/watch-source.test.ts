@@ -20,17 +20,20 @@ function watched(entries: string) {
 it.each([
   ['ENOSPC', true],
   ['EACCES', false],
-])('decides whether to warn once and poll a directory whose watch fails with %s: %s', async (code, isPolled) => {
-  const { changes, warn, source, watch } = watched('s/');
-  watch.mockImplementation(() => {
-    throw Object.assign(new Error(code), { code });
-  });
-  await source.subscribe();
-  await source.subscribe();
-  expect([source.needsPolling, changes.takeGap(), warn.mock.calls.length]).toEqual([isPolled, isPolled, +isPolled]);
-});
+])(
+  'a watched source decides whether to warn once and poll a directory whose watch fails with %s: %s',
+  async (code, isPolled) => {
+    const { changes, warn, source, watch } = watched('s/');
+    watch.mockImplementation(() => {
+      throw Object.assign(new Error(code), { code });
+    });
+    await source.subscribe();
+    await source.subscribe();
+    expect([source.needsPolling, changes.takeGap(), warn.mock.calls.length]).toEqual([isPolled, isPolled, +isPolled]);
+  },
+);
 
-it('closes the watches that it replaces', async () => {
+it('a watched source closes the watches that it replaces', async () => {
   const { scene, changes, source, watch } = watched('s/d/');
   await source.subscribe();
   const closes = (): { readonly mock: { readonly calls: unknown[] } }[] =>
@@ -46,7 +49,7 @@ it('closes the watches that it replaces', async () => {
   expect(counts()).toEqual([1, 1, 1, 1]);
 });
 
-it('closes a watch that fails, and reports a shortage once', async () => {
+it('a watched source closes a watch that fails, and reports a shortage once', async () => {
   const { scene, watch } = watched('s/d/');
   const listener = { onChange: () => {}, onShortage: vi.fn() };
   const watching = await FolderWatch.open(scene.path('s'), { skipsDirectory: () => false }, listener);
@@ -63,10 +66,13 @@ it.each([
   [s3Error(403, 'Denied'), true],
   [new ConnectionError('reset', 'ECONNRESET', undefined), true],
   [new Error('bug'), false],
-])('decides whether to poll a server whose event subscription has failed with %s: %s', async (error, isPolled) => {
-  const open = vi.spyOn(EventStream, 'open').mockRejectedValue(error);
-  onTestFinished(() => open.mockRestore());
-  const source = new WatchedServer(new Scene().x.at('b'), new Changes(() => {}), new AbortController().signal);
-  const outcome = await source.subscribe().catch(String);
-  expect([outcome, source.needsPolling]).toEqual([isPolled ? undefined : 'Error: bug', isPolled]);
-});
+])(
+  'a watched source decides whether to poll a server whose event subscription has failed with %s: %s',
+  async (error, isPolled) => {
+    const open = vi.spyOn(EventStream, 'open').mockRejectedValue(error);
+    onTestFinished(() => open.mockRestore());
+    const source = new WatchedServer(new Scene().x.at('b'), new Changes(() => {}), new AbortController().signal);
+    const outcome = await source.subscribe().catch(String);
+    expect([outcome, source.needsPolling]).toEqual([isPolled ? undefined : 'Error: bug', isPolled]);
+  },
+);

@@ -15,7 +15,7 @@ it.each<[string | Error, string | Error, boolean, string]>([
   [OBJECT_LOCK_DOCUMENT, UNSUPPORTED, true, 'create with lock'],
   [UNSUPPORTED, '{"refused":1}', true, 'create, policy, delete, failed'],
   [s3Error(403, 'AccessDenied'), '{}', true, 'failed'],
-])('creates a bucket like its source on request (%#)', async (lock, policy, isPreserving, expected) => {
+])('mirror creates a bucket like its source on request (%#)', async (lock, policy, isPreserving, expected) => {
   const [x, y, calls] = [new MemoryS3('x'), new MemoryS3('y'), [] as string[]];
   x.buckets.add('new');
   const respond = (answer: string | Error): Promise<object> =>

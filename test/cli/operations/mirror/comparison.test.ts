@@ -192,7 +192,7 @@ describe('a comparison', () => {
   });
 });
 
-it('reads nothing that an earlier run has copied, and a dry run caches nothing', async () => {
+it('a comparison reads nothing that an earlier run has copied, and a dry run caches nothing', async () => {
   const scene = new Scene();
   scene.x.set('b/k', '1', { etag: 'opaque' });
   await mirror(scene, 'x/b y/b', { memoryDir: scene.config });
@@ -208,7 +208,7 @@ it('reads nothing that an earlier run has copied, and a dry run caches nothing',
   expect(reads).toEqual([0, 1, 1, 0]);
 });
 
-it('keeps the cached pairs that a failed run has not reached', async () => {
+it('a comparison keeps the cached pairs that a failed run has not reached', async () => {
   const scene = new Scene();
   scene.x.set('b/k', '1', { etag: 'opaque' });
   const options = { memoryDir: scene.config };
@@ -224,7 +224,7 @@ it.each([
   ['13', false],
   ['123', false],
 ])(
-  'decides whether an object with the content %s is a truncated copy of a file with the content 123: %s',
+  'a comparison decides whether an object with the content %s is a truncated copy of a file with the content 123: %s',
   async (content, isPrefix) => {
     const scene = new Scene(`s/k=123 x/b/k=${content}`);
     const [source, target] = [scene.at('s'), scene.at('x/b')];
@@ -246,9 +246,12 @@ it.each([
 it.each([
   ['ab', ''],
   ['cd', '+y/b/a'],
-])('compares the content %s with the ETag of an archived copy, which cannot be read', async (content, expected) => {
-  const scene = new Scene('y/b/a=ab');
-  scene.x.set('b/a', content, { etag: 'opaque' });
-  vi.spyOn(scene.y, 'get').mockRejectedValue(s3Error(403, 'InvalidObjectState'));
-  expect(await mirror(scene, 'x/b y/b', OVERWRITE)).toBe(expected);
-});
+])(
+  'a comparison compares the content %s with the ETag of an archived copy, which cannot be read',
+  async (content, expected) => {
+    const scene = new Scene('y/b/a=ab');
+    scene.x.set('b/a', content, { etag: 'opaque' });
+    vi.spyOn(scene.y, 'get').mockRejectedValue(s3Error(403, 'InvalidObjectState'));
+    expect(await mirror(scene, 'x/b y/b', OVERWRITE)).toBe(expected);
+  },
+);

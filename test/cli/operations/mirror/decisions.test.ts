@@ -119,7 +119,7 @@ it.each<[string, string, Options, string | RegExp, string?]>([
   },
 );
 
-it('counts skipped entries, backups and removals, and copies a file after the directory in its way is removed', async () => {
+it('mirror counts skipped entries, backups and removals, and copies a file after the directory in its way is removed', async () => {
   const [scene, totals] = [new Scene('s/a s/b=22 s/broken>none s/c t/a t/b/d t/c=2'), new TransferTotals()];
   await mirror(scene, 's t', { ...BOTH, backup: '' }, totals);
   expect(totals).toMatchObject({
@@ -141,20 +141,20 @@ it.each([
   [s3Error(404, 'NoSuchBucket'), false],
   [REFUSED, false],
   [REFUSED, true],
-])('removes nothing after %s (skipping errors: %s)', async (error, isSkippingErrors) => {
+])('mirror removes nothing after %s (skipping errors: %s)', async (error, isSkippingErrors) => {
   const scene = new Scene('s/a s/b s/c x/b/z');
   vi.spyOn(scene.x, 'put').mockRejectedValue(error);
   const events = await mirror(scene, 's x/b', { ...REMOVE, isSkippingErrors });
   expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([false, error === REFUSED && !isSkippingErrors]);
 });
 
-it('keeps a target entry that the source lacks if its backup fails', async () => {
+it('mirror keeps a target entry that the source lacks if its backup fails', async () => {
   const scene = new Scene('s/a t/a t/e k');
   expect(await mirror(scene, 's t', { ...REMOVE, backup: 'k' })).toMatch(/^!t\/e\(.*is unchanged/);
   expect(scene.state).toBe('k s/a t/a t/e');
 });
 
-it('counts a conflict as a failure, and removes more objects than fit in one delete request', async () => {
+it('mirror counts a conflict as a failure, and removes more objects than fit in one delete request', async () => {
   const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');
@@ -170,7 +170,7 @@ it.each([
   ['z', '-x/b/d/'],
   ['d/', '-x/b/z'],
   ['z/', '-x/b/d/ -x/b/z'],
-])('leaves %s to the next run if it appears in a local source after the listing', async (name, expected) => {
+])('mirror leaves %s to the next run if it appears in a local source after the listing', async (name, expected) => {
   const scene = new Scene('s/a x/b/d/ x/b/z');
   const { put } = scene.x;
   vi.spyOn(scene.x, 'put').mockImplementation((...call) => (scene.add(`s/${name}`), put(...call)));
@@ -186,7 +186,7 @@ it.each([
   expect(await mirror(scene, 's t', REMOVE)).toBe(expected);
 });
 
-it('removes nothing if a directory of the source cannot be read, and ends its backups if the server is gone', async () => {
+it('mirror removes nothing if a directory of the source cannot be read, and ends its backups if the server is gone', async () => {
   const scene = new Scene('s/a s/d/ x/b/a x/b/y x/b/z x/k/z');
   const enter = vi
     .spyOn(LinkTrail.prototype, 'enter')
@@ -200,11 +200,16 @@ it('removes nothing if a directory of the source cannot be read, and ends its ba
   expect(await mirror(scene, 's x/b', excluded)).toMatch(/^!x\/b\(refused[^!]*$/);
 });
 
-it.each(['head', 'deleteMany'] as const)('reports no failed removal if it is interrupted during %s', async (call) => {
-  const [scene, stop] = [new Scene('x/b/a y/b/a y/b/z'), new AbortController()];
-  vi.spyOn(call === 'head' ? scene.x : scene.y, call).mockImplementation(() => (stop.abort(), Promise.reject(REFUSED)));
-  expect(await mirror(scene, 'x/b y/b', { ...REMOVE, signal: stop.signal })).toMatch(/^\(.*aborted.*\)$/);
-});
+it.each(['head', 'deleteMany'] as const)(
+  'mirror reports no failed removal if it is interrupted during %s',
+  async (call) => {
+    const [scene, stop] = [new Scene('x/b/a y/b/a y/b/z'), new AbortController()];
+    vi.spyOn(call === 'head' ? scene.x : scene.y, call).mockImplementation(
+      () => (stop.abort(), Promise.reject(REFUSED)),
+    );
+    expect(await mirror(scene, 'x/b y/b', { ...REMOVE, signal: stop.signal })).toMatch(/^\(.*aborted.*\)$/);
+  },
+);
 
 it('goes on with other buckets if one is missing', async () => {
   const scene = new Scene('x/a/k x/b/k y/b/z');
@@ -245,7 +250,7 @@ it.each<[string, (scene: Scene) => unknown, string | RegExp]>([
     ({ y }) => vi.spyOn(y, 'delete').mockResolvedValue({ key: 'z', error: { code, message: '' } } as never),
     code === 'Locked' ? '!y/b/z(Locked)' : '-y/b/z',
   ]),
-])('reports an entry instead of removing it if %s', async (_, change, expected) => {
+])('mirror reports an entry instead of removing it if %s', async (_, change, expected) => {
   const scene = new Scene('x/b/a y/b/a y/b/z');
   change(scene);
   expect(await mirror(scene, 'x/b y/b', REMOVE)).toMatch(matching(expected));
@@ -332,7 +337,7 @@ describe('a bucket that is created like its source', () => {
   });
 });
 
-it('looks up a changed object with HEAD, and skips excluded buckets and the pages of an excluded prefix when listing', async () => {
+it('mirror looks up a changed object with HEAD, and skips excluded buckets and the pages of an excluded prefix when listing', async () => {
   const scene = new Scene('x/b/a x/b/skip/1 x/b/skip/2 x/b/skip/3 x/c/a');
   const { listObjects } = scene.x;
   const list = vi
@@ -367,7 +372,7 @@ it.each<[string, Error | object | undefined, string]>([
   ['x/b', s3Error(403, 'Denied'), 'a d/e'],
   ['x/b', s3Error(405, ''), 'd/e'],
   ['x/b', s3Error(500, 'Failed'), '!Failed'],
-])('lists each changed name in %s once if HEAD responds with %j', async (side, head, expected) => {
+])('mirror lists each changed name in %s once if HEAD responds with %j', async (side, head, expected) => {
   const scene = new Scene('s/a s/d/e s/skip/f s/to>d x/b/a x/b/d/e x/b/skip/f');
   if (head)
     vi.spyOn(scene.x, 'head').mockImplementation(() =>
@@ -378,7 +383,7 @@ it.each<[string, Error | object | undefined, string]>([
   expect(await scene.list(entries, ({ name }) => name)).toBe(expected);
 });
 
-it('removes abandoned temporary files of the target, except in a dry run and after a failure', async () => {
+it('mirror removes abandoned temporary files of the target, except in a dry run and after a failure', async () => {
   const scene = new Scene('x/b/a');
   vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(403, 'Denied'));
   const path = scene.path('t/.0000000000000000.part.mts');

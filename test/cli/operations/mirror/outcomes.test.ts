@@ -36,7 +36,7 @@ function beforeCopies(scene: Scene, change: () => unknown): void {
   vi.spyOn(scene.x, 'get').mockImplementation((...call) => (once(), get(...call)));
 }
 
-it('removes a target entry that the source lacks although a skipped source file has the same content', async () => {
+it('mirror removes a target entry that the source lacks although a skipped source file has the same content', async () => {
   const scene = new Scene('s/new=ab t/new t/old=ab');
   expect(await mirror(scene, 's t', { ...REMOVE, isKeepingExisting: true })).toBe('-t/old');
 });
@@ -458,14 +458,14 @@ function beforeEntering(directory: string, change: () => void): void {
   });
 }
 
-it('keeps the copy of a directory that is renamed during the walk', async () => {
+it('mirror keeps the copy of a directory that is renamed during the walk', async () => {
   const scene = new Scene('s/m s/z/f t/m t/z/f');
   beforeEntering('z/', () => renameSync(scene.path('s/z'), scene.path('s/a')));
   expect(await mirror(scene, 's t', BOTH)).toBe('?s/z/');
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f -t/z/ -t/z/f');
 });
 
-it('keeps each backup of names that have the greatest length and differ only at their end', async () => {
+it('mirror keeps each backup of names that have the greatest length and differ only at their end', async () => {
   const names = ['1', '2'].map((last) => 'ä'.repeat(127) + last);
   const scene = new Scene(names.map((name) => `t/${name}`).join(' '));
   for (const content of ['22', '333']) {
@@ -475,14 +475,14 @@ it('keeps each backup of names that have the greatest length and differ only at 
   expect(readdirSync(scene.path('k')).filter((name) => name.startsWith('ä'))).toHaveLength(4);
 });
 
-it('leaves a file that is moved into a directory which the walk has left to the next run', async () => {
+it('mirror leaves a file that is moved into a directory which the walk has left to the next run', async () => {
   const scene = new Scene('s/a/k s/z/k s/z/f=moved t/a/k t/z/k t/z/f=moved t/z/gone=other');
   beforeEntering('z/', () => renameSync(scene.path('s/z/f'), scene.path('s/a/f')));
   expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/f -t/z/gone');
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f');
 });
 
-it('keeps the copy of a file that returns after the walk has passed it, and removes the other extras', async () => {
+it('mirror keeps the copy of a file that returns after the walk has passed it, and removes the other extras', async () => {
   const scene = new Scene('s/a/k s/z/k t/a/k t/a/f t/z/k t/z/gone=other');
   beforeEntering('z/', () => scene.add('s/a/f=returned'));
   expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/gone');

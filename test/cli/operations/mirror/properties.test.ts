@@ -35,7 +35,7 @@ it.each([
   ['s x/b', 's/a'],
   ['x/c t', 't/a'],
   ['x/c y/b', ''],
-])('requests the properties of an unchanged pair of %s only once', async (route, file) => {
+])('mirror requests the properties of an unchanged pair of %s only once', async (route, file) => {
   const scene = untagged('s/a');
   scene.x.set('c/a', '1', { headers: attributes(0o100640) });
   const options = { ...(file ? UPDATING : PRESERVE), memoryDir: scene.config };
@@ -58,7 +58,7 @@ it('--preserve applies a new mode even after a run without it, and replaces a ha
   expect(['t/a', 't/b', 'other'].map((name) => modeOf(scene, name))).toEqual(['600', '600', '644']);
 });
 
-it('adds a missing metadata file, and replaces an outdated one only with --overwrite', async () => {
+it('mirror adds a missing metadata file, and replaces an outdated one only with --overwrite', async () => {
   const scene = untagged('t/a');
   const authorAfter = async (author: string, options: Options): Promise<string> => {
     scene.x.set('b/a', '1', { headers: { 'x-amz-meta-author': author } });
@@ -75,7 +75,7 @@ it('adds a missing metadata file, and replaces an outdated one only with --overw
   expect(await authorAfter('eve', {})).toBe('+t/aeve');
 });
 
-it('changes the metadata of an object only with --overwrite, and in place unless it is archived', async () => {
+it('mirror changes the metadata of an object only with --overwrite, and in place unless it is archived', async () => {
   const scene = untagged('y/b/a');
   scene.y.set('b/cold', '1', { storageClass: 'GLACIER' });
   for (const key of ['b/a', 'b/cold']) scene.x.set(key, '1', { headers: { 'x-amz-meta-author': 'ada' } });
@@ -85,7 +85,7 @@ it('changes the metadata of an object only with --overwrite, and in place unless
   expect([copy.mock.calls.map(([, , key]) => key), put.mock.calls.map(([, key]) => key)]).toEqual([['a'], ['cold']]);
 });
 
-it('does not rewrite an object in every run for a header that the server drops', async () => {
+it('mirror does not rewrite an object in every run for a header that the server drops', async () => {
   const scene = untagged('y/b/a');
   scene.x.set('b/a', '1', { headers: { 'x-amz-meta-author': 'ada' } });
   vi.spyOn(scene.y, 'copy').mockImplementation(() => Promise.resolve(scene.y.set('b/a', '1')));
@@ -93,7 +93,7 @@ it('does not rewrite an object in every run for a header that the server drops',
   expect([await mirror(scene, 'x/b y/b', options), await mirror(scene, 'x/b y/b', options)]).toEqual(['+y/b/a', '']);
 });
 
-it('does not treat the time that --update has stored as a difference', async () => {
+it('mirror does not treat the time that --update has stored as a difference', async () => {
   const scene = untagged('x/b/a');
   const options = { ...OVERWRITE, transfer: { ...PRESERVE.transfer, keepsNewer: true } };
   await mirror(scene, 'x/b y/b', options);
@@ -102,7 +102,7 @@ it('does not treat the time that --update has stored as a difference', async () 
   expect(await mirror(scene, 'x/b y/b', options)).toBe('');
 });
 
-it('leaves an entry that changes during the comparison to the next run', async () => {
+it('mirror leaves an entry that changes during the comparison to the next run', async () => {
   const scene = untagged('x/b/a y/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(404, 'NoSuchKey'));
   expect(await mirror(scene, 'x/b y/b', UPDATING)).toBe('');
@@ -127,7 +127,7 @@ it.each<[Options, string]>([
   },
 );
 
-it('stores a changed directory in its folder object, which it does not count as a copy or a removal', async () => {
+it('mirror stores a changed directory in its folder object, which it does not count as a copy or a removal', async () => {
   const scene = untagged('s/d/a s/e/a');
   await mirror(scene, 's x/b', UPDATING);
   utimesSync(scene.path('s/d'), 7, 7);
@@ -154,7 +154,7 @@ it.each([
 
 const ENCRYPTED = { headers: { 'x-amz-server-side-encryption': 'AES256' } };
 
-it('fails with --update for an equal and newer copy that lacks its encryption', async () => {
+it('mirror fails with --update for an equal and newer copy that lacks its encryption', async () => {
   const scene = untagged();
   scene.x.set('b/a', '1', ENCRYPTED);
   scene.y.set('b/a', '1', { modifiedAt: new Date(99_000) });
@@ -165,7 +165,7 @@ it('fails with --update for an equal and newer copy that lacks its encryption', 
 it.each([
   ['encryption', ENCRYPTED],
   ['legal hold', { headers: { 'x-amz-object-lock-legal-hold': 'ON' } }],
-])('fails for every copy whose %s the target accepts but ignores', async (property, stored) => {
+])('mirror fails for every copy whose %s the target accepts but ignores', async (property, stored) => {
   const scene = untagged('y/b/z');
   for (const key of ['b/a', 'b/b']) scene.x.set(key, '1', stored);
   const set = scene.y.set.bind(scene.y);
@@ -174,13 +174,13 @@ it.each([
   expect(await mirror(scene, 'x/b y/b', PRESERVE)).toMatch(new RegExp(`${failure('a')}.*${failure('b')}`));
 });
 
-it('fails if the target ignores the encryption that a flag asks for', async () => {
+it('mirror fails if the target ignores the encryption that a flag asks for', async () => {
   const scene = untagged('s/a y/b/z');
   vi.spyOn(scene.y, 'encryptionStamp').mockReturnValue('requested');
   expect(await mirror(scene, 's y/b')).toMatch(/^!y\/b\/a\(.*encryption: the server accepted it/);
 });
 
-it('does not trust its cache of equal pairs after a change of the SSE-C key', async () => {
+it('mirror does not trust its cache of equal pairs after a change of the SSE-C key', async () => {
   const scene = untagged('s/a');
   scene.y.set('b/a', '1', { etag: 'encrypted' });
   await settled(scene, 's/a');
@@ -194,7 +194,7 @@ it('does not trust its cache of equal pairs after a change of the SSE-C key', as
   expect([await readsWith('old'), await readsWith('old'), await readsWith('new')]).toEqual([1, 0, 1]);
 });
 
-it('fails for an unencrypted copy of a version, which cannot be replaced', async () => {
+it('mirror fails for an unencrypted copy of a version, which cannot be replaced', async () => {
   const scene = untagged();
   scene.x.set('b/a', '1', ENCRYPTED);
   scene.y.set('b/a', '1');

@@ -100,7 +100,7 @@ describe('a symbolic link', () => {
   });
 });
 
-it('reports a failure for a name whose target time cannot be read for --update', async () => {
+it('mirror reports a failure for a name whose target time cannot be read for --update', async () => {
   const scene = new Scene('s/a=22 x/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(403, 'Denied'));
   expect(await mirror(scene, 's x/b', { ...OVERWRITE, transfer: { ...COPY, keepsNewer: true } })).toBe(
@@ -115,7 +115,7 @@ it('plans no more copies after a failure that affects all of them', async () => 
   expect(put.mock.calls.length).toBeLessThan(10_100);
 });
 
-it('creates no bucket if those of the target cannot be listed', async () => {
+it('mirror creates no bucket if those of the target cannot be listed', async () => {
   const scene = new Scene('x/new/a');
   vi.spyOn(scene.y, 'listBuckets').mockRejectedValue(s3Error(403, 'Denied'));
   const buckets = mirrorBuckets(scene.x.at(''), scene.y.at(''), optionsOf(scene, {}), '');
@@ -148,7 +148,7 @@ it('maps a version ID of Amazon S3 to one UUID for each key', () => {
   ]);
 });
 
-it('does not overwrite a file that it cannot examine', async () => {
+it('mirror does not overwrite a file that it cannot examine', async () => {
   const scene = new Scene('s/a=22 t/a');
   const { lstat, lstatSync } = fs;
   const isUnreadable = (path: unknown): boolean => path === scene.path('t/a');
@@ -164,7 +164,7 @@ it('does not overwrite a file that it cannot examine', async () => {
   expect([await mirror(scene, 's t', OVERWRITE), scene.state]).toEqual(['!t/a(EIO)', 's/a=22 t/a']);
 });
 
-it('ends at an abort reason that is not an Error, as after an interruption', async () => {
+it('mirror ends at an abort reason that is not an Error, as after an interruption', async () => {
   const scene = new Scene('x/b/a y/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue({ message: 'stopped' });
   expect(await mirror(scene, 'x/b y/b', { ...OVERWRITE, transfer: { ...COPY, isPreserving: true } })).toBe('(stopped)');

@@ -314,7 +314,7 @@ describe('a watch of a directory', () => {
   });
 });
 
-it('ends the watch of a directory that was replaced', async () => {
+it('mirror --watch ends the watch of a directory that was replaced', async () => {
   const [scene, stop] = [new Scene('s/a'), new AbortController()];
   const listener = listenerOf(scene);
   const onStart = ({ target }: { target: Location }): void => {

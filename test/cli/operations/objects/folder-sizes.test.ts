@@ -39,7 +39,7 @@ function below(keys: readonly string[], path: string): Tally {
   return { bytes: own.join('').length, objects: own.length, accuracy: 'exact' };
 }
 
-it('marks a folder size as exact only if it is correct, on generated trees with errors, limits and cancellation', async () => {
+it('the count of folder sizes marks a folder size as exact only if it is correct, on generated trees with errors, limits and cancellation', async () => {
   for (let seed = 1; seed <= 30; seed++) {
     const next = generator(seed);
     const random = (count: number): number => Math.floor(next() * count);
@@ -75,7 +75,7 @@ it('marks a folder size as exact only if it is correct, on generated trees with 
   }
 });
 
-it('counts 60,000 folders with one listing, and shows the first', async () => {
+it('the count of folder sizes counts 60,000 folders with one listing, and shows the first', async () => {
   const keys = Array.from({ length: 60_000 }, (_, index) => `${100_000 + index}/a/b`);
   const prefixes = new Set<string>();
   const { entries, total, isTruncated } = await counted(

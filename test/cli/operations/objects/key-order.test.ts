@@ -46,7 +46,7 @@ it.each<[string, string[], number?]>([
   expect(await keysOf(historiesInOrder(listing))).toEqual(keys.toSorted());
 });
 
-it('passes on a sorted listing as it arrives, and looks at the siblings of a directory once', async () => {
+it('sorting a listing passes on a sorted listing as it arrives, and looks at the siblings of a directory once', async () => {
   const keys = ['site.tar', ...numbered('site/', 5500)];
   const { listing, list } = serverOf(keys);
   const entries = objectsInOrder(listing);
@@ -55,11 +55,11 @@ it('passes on a sorted listing as it arrives, and looks at the siblings of a dir
   expect([await keysOf(entries), list.mock.calls.length]).toEqual([keys.slice(1), 8]);
 });
 
-it('refuses a key that sorts before keys that were already returned', async () => {
+it('sorting a listing refuses a key that sorts before keys that were already returned', async () => {
   await expect(keysOf(objectsInOrder(serverOf([...numbered('b', 1000), 'a']).listing))).rejects.toThrow('in key order');
 });
 
-it('returns a listing unchanged if a policy denies listing the siblings of its prefix', async () => {
+it('sorting a listing returns a listing unchanged if a policy denies listing the siblings of its prefix', async () => {
   const keys = numbered('site/', 1500);
   const { listing, list } = serverOf(keys);
   const allowed = list.getMockImplementation()!;

@@ -222,7 +222,7 @@ describe('temporary files', () => {
   });
 });
 
-it('resumes the saved session of a target, with its valid parts, only if the source is identified as unchanged', () => {
+it('a transfer resumes the saved session of a target, with its valid parts, only if the source is identified as unchanged', () => {
   const { config } = new Scene();
   const store = new SessionStore(config);
   store.takeOver('first use', '');
@@ -254,7 +254,7 @@ it('classifies a download target as a file or a standard stream, and refuses a d
   ]);
 });
 
-it('writes aligned and other blocks at their positions, and reports a failed sync', async () => {
+it('a transfer writes aligned and other blocks at their positions, and reports a failed sync', async () => {
   const path = new Scene().path('f');
   const fd = openSync(path, 'w');
   const writer = new BlockWriter(fd);
@@ -290,12 +290,15 @@ it('hands on at most three blocks at a time, reuses their memory, and reports a 
   await expect(failing.finish()).rejects.toThrow('full');
 });
 
-it.each([0, 1, 2])('reports the failure of block %i of the three that are in flight at the end', async (failing) => {
-  let count = 0;
-  const blocks = new Blocks(() => (count++ === failing ? Promise.reject(new Error('full')) : Promise.resolve()));
-  await blocks.add(Buffer.alloc(2 * MIB + 1));
-  await expect(blocks.finish()).rejects.toThrow('full');
-});
+it.each([0, 1, 2])(
+  'a transfer reports the failure of block %i of the three that are in flight at the end',
+  async (failing) => {
+    let count = 0;
+    const blocks = new Blocks(() => (count++ === failing ? Promise.reject(new Error('full')) : Promise.resolve()));
+    await blocks.add(Buffer.alloc(2 * MIB + 1));
+    await expect(blocks.finish()).rejects.toThrow('full');
+  },
+);
 
 it('cuts an empty stream into one part, and reuses the memory of a part of the same size', async () => {
   const partsOf = async (text: string, sizes: number[]): Promise<unknown[]> => {
@@ -506,7 +509,7 @@ describe('the target of a transfer (sink)', () => {
   });
 });
 
-it('shows no progress for reading a small file', async () => {
+it('a transfer shows no progress for reading a small file', async () => {
   const totals = new TransferTotals(true);
   expect(
     await totals.whileReading({ name: 'f', sizeBytes: 1 }, 1, (onBytes) =>
@@ -515,7 +518,7 @@ it('shows no progress for reading a small file', async () => {
   ).toBe(0);
 });
 
-it('ends a failed download only when no block is being written any more', async () => {
+it('a transfer ends a failed download only when no block is being written any more', async () => {
   async function* failing(): AsyncGenerator<Uint8Array> {
     yield await Promise.resolve(Buffer.alloc(MIB));
     throw new Error('reset');
@@ -544,7 +547,7 @@ it.each([
   ['sha256', 8 * MIB, true, true],
   ['crc32', 8 * MIB, false, false],
 ] as const)(
-  'decides whether to compute the %s of %i bytes (read in blocks: %s) in a separate thread: %s',
+  'a transfer decides whether to compute the %s of %i bytes (read in blocks: %s) in a separate thread: %s',
   (name, size, takesBlocks, isThreaded) => {
     const ranges = [{ first: 0, last: size - 1 }];
     const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
@@ -553,7 +556,7 @@ it.each([
   },
 );
 
-it('reuses the memory of a block that was dropped, and of a file that was read', async () => {
+it('a transfer reuses the memory of a block that was dropped, and of a file that was read', async () => {
   const offsets: number[] = [];
   for (const end of ['finish', 'drop', 'finish'] as const) {
     const blocks = new Blocks((block) => Promise.resolve(offsets.push(block.byteOffset)));
@@ -595,7 +598,7 @@ it.each([
     { 'x-amz-checksum-algorithm': 'CRC64NVME', 'x-amz-checksum-type': 'FULL_OBJECT' },
     { ChecksumCRC64NVME: 'AAAAAAAAAAA=' },
   ],
-])('names the checksum %s when it creates and completes an upload', async (name, headers, element) => {
+])('a transfer names the checksum %s when it creates and completes an upload', async (name, headers, element) => {
   const checksum = parseChecksum(name ?? '');
   expect([checksum?.uploadHeaders, (await checksum?.compute([]))?.element]).toEqual([headers, element]);
 });

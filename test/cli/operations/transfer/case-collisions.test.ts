@@ -12,7 +12,7 @@ function directoryWith(...names: readonly string[]): (name: string) => string {
   return (name) => join(directory, name);
 }
 
-it('refuses a second spelling on a case-insensitive volume until the first file is gone', () => {
+it('a download refuses a second spelling on a case-insensitive volume until the first file is gone', () => {
   const at = directoryWith('one', 'ONE', 'two', 'TWO');
   refuseCaseCollision(at('one'), at('Readme'));
   refuseCaseCollision(at('one'), at('Readme'));
@@ -21,7 +21,7 @@ it('refuses a second spelling on a case-insensitive volume until the first file 
   expect(() => refuseCaseCollision(at('two'), at('README'))).not.toThrow();
 });
 
-it('allows both spellings on a case-sensitive volume', () => {
+it('a download allows both spellings on a case-sensitive volume', () => {
   const at = directoryWith('one', 'two');
   refuseCaseCollision(at('one'), at('Readme'));
   expect(() => refuseCaseCollision(at('two'), at('README'))).not.toThrow();

@@ -24,16 +24,19 @@ it('raises the number of concurrent requests for a distant server within a few r
   expect([limits[120], Math.max(...limits)]).toEqual([128, 128]);
 });
 
-it('stops at twice the number of requests that saturates the server', () => {
+it('the adaptive concurrency limit stops at twice the number of requests that saturates the server', () => {
   expect(limitsWith({ roundTripMs: 50, rate: 0.8 }).at(-1)).toBe(80);
 });
 
-it.each([1, 4, 40])('stays near the %i requests that a throttling server accepts', (inFlightMax) => {
-  const limits = limitsWith({ roundTripMs: 50, rate: 10, inFlightMax }).slice(1000);
-  expect(Math.max(...limits)).toBe(inFlightMax + 1);
-  expect(Math.min(...limits)).toBeGreaterThanOrEqual(inFlightMax / 2);
-});
+it.each([1, 4, 40])(
+  'the adaptive concurrency limit stays near the %i requests that a throttling server accepts',
+  (inFlightMax) => {
+    const limits = limitsWith({ roundTripMs: 50, rate: 10, inFlightMax }).slice(1000);
+    expect(Math.max(...limits)).toBe(inFlightMax + 1);
+    expect(Math.min(...limits)).toBeGreaterThanOrEqual(inFlightMax / 2);
+  },
+);
 
-it('keeps a valid limit if requests take no measurable time', () => {
+it('adaptive concurrency keeps a valid limit if requests take no measurable time', () => {
   expect(limitsWith({ roundTripMs: 0, rate: Infinity }).at(-1)).toBe(32);
 });

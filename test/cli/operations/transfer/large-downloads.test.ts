@@ -112,7 +112,7 @@ async function checkAll(sequences: readonly (readonly Download[])[]): Promise<vo
   await Promise.all(sequences.map(inSequence)).finally(() => transport.close());
 }
 
-it('writes and hashes the bytes that were sent, reports each failure, and leaves no write running', async () => {
+it('a download in concurrent ranges writes and hashes the bytes that were sent, reports each failure, and leaves no write running', async () => {
   const sequences = fc.array(fc.array(download, { minLength: 1, maxLength: 3 }), {
     minLength: 1,
     maxLength: 16,

@@ -24,7 +24,7 @@ const download = fc.record({
   fault: fc.constantFrom('none', 'none', 'read twice', 'disk full', 'reset', 'too long'),
 });
 
-it('writes each missing part, closes every response, and commits only a complete copy', async () => {
+it('a download of many parts writes each missing part, closes every response, and commits only a complete copy', async () => {
   const property = fc.asyncProperty(download, async ({ sizeBytes, chunkBytes, partParallel, resumed, fault }) => {
     const parts = planParts(sizeBytes, PART_BYTES);
     const kept = parts.filter(({ number }) => resumed.includes(number));

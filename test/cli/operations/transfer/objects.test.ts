@@ -291,7 +291,7 @@ it.each<[string, ReadChoice, string | RegExp]>([
   ['null', { offset: 0 }, ''],
   ['null', { offset: 1 }, /--offset requires the size/],
   ['null', { tail: 1 }, /--tail requires the size/],
-])('writes the chosen range of %s to a stream, or refuses it: %j', async (name, choice, expected) => {
+])('a copy writes the chosen range of %s to a stream, or refuses it: %j', async (name, choice, expected) => {
   const scene = new Scene('f=12345 d/ null>/dev/null');
   scene.x.set('b/k', '12345', { parts: [2, 3] });
   let text = '';
@@ -328,7 +328,7 @@ it('streams a growing file as it was, and verifies a range that is the whole obj
   );
 });
 
-it('does not start a stream again once it has output', async () => {
+it('a copy does not start a stream again once it has output', async () => {
   const scene = new Scene(`x/b/k=${LARGE}`);
   const get = alterGets(scene.x, () => bodyOf('a'));
   await expect(copyToStream(scene.at('x/b/k'), {}, () => Promise.resolve(), scene.context())).rejects.toThrow(
@@ -350,7 +350,7 @@ it.each([
   expect([parseRateLimit('', ''), parseRateLimit('0', '')]).toEqual([undefined, undefined]);
 });
 
-it('stores an empty directory as an empty object, and writes through a dangling link', async () => {
+it('a copy stores an empty directory as an empty object, and writes through a dangling link', async () => {
   const scene = new Scene('d/ f link>end');
   for (const route of ['d/ x/b/d/', 'x/b/d/ e/', 'f link']) await run(scene, ...(route.split(' ') as [string, string]));
   expect([scene.state, readdirSync(scene.path('e')), readFileSync(scene.path('link'), 'utf8')]).toEqual([
@@ -360,7 +360,7 @@ it('stores an empty directory as an empty object, and writes through a dangling 
   ]);
 });
 
-it('reads an object again as it is listed if a proxy has compressed the first response', async () => {
+it('a copy reads an object again as it is listed if a proxy has compressed the first response', async () => {
   const scene = new Scene('x/b/k=12');
   const get = alterGets(
     scene.x,
@@ -401,7 +401,7 @@ it.each([
   },
 );
 
-it('asks a server that rejects requests for checksums only once', async () => {
+it('a copy asks a server that rejects requests for checksums only once', async () => {
   const scene = new Scene('x/b/k');
   const get = vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(400, 'InvalidArgument'));
   for (const name of ['g', 'h']) await run(scene, 'x/b/k', name);
@@ -412,7 +412,7 @@ it('asks a server that rejects requests for checksums only once', async () => {
   ]);
 });
 
-it("does not mistake another failure for a server's refusal to return checksums", async () => {
+it("a copy does not mistake another failure for a server's refusal to return checksums", async () => {
   const scene = new Scene('x/b/k');
   vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(403, 'Denied'));
   expect(await run(scene, 'x/b/k', 'g')).toBe('Denied');
@@ -445,7 +445,7 @@ it.each([
   );
 });
 
-it('starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {
+it('a copy starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {
   const scene = new Scene(`f=${LARGE}`);
   vi.spyOn(scene.x, 'put').mockRejectedValueOnce(s3Error(400, 'BadDigest'));
   expect(await run(scene, 'f', 'x/b/k')).toBe('copied');

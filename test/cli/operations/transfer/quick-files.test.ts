@@ -19,7 +19,7 @@ import { temporaryFolder } from '../../../support/folders.js';
 it.each([
   ['quick', 0],
   ['slow', 1],
-])('gives the same results on a %s file system', async (_, callMs) => {
+])('the fast path for file calls gives the same results on a %s file system', async (_, callMs) => {
   using root = temporaryFolder('quick-files');
   let nowMs = 0;
   const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
@@ -41,7 +41,7 @@ it.each([
   }
 });
 
-it('runs file calls in the thread pool for a second after four slow synchronous calls, and every 500th call in any case', async () => {
+it('the fast path for file calls runs file calls in the thread pool for a second after four slow synchronous calls, and every 500th call in any case', async () => {
   let [nowMs, callMs] = [Math.ceil(monotonicMs()) + 2000, 0];
   const clock = vi.spyOn(process, 'hrtime').mockImplementation(() => [0, (nowMs += callMs) * 1e6]);
   onTestFinished(() => clock.mockRestore());

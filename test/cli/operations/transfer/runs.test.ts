@@ -54,13 +54,16 @@ it.each<[number, Partial<RunOptions>, number]>([
   },
 );
 
-it.each(['x', 'y'] as const)('starts fewer items at once while server %s throttles requests', async (name) => {
-  const scene = new Scene();
-  const counts = await inFlight(scene, 1, KEEP, () => scene[name].throttledCount++);
-  expect(Math.max(...counts.slice(-20))).toBeLessThanOrEqual(16);
-});
+it.each(['x', 'y'] as const)(
+  'a run of copies starts fewer items at once while server %s throttles requests',
+  async (name) => {
+    const scene = new Scene();
+    const counts = await inFlight(scene, 1, KEEP, () => scene[name].throttledCount++);
+    expect(Math.max(...counts.slice(-20))).toBeLessThanOrEqual(16);
+  },
+);
 
-it('lists a second time only for a real run whose plan is far ahead', async () => {
+it('a run of copies lists a second time only for a real run whose plan is far ahead', async () => {
   const [scene, totals] = [new Scene('f'), Object.assign(new TransferTotals(true), { isCounted: true })];
   const planAfter = vi.fn();
   const seen: boolean[] = [];
@@ -78,7 +81,7 @@ it('lists a second time only for a real run whose plan is far ahead', async () =
   expect([seen, totals.isCounted, planAfter.mock.calls]).toEqual([[false], true, []]);
 });
 
-it('counts the items beyond those that it has planned, from all sources', async () => {
+it('a run of copies counts the items beyond those that it has planned, from all sources', async () => {
   const [scene, totals, stop] = [new Scene('x/c/a=22 x/c/b'), new TransferTotals(true), new AbortController()];
   scene.x.set('b/k', '1');
   const [entry] = (await scene.x.listObjects('b')).entries;

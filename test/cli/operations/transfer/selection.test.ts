@@ -315,7 +315,7 @@ it.each([
   },
 );
 
-it('lists no excluded bucket, and refuses a source that is a pipe or whose age is unknown', async () => {
+it('a copy lists no excluded bucket, and refuses a source that is a pipe or whose age is unknown', async () => {
   const scene = new Scene(OBJECTS);
   scene.pipe('pipe');
   const plan = (name: string, options: object): Promise<string> =>
@@ -340,7 +340,7 @@ it('enters no excluded directory', async () => {
   expect(await scene.list(entries, ({ name }) => name)).toBe('c');
 });
 
-it('skips the pages of an excluded prefix if the server supports start-after, and refuses repeated keys', async () => {
+it('a copy skips the pages of an excluded prefix if the server supports start-after, and refuses repeated keys', async () => {
   const scene = new Scene('x/b/a/1 x/b/a/2 x/b/a/3 x/b/c');
   const { listObjects } = scene.x;
   const spy = vi.spyOn(scene.x, 'listObjects');
@@ -562,7 +562,7 @@ it('walks in key order, past temporary files and names that are not UTF-8, and s
   expect(await scene.list(walkFiles(scene.path('d'), AbortSignal.abort()), ({ name }) => name)).toMatch(/^!.*aborted/);
 });
 
-it('takes the size and number of parts from the environment, if they are valid', () => {
+it('a copy takes the size and number of parts from the environment, if they are valid', () => {
   onTestFinished(() => void vi.unstubAllEnvs());
   const under = (size: string, threads: string): number[] => {
     vi.stubEnv('MC_UPLOAD_MULTIPART_SIZE', size).stubEnv('MC_UPLOAD_MULTIPART_THREADS', threads);
@@ -576,7 +576,7 @@ it('takes the size and number of parts from the environment, if they are valid',
   ]);
 });
 
-it('shows a large file while it is copied, and counts the size that it has by then', async () => {
+it('a copy shows a large file while it is copied, and counts the size that it has by then', async () => {
   const scene = new Scene(`f=${'a'.repeat(2 ** 20)}`);
   const totals = new TransferTotals(true);
   const files: { movedBytes: number }[] = [];

@@ -63,7 +63,7 @@ it('a download runs one background sync at a time, and reports a failed one in i
   await expect(Promise.race([writer.sync(), setImmediate()])).rejects.toThrow('EIO');
 });
 
-it('keeps a download private until it is complete, and then gives it the default mode', async () => {
+it('a transfer keeps a download private until it is complete, and then gives it the default mode', async () => {
   const scene = new Scene(`x/b/k=${'a'.repeat(200_000)} reference`);
   const modeOf = (name: string): number => fs.statSync(scene.path(name)).mode & 0o777;
   const modes = new Set<number>();
@@ -72,7 +72,7 @@ it('keeps a download private until it is complete, and then gives it the default
   expect([...modes, modeOf('d/g')]).toEqual([0o600, modeOf('reference')]);
 });
 
-it('replaces a file by a new one with its mode', async () => {
+it('a transfer replaces a file by a new one with its mode', async () => {
   const scene = new Scene('f=2 g');
   fs.chmodSync(scene.path('g'), 0o751);
   fs.linkSync(scene.path('g'), scene.path('link'));
@@ -86,7 +86,7 @@ it.each([
   ['EPERM', 'old', 'skipped', 'f=2 old'],
   ['EEXIST', 'g', 'skipped', 'f=2 old'],
 ])(
-  'never replaces an existing file with --no-overwrite, even if link() fails with %s: the target %s is %s',
+  'a transfer never replaces an existing file with --no-overwrite, even if link() fails with %s: the target %s is %s',
   async (code, target, expected, state) => {
     const scene = new Scene('f=2 old');
     if (code !== undefined)
@@ -98,7 +98,7 @@ it.each([
   },
 );
 
-it('restores the other attributes of a file if its owner may not be changed', async () => {
+it('a transfer restores the other attributes of a file if its owner may not be changed', async () => {
   const path = new Scene('f').path('f');
   let code = 'EPERM';
   spyOnCall('lchown', () => {
@@ -123,7 +123,7 @@ it.each([
   expect([scene.state, fs.statSync(scene.path(expected)).mtimeMs]).toEqual([expected, 5000]);
 });
 
-it('waits for the reader of a pipe until it is interrupted, and not for a device that is missing', async () => {
+it('a transfer waits for the reader of a pipe until it is interrupted, and not for a device that is missing', async () => {
   const [scene, stop] = [new Scene('f'), new AbortController()];
   scene.pipe('pipe');
   const open = onBuiltin(vi.spyOn(fs.promises, 'open')).mockRejectedValue(failure('ENXIO'));
@@ -139,7 +139,7 @@ it('waits for the reader of a pipe until it is interrupted, and not for a device
   await expect(StreamSink.open(scene.path('pipe'), stop.signal)).rejects.toThrow('aborted');
 });
 
-it('writes to its own standard error without opening it again', async () => {
+it('a transfer writes to its own standard error without opening it again', async () => {
   const write = vi
     .spyOn(process.stderr, 'write')
     .mockImplementation((_, done) => ((done as unknown as () => void)(), true));
@@ -149,7 +149,7 @@ it('writes to its own standard error without opening it again', async () => {
   expect([String(write.mock.calls[0]?.[0]), open.mock.calls]).toEqual(['text', []]);
 });
 
-it('closes what is not a regular file, and reads a settled file again only if its state has changed', async () => {
+it('a transfer closes what is not a regular file, and reads a settled file again only if its state has changed', async () => {
   const scene = new Scene('f');
   await expect(FileSource.open(scene.root)).rejects.toThrow('not a regular file');
   const now = vi.spyOn(Date, 'now');
@@ -284,7 +284,7 @@ it.each([
   expect(spies.map(({ mock }) => mock.calls.length)).toEqual([count, 1]);
 });
 
-it('does not publish a second spelling on a case-insensitive volume', async () => {
+it('a transfer does not publish a second spelling on a case-insensitive volume', async () => {
   const scene = new Scene('one ONE two TWO');
   const publishAs = (from: string, to: string): Promise<void> => publish(scene.path(from), scene.path(to));
   await publishAs('one', 'Name');
@@ -308,14 +308,14 @@ it.each([
   ['pipe', 'x/b/k', 'x/b/k=piped'],
   ['block device', 'f', 'f=opened'],
   ['directory', 'f', 'f=opened'],
-] as const)('stores standard input that is a %s as %s', async (kind, target, expected) => {
+] as const)('a transfer stores standard input that is a %s as %s', async (kind, target, expected) => {
   const scene = new Scene();
   stubInput(kind);
   const sizeBytes = await copyFromInput(scene.at(target), { headers: {} }, scene.context());
   expect([scene.state, sizeBytes]).toEqual([expected, expected.split('=')[1]!.length]);
 });
 
-it('passes standard input on, whatever range was chosen', async () => {
+it('a transfer passes standard input on, whatever range was chosen', async () => {
   const chunks: string[] = [];
   stubInput('pipe');
   const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void chunks.push(String(chunk)));
@@ -323,7 +323,7 @@ it('passes standard input on, whatever range was chosen', async () => {
   expect(chunks).toEqual(['piped']);
 });
 
-it('opens a pipe once, closes it, and does not start again after output', async () => {
+it('a transfer opens a pipe once, closes it, and does not start again after output', async () => {
   const scene = new Scene(`f=${'a'.repeat(MIB)}`);
   scene.pipe('pipe');
   const [events, open] = [[] as string[], vi.spyOn(StreamSink, 'open')];
@@ -338,7 +338,7 @@ it('opens a pipe once, closes it, and does not start again after output', async 
   expect([events[0], events.filter((event) => event !== 'write')]).toEqual(['open', ['open', 'close']]);
 });
 
-it('refuses to replace a file that an earlier run saved under another spelling', async () => {
+it('a transfer refuses to replace a file that an earlier run saved under another spelling', async () => {
   // As on a case-insensitive volume, each spelling is found and one is listed.
   const scene = new Scene('Report report REPORT');
   await new TargetTree(scene.root).prepare('report');

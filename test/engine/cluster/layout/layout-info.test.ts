@@ -14,7 +14,7 @@ function layoutOf(node: string, drives: readonly string[], setSize = drives.leng
   return { pools: [{ commandLine: drives.join(' '), drives: endpoints, setSize }], nodes, scheme: 'http' };
 }
 
-it('reports no difference for identical arguments', () => {
+it("the comparison of two nodes' layouts reports no difference for identical arguments", () => {
   const theirs = layoutInfo(layoutOf('b:9000', ['/1', '/2']));
   expect(layoutDifference(layoutOf('a:9000', ['/1', '/2']), 'b:9000', theirs)).toBeUndefined();
 });

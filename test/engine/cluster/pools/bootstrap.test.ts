@@ -543,7 +543,7 @@ async function settled(one: OpenedDeployment, isSo: () => boolean): Promise<void
 it.each([
   ['a{1...4}', 'b{1...4}'],
   ['b{1...4}', 'a{1...4}'],
-])('does not format a new pool on the root device beside a pool with its own disks: %s %s', async (...args) => {
+])('a start does not format a new pool on the root device beside a pool with its own disks: %s %s', async (...args) => {
   const openDrive = (endpoint: DriveEndpoint): Drive => {
     const drive = new LocalDrive(endpoint.path);
     const info = drive.info.bind(drive);

@@ -95,7 +95,7 @@ it('keys are created, listed and tested, and each error has a hint', async () =>
   await Promise.all([kms.close(), fresh.close()]);
 });
 
-it('fails over between servers, and fails immediately while all are offline', async () => {
+it('the KES client fails over between servers, and fails immediately while all are offline', async () => {
   const kms = await client({ MINIO_KMS_KES_ENDPOINT: `${kes.url}/, ${other.url}` });
   await kes.stop();
   const made = await kms.newDataKey(context);
@@ -151,7 +151,7 @@ it('an unresponsive server delays only the first request', { tags: ['long'] }, a
   await kms.close();
 });
 
-it('sends no request to a server whose certificate is not signed by a trusted CA', async () => {
+it('the KES client sends no request to a server whose certificate is not signed by a trusted CA', async () => {
   const settings = kmsSettings(
     { MINIO_KMS_KES_ENDPOINT: kes.url, MINIO_KMS_KES_KEY_NAME: 'my-key', MINIO_KMS_KES_API_KEY: API_KEY },
     [],

@@ -49,14 +49,14 @@ async function scene() {
 
 const corrupt = (isRepaired: boolean) => ({ kind: 'corrupt', object: 'b/key', shard: '1', isRepaired }) as const;
 
-it('writes no error record if nothing has happened, or on a read-only server', async () => {
+it('a drive writes no error record if nothing has happened, or on a read-only server', async () => {
   await using drives = await scene();
   expect(await drives.run()).toMatchObject({ corruptShards: 0, ioErrors: 0, timeouts: 0 });
   expect(await drives.run((drive) => drive.note({ kind: 'timeout' }), true)).toMatchObject({ timeouts: 1 });
   expect(existsSync(drives.file)).toBe(false);
 });
 
-it('counts a corrupt shard once until it is repaired, also across restarts', async () => {
+it('a drive counts a corrupt shard once until it is repaired, also across restarts', async () => {
   await using drives = await scene();
   const counts: unknown[] = [];
   for (const isRepaired of [false, false, true, true])
@@ -64,7 +64,7 @@ it('counts a corrupt shard once until it is repaired, also across restarts', asy
   expect(counts).toEqual([1, 1, 1, 2]);
 });
 
-it('counts the repeats of a timeout or an I/O error only after a pause', async () => {
+it('a drive counts the repeats of a timeout or an I/O error only after a pause', async () => {
   await using drives = await scene();
   await drives.run((drive) => {
     for (const pauseMs of [0, 1000, 3_600_000]) {
@@ -76,7 +76,7 @@ it('counts the repeats of a timeout or an I/O error only after a pause', async (
   expect(await drives.run()).toMatchObject({ timeouts: 2, ioErrors: 4, lastErrorMs: drives.clock.now() });
 });
 
-it('records a deep scan only when every step has been verified', async () => {
+it('a drive records a deep scan only when every step has been verified', async () => {
   await using drives = await scene();
   const verify = async (first: number, count: number): Promise<unknown> =>
     (await drives.run((drive) => drive.note({ kind: 'verified', first, count, stepCount: 720 })))?.lastDeepScanMs;
@@ -88,7 +88,7 @@ it('records a deep scan only when every step has been verified', async () => {
   expect(await verify(380, 1)).toBe(drives.clock.now());
 });
 
-it('does not save the errors of a failed disk on its replacement', async () => {
+it('a drive does not save the errors of a failed disk on its replacement', async () => {
   await using drives = await scene();
   await drives.run((drive) => {
     drive.note({ kind: 'timeout' });
@@ -97,7 +97,7 @@ it('does not save the errors of a failed disk on its replacement', async () => {
   expect(await drives.run()).toMatchObject({ timeouts: 0 });
 });
 
-it("keeps counting errors, and keeps the drive writable, if the record's file cannot be used", async () => {
+it("a drive keeps counting errors, and keeps the drive writable, if the record's file cannot be used", async () => {
   await using drives = await scene();
   mkdirSync(drives.file, { recursive: true });
   const work = async (drive: LocalDrive): Promise<void> => {
@@ -112,7 +112,7 @@ it("keeps counting errors, and keeps the drive writable, if the record's file ca
 });
 
 it(
-  'names the device, serves reads while a save is frozen, and counts real I/O errors',
+  'a drive names the device, serves reads while a save is frozen, and counts real I/O errors',
   { tags: ['system'] },
   async () => {
     await using testSet = await formattedSet();

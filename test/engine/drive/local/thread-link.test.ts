@@ -17,7 +17,7 @@ function openLink(): { link: ThreadLink; batches: unknown[][] } {
   return { link: new ThreadLink(thread, 'drive', 10_000), batches };
 }
 
-it('sends deferred calls in order, with the next other call or within 100 ms', () => {
+it('the link to a drive thread sends deferred calls in order, with the next other call or within 100 ms', () => {
   const step = fc.record({ isDeferred: fc.boolean(), pauseMs: fc.oneof(fc.constant(0), fc.nat(150)) });
   fc.assert(
     fc.property(fc.array(step, { maxLength: 60, size: 'max' }), (steps) => {
@@ -36,7 +36,7 @@ it('sends deferred calls in order, with the next other call or within 100 ms', (
   );
 });
 
-it('does not wake the drive thread separately for a deferred call if another call follows', () => {
+it('the link to a drive thread does not wake the drive thread separately for a deferred call if another call follows', () => {
   const { link, batches } = openLink();
   link.notifyLater('closeData', [1]);
   vi.advanceTimersByTime(50);
@@ -45,7 +45,7 @@ it('does not wake the drive thread separately for a deferred call if another cal
   expect(batches).toEqual([[1, 2]]);
 });
 
-it('does not defer a call that opens data while another call is running, because the running call could remove that data', () => {
+it('the link to a drive thread does not defer a call that opens data while another call is running, because the running call could remove that data', () => {
   const { link, batches } = openLink();
   void link.call('settle', ['transaction']);
   vi.advanceTimersByTime(1);

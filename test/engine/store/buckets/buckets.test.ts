@@ -10,7 +10,7 @@ import { body, content, finalizeWithMd5 } from '../../../support/drives/test-set
 
 const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
 
-it('lists a bucket that was created with mkdir with the time of its directory, also after it is configured', async () => {
+it('the store lists a bucket that was created with mkdir with the time of its directory, also after it is configured', async () => {
   await using fresh = new FreshDeployment(4);
   const directories = fresh.paths.map((path) => join(path, 'manual'));
   for (const directory of directories) mkdirSync(directory);
@@ -207,7 +207,7 @@ describe('a bucket that some drives missed', () => {
   });
 });
 
-it('creates a bucket while half of the drives are slow to report that they lack it', async () => {
+it('the store creates a bucket while half of the drives are slow to report that they lack it', async () => {
   const drives: FaultyDrive[] = [];
   await using fresh = new FreshDeployment(6, (drive) => drives[drives.push(new FaultyDrive(drive)) - 1]!);
   for (const drive of drives.slice(3)) drive.misbehave('statVolume', { delayMs: 1200 }, 1);

@@ -48,14 +48,14 @@ async function open() {
   return { testSet, store, clock, put };
 }
 
-it('counts an overwritten object once, also under concurrent writes', async () => {
+it('a quota counts an overwritten object once, also under concurrent writes', async () => {
   const { put } = await open();
   for (let i = 0; i < 3; i++) expect(await put('state', 90)).toBe('ok');
   expect(await Promise.all([1, 2, 3, 4].map(() => put('state', 10)))).toEqual(Array(4).fill('ok'));
   expect([await put('other', 91), await put('other', 90)]).toEqual([REFUSED, 'ok']);
 });
 
-it('does not count deleted objects and failed writes', async () => {
+it('a quota does not count deleted objects and failed writes', async () => {
   const { store, put } = await open();
   await put('first', 90);
   await store.delete(BUCKET, 'first', {});
@@ -63,7 +63,7 @@ it('does not count deleted objects and failed writes', async () => {
   expect([await put('second', 100), await put('third', 1)]).toEqual(['ok', REFUSED]);
 });
 
-it('counts every version until it is permanently deleted', async () => {
+it('a quota counts every version until it is permanently deleted', async () => {
   const { store, put } = await open();
   const versioning = Buffer.from('<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>');
   await store.updateBucket(BUCKET, new Map([['VersioningConfigXML', versioning]]));
@@ -74,7 +74,7 @@ it('counts every version until it is permanently deleted', async () => {
   expect(await put('key', 60)).toBe('ok');
 });
 
-it('counts a repeated part once, and an aborted upload not at all', async () => {
+it('a quota counts a repeated part once, and an aborted upload not at all', async () => {
   const { store, put } = await open();
   for (const ending of ['abort', 'complete', 'complete']) {
     const { uploadId } = await store.createUpload(BUCKET, 'key', options);
@@ -119,7 +119,7 @@ it("a quota notices a deletion by another process after a scan, even if the scan
   expect([await put('new', 91), await put('new', 90)]).toEqual([REFUSED, 'ok']);
 });
 
-it('ignores the count of a deleted bucket with the same name', async () => {
+it('a quota ignores the count of a deleted bucket with the same name', async () => {
   const { testSet, store, put } = await open();
   await testSet.put('old', content(90));
   const { cycle } = store.healing.scanner();

@@ -8,7 +8,7 @@ function open() {
   return { clock, onDrives, checked: new RecentlyChecked(onDrives, clock) };
 }
 
-it('does not look up a listed bucket on the drives until the listing is a second old', async () => {
+it('the store does not look up a listed bucket on the drives until the listing is a second old', async () => {
   const { clock, onDrives, checked } = open();
   await checked.checkAll(() => Promise.resolve([{ name: 'listed' }]));
   for (const bucket of ['listed', 'other']) await checked.check(bucket);
@@ -18,7 +18,7 @@ it('does not look up a listed bucket on the drives until the listing is a second
   expect(onDrives).toHaveBeenLastCalledWith('listed');
 });
 
-it('looks up a bucket that was deleted during the listing', async () => {
+it('the store looks up a bucket that was deleted during the listing', async () => {
   const { onDrives, checked } = open();
   await checked.checkAll(() => Promise.resolve([{ name: 'deleted' }]).finally(() => checked.invalidate('deleted')));
   await checked.check('deleted');

@@ -56,7 +56,7 @@ it.each([
   [['committed', 'committed', 'staged', 'staged', 'offline', 'offline']],
   [['settled', 'staged', 'staged', 'settled', 'offline', 'offline']],
 ] as const)(
-  'reads a key before any recovery if the writer of an overwrite died with the drives in the states %j',
+  'the store reads a key before any recovery if the writer of an overwrite died with the drives in the states %j',
   async (reached) => {
     await using testSet = await TestSet.begin(6);
     const before = await testSet.put('key', OLD);

@@ -88,7 +88,7 @@ describe('a drive that misses a change is journaled on the others', () => {
   });
 });
 
-it('drops a change that lacks a quorum, has lost its lock or is not needed', async () => {
+it('a transaction drops a change that lacks a quorum, has lost its lock or is not needed', async () => {
   const writers = [new Writer(), new Writer(), new Writer()] as const;
   for (const drive of writers[0].drives.slice(2)) drive.failures['stage'] = ['drive-faulty'];
   await expect(writers[0].write()).rejects.toMatchObject({ code: 'write-quorum' });
@@ -144,7 +144,7 @@ it.each([
   },
 );
 
-it('leaves a free version for tiered data, unless another pool uses the data', async () => {
+it('a transaction leaves a free version for tiered data, unless another pool uses the data', async () => {
   const writer = new Writer();
   const ids: unknown[] = [];
   writer.last.stage = (...call: unknown[]) => {

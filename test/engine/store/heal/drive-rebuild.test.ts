@@ -136,7 +136,7 @@ it('saves the tracker before it heals, and after each bucket', async () => {
   expect(queues).toEqual([3, 1, 1, 1, 0, 0]);
 });
 
-it('leaves objects that fail to the journal, and finishes', async () => {
+it("a drive's rebuild leaves objects that fail to the journal, and finishes", async () => {
   const { heal, run, log } = rebuildOf({ a: () => item('failed'), b: failing(new StorageError('timed-out', 'late')) });
   expect(await run()).toBe('true: document bucket a b c document bucket rebuilt healthy');
   expect(heal.failures.map(({ reason }) => reason)).toEqual(['failed', 'late']);
@@ -144,7 +144,7 @@ it('leaves objects that fail to the journal, and finishes', async () => {
   expect(log.warn).toHaveBeenCalledTimes(2);
 });
 
-it('heals the uploads that a quorum has or may have, and keeps the last hundred failures', async () => {
+it("a drive's rebuild heals the uploads that a quorum has or may have, and keeps the last hundred failures", async () => {
   const old = { directory: 'old', version: { parts: [{}] } };
   const uploads = [
     { directory: 'open', version: { parts: [] }, isUnreadable: false },
@@ -190,7 +190,7 @@ it('a rebuild stops and releases its lease when the drive goes offline, when it 
   expect(await rebuildOf({ b: failing(new StorageError('aborted', '')) }, { locker }).run()).toMatch(/^false: bucket/);
 });
 
-it('waits while another drive of the set is rebuilt', async () => {
+it("a drive's rebuild waits while another drive of the set is rebuilt", async () => {
   const { run, locker } = rebuildOf();
   vi.spyOn(locker, 'acquire').mockRejectedValue(new StorageError('timed-out', ''));
   expect(await run()).toBe('false: ');

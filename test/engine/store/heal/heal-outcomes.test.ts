@@ -55,7 +55,7 @@ it.each<[string, Damage[], string, number[]]>([
   expect([await heal(key), files.changed()]).toEqual([expected, changed]);
 });
 
-it('checks all shards once a rebuild has met bitrot, and reports the first state of each drive', async () => {
+it('an object heal checks all shards once a rebuild has met bitrot, and reports the first state of each drive', async () => {
   const files = damaged('parts', 'no folder');
   const results: string[] = [];
   for (const slot of [1, 2, 3]) {
@@ -82,7 +82,7 @@ it('a heal locks a healthy object only if the caller expects damage or asks to c
   expect(counts).toEqual([0, 0, 1, 2]);
 });
 
-it('names the drives whose metadata or data could not be checked', async () => {
+it('an object heal names the drives whose metadata or data could not be checked', async () => {
   damaged('parts');
   testSet.faulty[0]!.pretend('offline');
   testSet.faulty[1]!.misbehave('statParts', { fail: 'drive-faulty' });
@@ -91,13 +91,16 @@ it('names the drives whose metadata or data could not be checked', async () => {
   expect(confirm.mock.calls.map(([, silent]) => [...silent])).toEqual([[0, 1]]);
 });
 
-it.each(['writePart', 'stage', 'commit'] as const)('heals the other drive if %s fails on one', async (call) => {
-  const files = damaged('parts', 'no folder', 'no folder');
-  testSet.faulty[0]!.misbehave(call, { fail: 'drive-faulty' });
-  expect([await heal('parts'), files.changed()]).toEqual(['failed: mmoo>mooo', [0]]);
-});
+it.each(['writePart', 'stage', 'commit'] as const)(
+  'an object heal heals the other drive if %s fails on one',
+  async (call) => {
+    const files = damaged('parts', 'no folder', 'no folder');
+    testSet.faulty[0]!.misbehave(call, { fail: 'drive-faulty' });
+    expect([await heal('parts'), files.changed()]).toEqual(['failed: mmoo>mooo', [0]]);
+  },
+);
 
-it('fails if its sources cannot be read, and ends at the signal', async () => {
+it('an object heal fails if its sources cannot be read, and ends at the signal', async () => {
   const files = damaged('parts', 'no folder');
   await expect(heal('parts', { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'aborted' });
   for (const drive of testSet.faulty) drive.misbehave('readData', { fail: 'drive-faulty' });
@@ -116,7 +119,7 @@ it('stages again after it has created a missing bucket, and writes no data that 
   ]);
 });
 
-it('removes a missed deletion from exactly the drives that have the version, and reports a failure', async () => {
+it('an object heal removes a missed deletion from exactly the drives that have the version, and reports a failure', async () => {
   const files = damaged('inline', 'no folder', 'no folder', 'no folder');
   testSet.faulty[3]!.misbehave('commit', { fail: 'drive-faulty' }, 1);
   expect([await heal('inline', { onDangling: removeStale }), files.isThere(3)]).toEqual([

@@ -63,7 +63,7 @@ describe('an upload of which different drives missed different parts', () => {
   });
 });
 
-it('completes an upload with full redundancy where a drive was replaced after its parts were written', async () => {
+it('the store completes an upload with full redundancy where a drive was replaced after its parts were written', async () => {
   await using testSet = await TestSet.begin(4);
   const healing = healingOf(testSet);
   const bytes = content(700_000);

@@ -57,7 +57,7 @@ it.each([
   expect(log.info.mock.calls.map(([, fields]) => fields as unknown)).toMatchObject(isRemoved ? [{ changes: 1 }] : []);
 });
 
-it('heals an object once for all local drives that are back, and keeps the entries of the others', async () => {
+it('the heal journal heals an object once for all local drives that are back, and keeps the entries of the others', async () => {
   const { drives, miss, heal, round } = journalOf('a');
   for (const slot of [0, 2, 3]) miss(slot, ['a']);
   drives[2]!.state = 'offline';
@@ -69,7 +69,7 @@ it('heals an object once for all local drives that are back, and keeps the entri
   expect(drives.map((drive) => isBehind(drive as never))).toEqual([true, false, true, true]);
 });
 
-it('treats an object as deleted only while a majority of the drives is online', async () => {
+it('the heal journal treats an object as deleted only while a majority of the drives is online', async () => {
   const { drives, heal, round } = journalOf('deleted', 'kept');
   heal.mockImplementation(({ path }, confirm) => confirm(path === 'kept' ? [item('ok')] : [], new Set()));
   drives[2]!.state = drives[3]!.state = 'offline';
@@ -78,7 +78,7 @@ it('treats an object as deleted only while a majority of the drives is online', 
   expect(await round()).toEqual([]);
 });
 
-it('retries a failed entry ever less often, and at once when a drive returns or the entry is new', async () => {
+it('the heal journal retries a failed entry ever less often, and at once when a drive returns or the entry is new', async () => {
   const { drives, miss, heal, round, log } = journalOf('a');
   const attempts = async (rounds: number): Promise<string> => {
     let text = '';
@@ -107,7 +107,7 @@ it('retries a failed entry ever less often, and at once when a drive returns or 
   expect(await attempts(3)).toBe('110');
 });
 
-it('heals more than one batch in a round, and reaches the entries behind a batch of failures', async () => {
+it('the heal journal heals more than one batch in a round, and reaches the entries behind a batch of failures', async () => {
   expect(await journalOf(...keys(1001)).round()).toEqual([]);
   const { heal, round } = journalOf(...keys(1000), 'last');
   heal.mockImplementation(({ path }, confirm) => confirm([item(path === 'last' ? 'ok' : 'skipped')], new Set()));
@@ -115,7 +115,7 @@ it('heals more than one batch in a round, and reaches the entries behind a batch
   expect(await round()).not.toContain('1:last');
 });
 
-it('stops at the signal and at shutdown without a warning, and does not hide a bug', async () => {
+it('the heal journal stops at the signal and at shutdown without a warning, and does not hide a bug', async () => {
   const { heal, round, stop, queue, log } = journalOf(...keys(20));
   heal.mockRejectedValueOnce(new TypeError('bug'));
   await expect(round()).rejects.toThrow('bug');
@@ -128,7 +128,7 @@ it('stops at the signal and at shutdown without a warning, and does not hide a b
   expect([log.warn.mock.calls, closed.log.warn.mock.calls]).toEqual([[], []]);
 });
 
-it('schedules a rebuild before it clears a journal that overflowed on any drive', async () => {
+it('the heal journal schedules a rebuild before it clears a journal that overflowed on any drive', async () => {
   const { set, miss, heal, healWholeDrive, round } = journalOf();
   miss(1, ['a'], true);
   miss(1, ['a'], false, 2);
@@ -144,7 +144,7 @@ it('schedules a rebuild before it clears a journal that overflowed on any drive'
   ]);
 });
 
-it("reports the longest journal on this server's drives, and the remaining time during a round", async () => {
+it("the heal journal reports the longest journal on this server's drives, and the remaining time during a round", async () => {
   const { drives, miss, heal, journal, round } = journalOf(...keys(12));
   miss(1, ['a'], false, 2);
   miss(1, keys(20), true, 3);
@@ -160,7 +160,7 @@ it("reports the longest journal on this server's drives, and the remaining time 
   expect([estimates[0], estimates[11], estimates[12]]).toEqual(['undefined', 'number', 'undefined']);
 });
 
-it('runs twenty quick rounds after it has healed a write', async () => {
+it('the heal journal runs twenty quick rounds after it has healed a write', async () => {
   const { journal, miss, round } = journalOf();
   const pauses: number[] = [];
   for (let index = 0; index < 22; index++) {

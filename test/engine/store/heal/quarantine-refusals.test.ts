@@ -68,7 +68,7 @@ it('a version is not dropped into the quarantine while another shares its data',
   for (const id of ['null', versionId]) expect(await testSet.get('key', { versionId: id })).toEqual(content(300_000));
 });
 
-it('lists a quarantine entry that has no record, so that it can be deleted by its ID', async () => {
+it('the store lists a quarantine entry that has no record, so that it can be deleted by its ID', async () => {
   await using testSet = await TestSet.begin(1);
   const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/abc');
   mkdirSync(entry, { recursive: true });
@@ -78,7 +78,7 @@ it('lists a quarantine entry that has no record, so that it can be deleted by it
   expect([await quarantine.empty({ ids: new Set(['abc']) }), await quarantine.list()]).toEqual([1, []]);
 });
 
-it('keeps a version in the format before 2020 while another site may still send its null version', async () => {
+it('the store keeps a version in the format before 2020 while another site may still send its null version', async () => {
   await using testSet = await TestSet.begin(1);
   const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/site-abc');
   mkdirSync(entry, { recursive: true });

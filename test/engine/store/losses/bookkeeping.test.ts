@@ -36,7 +36,7 @@ const failWalks = ({ testSet }: LossScene): void => {
     };
 };
 
-it('lists lost versions over several pages, and pauses between slow counts of the list until a loss is acknowledged', async () => {
+it('the store lists lost versions over several pages, and pauses between slow counts of the list until a loss is acknowledged', async () => {
   await using scene = await lossScene();
   const { losses, clock, testSet } = scene;
   await lose(scene, ...Array.from({ length: 103 }, (_, index) => `key-${index}`));
@@ -58,7 +58,7 @@ it('lists lost versions over several pages, and pauses between slow counts of th
   expect(await counted(scene)).toMatchObject({ count: 102 });
 });
 
-it('reports no lost versions for a minute after the list was read as empty, and then reports the count as unknown', async () => {
+it('the store reports no lost versions for a minute after the list was read as empty, and then reports the count as unknown', async () => {
   await using scene = await lossScene();
   const summary = await counted(scene);
   failWalks(scene);
@@ -68,7 +68,7 @@ it('reports no lost versions for a minute after the list was read as empty, and 
   expect(await scene.losses.summary()).toEqual({ count: 0, first: [] });
 });
 
-it('stops reporting no lost versions once a page has shown one, and keeps the count while the list is unreadable', async () => {
+it('the store stops reporting no lost versions once a page has shown one, and keeps the count while the list is unreadable', async () => {
   await using scene = await lossScene();
   await counted(scene);
   await lose(scene, 'key');
@@ -117,7 +117,7 @@ it.each<[string, (scene: LossScene) => Promise<unknown>]>([
   expect(scene.logged.filter((line) => line.includes('a version is lost'))).toHaveLength(1);
 });
 
-it('keeps a loss in memory while it cannot be stored', async () => {
+it('the store keeps a loss in memory while it cannot be stored', async () => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', content(100)));
   for (const drive of scene.testSet.faulty) drive.misbehave('stage', { fail: 'drive-full' });
@@ -161,7 +161,7 @@ it('remembers an acknowledged loss for as long as a drive can still have files o
   expect([await prune(AbortSignal.abort()), await prune()]).toEqual([[id], []]);
 });
 
-it('does not mistake the files that a missed deletion left for an acknowledged loss', async () => {
+it('the store does not mistake the files that a missed deletion left for an acknowledged loss', async () => {
   await using scene = await lossScene();
   const { testSet } = scene;
   scene.destroy(await scene.put('key', content(100)));
@@ -201,7 +201,7 @@ it.each([
   ['that are lost, until that is acknowledged', false, false, 1],
   ['never in a dry run', true, false, 0],
   ['never if their remains are harmless', false, true, 0],
-])('marks bucket settings as unreadable on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
+])('the store marks bucket settings as unreadable on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
   await using scene = await lossScene();
   const { context, paths } = scene.testSet;
   const marks = (): number[] =>

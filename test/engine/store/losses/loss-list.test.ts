@@ -48,7 +48,7 @@ async function heal({ healing }: Store, remove = false): Promise<string | undefi
 }
 
 it.each(['data/key', 'data'])(
-  'lists an object as lost, without any request for it, after %s was removed from most drives',
+  'the store lists an object as lost, without any request for it, after %s was removed from most drives',
   async (path) => {
     await using setup = await begin();
     setup.remove(path);
@@ -57,7 +57,7 @@ it.each(['data/key', 'data'])(
   },
 );
 
-it('does not list as lost the objects that an old copy of a drive brings back, even after that drive is rebuilt', async () => {
+it('the store does not list as lost the objects that an old copy of a drive brings back, even after that drive is rebuilt', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   setup.remove('data/key');
@@ -67,7 +67,7 @@ it('does not list as lost the objects that an old copy of a drive brings back, e
   }
 });
 
-it('keeps a lost version listed, and keeps its remaining files, when their drive misses a change and when they are quarantined', async () => {
+it('the store keeps a lost version listed, and keeps its remaining files, when their drive misses a change and when they are quarantined', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   setup.remove('data/key');
@@ -90,7 +90,7 @@ it('quarantines nothing until the loss is stored', async () => {
   expect([await listed(store), store.healing.losses.unsaved()]).toEqual([['key'], []]);
 });
 
-it('lists no version as lost that an unreachable drive could complete, and heals a lost version whose files return', async () => {
+it('the store lists no version as lost that an unreachable drive could complete, and heals a lost version whose files return', async () => {
   await using setup = await begin();
   const { testSet, store } = setup;
   const [path, saved] = [join(testSet.paths[1]!, 'data/key'), join(testSet.paths[1]!, '.saved')];
@@ -104,7 +104,7 @@ it('lists no version as lost that an unreachable drive could complete, and heals
   expect([await listed(store), await heal(store)]).toEqual([[], 'ok']);
 });
 
-it('counts the parity of an open upload from an earlier setting until the upload ends', async () => {
+it('the store counts the parity of an open upload from an earlier setting until the upload ends', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   const { healing } = store;
@@ -122,7 +122,7 @@ it('counts the parity of an open upload from an earlier setting until the upload
   await expect.poll(() => healing.storedParity(set).lowest).toBe(2);
 });
 
-it('fails the requests to a bucket whose settings are lost, until that is acknowledged', async () => {
+it('the store fails the requests to a bucket whose settings are lost, until that is acknowledged', async () => {
   await using setup = await begin();
   setup.remove('.minio.sys/buckets/data');
   setup.store.healing.start();
@@ -137,7 +137,7 @@ it('fails the requests to a bucket whose settings are lost, until that is acknow
   expect(await settings()).toMatchObject({ versioning: 'unversioned' });
 });
 
-it('finishes the rebuild of most drives once the loss of the settings is acknowledged', async () => {
+it('the store finishes the rebuild of most drives once the loss of the settings is acknowledged', async () => {
   await using setup = await begin();
   const { set, store, testSet } = setup;
   for (const path of ['.minio.sys/buckets/data', 'data']) setup.remove(path);

@@ -23,21 +23,24 @@ async function destroy(scene: LossScene, state: 'open' | 'deleted'): Promise<str
   return scene.records(state)[0]!;
 }
 
-it.each(['is offline', 'hangs'])('keeps a document lost while the drive with its remains %s', async (fault) => {
-  await using scene = await lossScene();
-  await write(scene);
-  const id = await destroy(scene, 'open');
-  const [documents, drive] = [scene.losses.documents!, scene.testSet.faulty[0]!];
-  expect(await documents.lossOf(PATH)).toBe('ambiguous');
-  if (fault === 'hangs') drive.misbehave('readXlMeta', { hang: true });
-  else drive.misbehave('every', { fail: 'drive-not-found' }).pretend('offline');
-  expect(await documents.lossOf(PATH)).toBe('ambiguous');
-  if (fault === 'hangs') return;
-  await scene.losses.acknowledge([id]);
-  expect(await documents.lossOf(PATH)).toBeUndefined();
-});
+it.each(['is offline', 'hangs'])(
+  'the store keeps a document lost while the drive with its remains %s',
+  async (fault) => {
+    await using scene = await lossScene();
+    await write(scene);
+    const id = await destroy(scene, 'open');
+    const [documents, drive] = [scene.losses.documents!, scene.testSet.faulty[0]!];
+    expect(await documents.lossOf(PATH)).toBe('ambiguous');
+    if (fault === 'hangs') drive.misbehave('readXlMeta', { hang: true });
+    else drive.misbehave('every', { fail: 'drive-not-found' }).pretend('offline');
+    expect(await documents.lossOf(PATH)).toBe('ambiguous');
+    if (fault === 'hangs') return;
+    await scene.losses.acknowledge([id]);
+    expect(await documents.lossOf(PATH)).toBeUndefined();
+  },
+);
 
-it('does not report a document that MinIO deleted as lost merely because release 0.5 listed it as lost', async () => {
+it('the store does not report a document that MinIO deleted as lost merely because release 0.5 listed it as lost', async () => {
   await using scene = await lossScene();
   const { context } = scene.testSet;
   await write(scene);
@@ -49,7 +52,7 @@ it('does not report a document that MinIO deleted as lost merely because release
   expect(await scene.losses.documents!.lossOf(PATH)).toBe('doubtful');
 });
 
-it('lists the documents again without waiting for a hung drive', async () => {
+it('the store lists the documents again without waiting for a hung drive', async () => {
   await using scene = await lossScene();
   await write(scene);
   scene.testSet.faulty[0]!.misbehave('walk', { hang: true });

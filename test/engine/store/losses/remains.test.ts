@@ -26,7 +26,7 @@ const counts = async ({ losses }: LossScene): Promise<number[]> => [
   (await losses.list('', 'deleted')).versions.length,
 ];
 
-it('lists the leftovers of versions that MinIO probably deleted separately from losses, and only ever quarantines them', async () => {
+it('the store lists the leftovers of versions that MinIO probably deleted separately from losses, and only ever quarantines them', async () => {
   await using scene = await lossScene();
   await putAsMinio(scene);
   scene.destroy('key');
@@ -50,7 +50,7 @@ it.each<[string, (scene: LossScene) => void]>([
       scene.destroy('key');
     },
   ],
-])('lists the last copy of what MinIO wrote as lost if %s', async (_, damage) => {
+])('the store lists the last copy of what MinIO wrote as lost if %s', async (_, damage) => {
   await using scene = await lossScene();
   await putAsMinio(scene, 300_000);
   damage(scene);
@@ -81,7 +81,7 @@ it.each([false, true])(
   },
 );
 
-it('forgets the losses of a deleted bucket, also if its name is used again', async () => {
+it('the list of lost versions forgets the losses of a deleted bucket, also if its name is used again', async () => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', content(100)));
   await scene.heal();
@@ -91,7 +91,7 @@ it('forgets the losses of a deleted bucket, also if its name is used again', asy
   expect(await scene.listed()).toEqual([]);
 });
 
-it('keeps the losses of a bucket whose directories are gone until its settings are gone too', async () => {
+it('the list of lost versions keeps the losses of a bucket whose directories are gone until its settings are gone too', async () => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', content(100)));
   await scene.heal();
@@ -102,7 +102,7 @@ it('keeps the losses of a bucket whose directories are gone until its settings a
   expect([await listedWithout('data'), await listedWithout('.minio.sys/buckets/data')]).toEqual([1, 0]);
 });
 
-it('lists data that is missing from a tier until it is back, and nothing while the tier is offline', async () => {
+it('the store lists data that is missing from a tier until it is back, and nothing while the tier is offline', async () => {
   let failure: StorageError | undefined = new StorageError('tier-away', 'the tier is offline');
   const tiers: Tiers = {
     async *read() {
@@ -141,7 +141,7 @@ it('lists data that is missing from a tier until it is back, and nothing while t
 it.each([
   ['a deep heal', 10],
   ['a read', 2 * 1024 ** 2],
-])('lists corrupted data on a tier that %s finds, until it is intact again', async (finder, size) => {
+])('the store lists corrupted data on a tier that %s finds, until it is intact again', async (finder, size) => {
   const intact = content(size);
   let [remote, downloaded] = [Uint8Array.from(intact).fill(0, 0, 5), 0];
   const tiers: Tiers = {
@@ -181,7 +181,7 @@ it.each([
   expect(await scene.listed()).toEqual([]);
 });
 
-it('checks the keys that a job could not read, unless an offline drive explains that', async () => {
+it('the search for lost versions checks the keys that a job could not read, unless an offline drive explains that', async () => {
   await using scene = await lossScene();
   const { context, faulty } = scene.testSet;
   const damaged = vi.fn<typeof context.notices.damaged>();
@@ -202,7 +202,7 @@ it.each([
   [0, 0],
   [1, 0],
   [1, 1],
-])('finds a half-created bucket if set %i has it on %i drives', async (pool, count) => {
+])('the store finds a half-created bucket if set %i has it on %i drives', async (pool, count) => {
   await using pools = new TwoPools([1, 1]);
   const { store } = pools;
   await store.makeBucket(BUCKET, {});

@@ -129,7 +129,7 @@ it.each(['data', 'metadata'])(
   },
 );
 
-it('does not say whether a lost version is current while half of the drives are offline', async () => {
+it('the list of lost versions does not say whether a lost version is current while half of the drives are offline', async () => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', LOST));
   await scene.heal();

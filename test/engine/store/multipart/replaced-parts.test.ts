@@ -101,7 +101,7 @@ async function completed(testSet: TestSet, metaSys?: Map<string, Buffer>, size =
   return upload;
 }
 
-it('treats a part whose metadata a power failure left empty as missing, and takes it again', async () => {
+it('the store treats a part whose metadata a power failure left empty as missing, and takes it again', async () => {
   await using testSet = await TestSet.begin(4);
   const upload = await Upload.begin(testSet);
   for (const number of [1, 2]) await upload.put(number, content(SIZE, number));
@@ -283,7 +283,7 @@ describe('an object that was completed while some drives had outdated shards of 
   });
 });
 
-it('reads a multipart object whose sample has bitrot', async () => {
+it('the store reads a multipart object whose sample has bitrot', async () => {
   await using testSet = await TestSet.begin(4);
   const upload = await completed(testSet);
   const file = upload.fileOf(upload.slotOf(0), 1);

@@ -46,7 +46,7 @@ async function markDraining(pools: TwoPools, index: number): Promise<void> {
   await pools.store.pools.refresh();
 }
 
-it('moves every kind of version, open uploads and system objects out of the first pool', async () => {
+it('a decommission moves every kind of version, open uploads and system objects out of the first pool', async () => {
   await using pools = new TwoPools();
   const old = pools.only(0);
   await old.makeBucket(BUCKET, { objectLock: true });
@@ -91,7 +91,7 @@ it('moves every kind of version, open uploads and system objects out of the firs
   await expect(moves.cancelDecommission(0)).rejects.toThrow('is already decommissioned');
 });
 
-it('does not report what an interrupted removal left of a moved version as lost', async () => {
+it('a decommission does not report what an interrupted removal left of a moved version as lost', async () => {
   await using pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, {});
   await put(pools.only(0), 'key', content(10));
@@ -107,7 +107,7 @@ it('does not report what an interrupted removal left of a moved version as lost'
   expect(await read(pools.only(1), 'key')).toEqual(content(10));
 });
 
-it('serves a bucket whose directory the new pool has not got', async () => {
+it('the store serves a bucket whose directory the new pool has not got', async () => {
   await using pools = new TwoPools();
   await pools.store.makeBucket(BUCKET, {});
   await put(pools.only(0), 'key', content(10));
@@ -188,7 +188,7 @@ describe.each([0, 1])('with leftovers of an interrupted move, and pool %i as the
   });
 });
 
-it('lists a version without a quorum as lost before its pool is emptied', async () => {
+it('a decommission lists a version without a quorum as lost before its pool is emptied', async () => {
   await using pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, {});
   const old = pools.only(0);
@@ -282,7 +282,7 @@ it.each([
   [[2, 2], 'completed'],
   [[1, 2], 'failed'],
 ])(
-  'continues a decommission that MinIO began: with %j sets and an upload without a recorded key, the job ends as %s',
+  'the store continues a decommission that MinIO began: with %j sets and an upload without a recorded key, the job ends as %s',
   async (sets, state) => {
     await using pools = new TwoPools(sets);
     const { store, undisturbed } = pools;

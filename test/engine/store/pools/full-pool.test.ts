@@ -122,20 +122,20 @@ it.each(MODES.flatMap((mode) => Object.entries(WRITES).map(([name, write]) => ({
 it.each([
   ['its pool has space', 5 * GIB, 50 * GIB],
   ['the other pool is full too', 0, 0],
-])('keeps the key in its pool if %s', async (_, own, other) => {
+])('a write of a key that a full pool holds keeps the key in its pool if %s', async (_, own, other) => {
   await using pools = await begin();
   [pools.space[0]!.freeBytes, pools.space[1]!.freeBytes] = [own, other];
   await put(pools.store, 'key', NEW);
   expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([true, false]);
 });
 
-it('keeps a replica that is older than the latest version in the pool of its key', async () => {
+it('a write of a key that a full pool holds keeps a replica that is older than the latest version in the pool of its key', async () => {
   await using pools = await begin('enabled');
   await put(pools.store, 'key', NEW, { origin: { versionId: randomUUID(), modTimeNs: 10n ** 18n } });
   expect(pools.has(1, 'key')).toBe(false);
 });
 
-it('checks a condition against the version in the full pool', async () => {
+it('a write of a key that a full pool holds checks a condition against the version in the full pool', async () => {
   await using pools = await begin();
   const sizes: unknown[] = [];
   for (const bytes of [NEW, OLD])
@@ -143,7 +143,7 @@ it('checks a condition against the version in the full pool', async () => {
   expect([...new Set(sizes)]).toEqual([OLD.length, NEW.length]);
 });
 
-it('writes nothing if the full pool cannot record that its version is superseded', async () => {
+it('a write of a key that a full pool holds writes nothing if the full pool cannot record that its version is superseded', async () => {
   await using pools = await begin();
   for (const drive of pools.faulty[0]!)
     vi.spyOn(drive, 'stage').mockRejectedValue(new StorageError('drive-full', 'full'));
@@ -151,7 +151,7 @@ it('writes nothing if the full pool cannot record that its version is superseded
   expect([pools.has(1, 'key'), await read(pools.store, 'key')]).toEqual([false, OLD]);
 });
 
-it('does not complete an upload while the pool with the latest version is offline', async () => {
+it('the store does not complete an upload while the pool with the latest version is offline', async () => {
   await using pools = await begin();
   const { store } = pools;
   const { uploadId } = await store.createUpload(BUCKET, 'key', { metaUser: new Map() });
@@ -165,7 +165,7 @@ it('does not complete an upload while the pool with the latest version is offlin
   expect(await read(store, 'key')).toEqual(NEW);
 });
 
-it('does not expose an older version when the superseded ones are deleted', async () => {
+it('the store does not expose an older version when the superseded ones are deleted', async () => {
   await using pools = await begin('enabled');
   const { store } = pools;
   await store.delete(BUCKET, 'key', {});
@@ -181,7 +181,7 @@ it('does not expose an older version when the superseded ones are deleted', asyn
 });
 
 it.each([{}, { versionId: 'null' }])(
-  'does not expose the replaced copy when a deletion fails (%o)',
+  'the store does not expose the replaced copy when a deletion fails (%o)',
   async (options) => {
     await using pools = await begin('unversioned', 1);
     await put(pools.store, 'key', NEW);
@@ -193,7 +193,7 @@ it.each([{}, { versionId: 'null' }])(
   },
 );
 
-it.each(MODES)('restores a key that is lost in a pool whose decommission has failed (%s)', async (mode) => {
+it.each(MODES)('the store restores a key that is lost in a pool whose decommission has failed (%s)', async (mode) => {
   await using pools = await begin(mode);
   for (const path of pools.paths(0).slice(1)) writeFileSync(join(path, BUCKET, 'key/xl.meta'), 'damaged');
   await pools.record({ isFailed: true });
@@ -248,7 +248,7 @@ it.each(READS)('frees the replaced copy only after a slow %s has found the key',
   }
 });
 
-it('removes the replaced copy in the full pool without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
+it('a write of a key that a full pool holds removes the replaced copy in the full pool without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
   await using pools = await begin();
   const { store } = pools;
   store.healing.start();
@@ -261,7 +261,7 @@ it('removes the replaced copy in the full pool without waiting for the scanner, 
   expect([pools.has(0, 'key'), await read(store, 'key')]).toEqual([false, NEW]);
 });
 
-it("retries marking the old version as superseded if the full pool's drives have no spare file at first", async () => {
+it("a write of a key that a full pool holds retries marking the old version as superseded if the full pool's drives have no spare file at first", async () => {
   await using pools = await begin();
   for (const drive of pools.faulty[0]!)
     vi.spyOn(drive, 'stage').mockRejectedValueOnce(new StorageError('drive-full', 'full'));

@@ -63,7 +63,7 @@ it('moving a key between pools takes as many transactions and reads for 40 versi
   expect(counts).toEqual([expected, expected]);
 });
 
-it('moves the free versions of a key together', async () => {
+it("a move of a key's history moves the free versions of a key together", async () => {
   await using pools = await begin(['tiered', 'tiered', 'tiered', 1]);
   const own = pools.only(0);
   for (const { header } of (await own.keyVersions(BUCKET, 'key')).slice(1))
@@ -88,17 +88,20 @@ it('a move between pools ends a batch of versions at 32 MiB', async () => {
   expect(removals).toEqual([2, 2]);
 });
 
-it.each([0, 1])('moves one version at a time while pool %i has a node of release 0.6', async (pool) => {
-  await using pools = await begin(mixed(1));
-  const before = await snapshot(pools.store);
-  pools.runOldRelease(pool);
-  const stage = vi.spyOn(pools.faulty[pool]![0]!, 'stage');
-  expect(await move(pools)).toEqual([]);
-  expect(stage.mock.calls.map(([, , , { kind }]) => kind)).not.toContain('several');
-  expect(await snapshot(pools.only(1))).toEqual(before);
-});
+it.each([0, 1])(
+  "a move of a key's history moves one version at a time while pool %i has a node of release 0.6",
+  async (pool) => {
+    await using pools = await begin(mixed(1));
+    const before = await snapshot(pools.store);
+    pools.runOldRelease(pool);
+    const stage = vi.spyOn(pools.faulty[pool]![0]!, 'stage');
+    expect(await move(pools)).toEqual([]);
+    expect(stage.mock.calls.map(([, , , { kind }]) => kind)).not.toContain('several');
+    expect(await snapshot(pools.only(1))).toEqual(before);
+  },
+);
 
-it.each([0, 1])('moves a batch while a drive of pool %i is offline', async (pool) => {
+it.each([0, 1])("a move of a key's history moves a batch while a drive of pool %i is offline", async (pool) => {
   await using pools = await begin(mixed(2));
   const before = await snapshot(pools.store);
   pools.faulty[pool]![0]!.pretend('offline');
@@ -108,7 +111,7 @@ it.each([0, 1])('moves a batch while a drive of pool %i is offline', async (pool
   expect(await snapshot(pools.only(1))).toMatchObject(before);
 });
 
-it('leaves only the unreadable version of a batch in the source', async () => {
+it('a move between pools leaves only the unreadable version of a batch in the source', async () => {
   await using pools = await begin([1, 2, 3, PART_FILES, 4, 5, 6]);
   for (const path of pools.paths(0))
     for (const entry of readdirSync(join(path, BUCKET, 'key')).filter((name) => name !== 'xl.meta'))
@@ -118,7 +121,7 @@ it('leaves only the unreadable version of a batch in the source', async () => {
   expect(await snapshot(pools.only(1))).toMatchObject([6, 5, 4, 3, 2, 1].map((size) => ({ size })));
 });
 
-it('does not bring back a version that is deleted while its batch is copied without the lock', async () => {
+it('a move between pools does not bring back a version that is deleted while its batch is copied without the lock', async () => {
   await using pools = await begin([500_000, 500_000, 500_000, 500_000]);
   const { store } = pools;
   const [first, deleted, tagged] = (await store.keyVersions(BUCKET, 'key')).map(({ header }) => header.versionId);
@@ -139,7 +142,7 @@ it('does not bring back a version that is deleted while its batch is copied with
   expect(leftovers({ paths: pools.paths(1) })).toEqual([]);
 });
 
-it('stops copying batches without the lock while a client keeps deleting their versions', async () => {
+it('a move between pools stops copying batches without the lock while a client keeps deleting their versions', async () => {
   await using pools = await begin(Array<Kind>(40).fill(200_000));
   const source = pools.faulty[0]![0]!;
   const reads = vi.spyOn(source, 'readXlMeta');

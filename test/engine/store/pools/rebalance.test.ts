@@ -26,7 +26,7 @@ async function unbalanced(): Promise<TwoPools> {
   return pools;
 }
 
-it('moves whole keys until the pools have the same share of free space', async () => {
+it('a rebalance moves whole keys until the pools have the same share of free space', async () => {
   await using pools = await unbalanced();
   const before = await snapshot(pools.store);
   const moves = await pools.moves();
@@ -49,7 +49,7 @@ it('moves whole keys until the pools have the same share of free space', async (
   await expect(pools.store.jobs.resume(job.id)).rejects.toThrow('is completed');
 });
 
-it('can be stopped, excludes a decommission while it runs, and does nothing on balanced pools', async () => {
+it('a rebalance can be stopped, excludes a decommission while it runs, and does nothing on balanced pools', async () => {
   await using pools = await unbalanced();
   const { store } = pools;
   const before = await snapshot(store);
@@ -72,7 +72,7 @@ it('can be stopped, excludes a decommission while it runs, and does nothing on b
   expect(await pools.ended()).toMatchObject({ state: 'completed', done: { objects: 0 } });
 });
 
-it('continues a rebalance that MinIO began, from its counters', async () => {
+it('mts continues a rebalance that MinIO began, from its counters', async () => {
   await using pools = await unbalanced();
   const giving = { initialTotalBytes: 10_000_000, initialFreeBytes: 3_000_000, bytes: 1_200_000, startedNs: 5n };
   const begun: Rebalance = {

@@ -60,14 +60,14 @@ it.each<[string, (object | undefined)[], (moves: PoolMoves) => Promise<unknown>]
   },
 );
 
-it('does not decommission or rebalance the only pool', async () => {
+it('the store does not decommission or rebalance the only pool', async () => {
   await using pools = await begin();
   const moves = await pools.only(0).pools.moves();
   for (const request of [() => moves.startDecommission([0], 'root'), () => moves.startRebalance('root')])
     await expect(request()).rejects.toMatchObject({ code: 'single-pool' });
 });
 
-it('does not assume free space in a pool whose drives cannot be measured', async () => {
+it('the store does not assume free space in a pool whose drives cannot be measured', async () => {
   await using pools = await begin();
   const moves = await pools.moves();
   for (const drive of pools.faulty[1]!) drive.info = () => Promise.reject(new Error('no response'));

@@ -78,7 +78,7 @@ it('a late replica is not read in place of a newer version in the other pool', a
   expect(await latestWithout(pools, 1)).toBe('read-quorum');
 });
 
-it('removes the "superseded" mark when a move has brought all versions of the key into one pool', async () => {
+it('the store removes the "superseded" mark when a move has brought all versions of the key into one pool', async () => {
   await using pools = await begin();
   pools.space[0]!.freeBytes = 0;
   const { versionId } = await put(pools.store, 'key', content(3));
@@ -230,7 +230,7 @@ it('an older version that is moved although a newer one failed to move is not re
   expect(await pools.store.stat(BUCKET, 'key', {})).toMatchObject({ size: 2 });
 });
 
-it('moves the older versions first if the source pool has no space to mark them as superseded', async () => {
+it('the store moves the older versions first if the source pool has no space to mark them as superseded', async () => {
   await using pools = await begin([1, 2, 3]);
   const before = await snapshot(pools.store);
   for (const drive of pools.faulty[0]!)

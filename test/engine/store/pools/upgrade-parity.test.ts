@@ -198,7 +198,7 @@ for (const [event, happen] of Object.entries(AFTER_THE_CUT))
         },
       );
 
-it('does not bring back a version that was deleted after a power cut', async () => {
+it('a parity upgrade does not bring back a version that was deleted after a power cut', async () => {
   const { drives, store } = await begin((store) => put(store, 'key', content(100)));
   const { versionId } = await store.stat(BUCKET, 'key', {});
   await cutPower(drives, versionId, 4);
@@ -210,7 +210,7 @@ it('does not bring back a version that was deleted after a power cut', async () 
   expect(await snapshot(restarted)).toEqual([]);
 });
 
-it('never serves the previous version while the drives are split between two layouts', async () => {
+it('a parity upgrade never serves the previous version while the drives are split between two layouts', async () => {
   const { drives, store } = await begin(async (store) => {
     for (const seed of [1, 2]) await put(store, 'key', content(100, seed));
   });
@@ -219,7 +219,7 @@ it('never serves the previous version while the drives are split between two lay
   await expect(drives.get('key')).rejects.toMatchObject({ code: 'read-quorum' });
 });
 
-it('serves readers throughout a slow commit, also one that began before it', async () => {
+it('a parity upgrade serves readers throughout a slow commit, also one that began before it', async () => {
   const { drives, store } = await begin(async (store) => {
     for (const bytes of [content(100), LARGE]) await put(store, 'key', bytes);
   });
@@ -237,25 +237,28 @@ it('serves readers throughout a slow commit, also one that began before it', asy
   expect(Buffer.concat(chunks)).toEqual(LARGE);
 });
 
-it.each(['overwrite', 'tags'])('keeps a change that arrives while the data is copied: %s', async (change) => {
-  const { drives, store } = await begin(() => Promise.resolve());
-  setParity(drives.context.deployment, 1);
-  await drives.put('key', LARGE);
-  setParity(drives.context.deployment, 3);
-  const metaUser = new Map([['changed', 'yes']]);
-  let changed: Promise<unknown> | undefined;
-  const pace = async (): Promise<void> =>
-    void (await (changed ??=
-      change === 'tags'
-        ? store.updateMetadata(BUCKET, 'key', {}, ({ metaSys }) => ({ metaSys, metaUser }))
-        : drives.put('key', content(5), { metaUser })));
-  await upgradeVersion(drives.context, { ref: REF, set: setOf(drives) }, 'null', { pace }).catch(() => false);
-  expect((await store.stat(BUCKET, 'key', {})).metaUser.get('changed')).toBe('yes');
-  expect(await read(store, 'key')).toEqual(change === 'tags' ? LARGE : content(5));
-  expect(await keysWithLowParity(store)).toEqual([]);
-});
+it.each(['overwrite', 'tags'])(
+  'a parity upgrade keeps a change that arrives while the data is copied: %s',
+  async (change) => {
+    const { drives, store } = await begin(() => Promise.resolve());
+    setParity(drives.context.deployment, 1);
+    await drives.put('key', LARGE);
+    setParity(drives.context.deployment, 3);
+    const metaUser = new Map([['changed', 'yes']]);
+    let changed: Promise<unknown> | undefined;
+    const pace = async (): Promise<void> =>
+      void (await (changed ??=
+        change === 'tags'
+          ? store.updateMetadata(BUCKET, 'key', {}, ({ metaSys }) => ({ metaSys, metaUser }))
+          : drives.put('key', content(5), { metaUser })));
+    await upgradeVersion(drives.context, { ref: REF, set: setOf(drives) }, 'null', { pace }).catch(() => false);
+    expect((await store.stat(BUCKET, 'key', {})).metaUser.get('changed')).toBe('yes');
+    expect(await read(store, 'key')).toEqual(change === 'tags' ? LARGE : content(5));
+    expect(await keysWithLowParity(store)).toEqual([]);
+  },
+);
 
-it('waits for an offline drive, and keeps the old shards if a drive is full', async () => {
+it('a parity upgrade waits for an offline drive, and keeps the old shards if a drive is full', async () => {
   const { drives, store } = await begin((store) => put(store, 'key', LARGE));
   drives.faulty[0]!.misbehave('writePart', { fail: 'drive-full' }).pretend('offline');
   const ended = upgrade(store);

@@ -56,7 +56,7 @@ it.each<[string, Parameters<typeof interrupted>, string]>([
   ['all drives respond and disagree', [NEW, 1, OLD, ABSENT, ABSENT, [third]], 'dropped'],
   ['a majority agrees beside a stale drive', [NEW, 1, OLD, OLD, OLD, ABSENT, 'offline'], 'dropped'],
   ['an unreadable drive may have it', [NEW, 1, OLD, OLD, ABSENT, 'drive-faulty'], 'open'],
-])('decides the outcome of a change whose writer died if %s', async (_, scenario, outcome) => {
+])('recovery decides the outcome of a change whose writer died if %s', async (_, scenario, outcome) => {
   const { set, drives } = interrupted(...scenario);
   const leftovers = drives.flatMap((drive) => drive.staged.map((transaction) => ({ drive, transaction })));
   expect(await decideOutcome(set, leftovers as never)).toBe(outcome);
@@ -76,7 +76,7 @@ it.each<[string, Held, readonly XlVersionEntry[] | Uint8Array, boolean]>([
   ['would also remove a later version', NEW, [], false],
   ['meets unreadable metadata', 'metadata-corrupt', OLD, false],
   ['is unreadable', OLD, Uint8Array.of(1), false],
-])('decides whether a staged change that %s can be committed', async (_, held, target, expected) => {
+])('recovery decides whether a staged change that %s can be committed', async (_, held, target, expected) => {
   expect(await isStillNext(scriptedSet(held).set.drives[0]!, staged(target))).toBe(expected);
 });
 

@@ -152,7 +152,7 @@ describe('a lookup queries', () => {
   });
 });
 
-it('finds a damaged object even if the caller passes no callback for damage', async () => {
+it('a lookup finds a damaged object even if the caller passes no callback for damage', async () => {
   expect(await new Lookup(ABSENT, one).find({ onDamage: undefined as never })).toBe('1 on 3');
 });
 
@@ -241,7 +241,7 @@ describe('the conclusion that an object is absent', () => {
   });
 });
 
-it('reads again while a commit has reached only half of the drives that its version needs', async () => {
+it('a lookup reads again while a commit has reached only half of the drives that its version needs', async () => {
   const wide = { versionId: 'null', erasure: { ...erasureOf(3, 1), distribution } };
   const lookup = new Lookup(version(2, wide), version(2, wide), version(1, wide));
   const finding = lookup.find();

@@ -36,7 +36,7 @@ const cases = fc.record({
 });
 
 it.each(sampled([5], [4]))(
-  'returns the bytes that were written while each block has enough shards (%i drives)',
+  'a large read returns the bytes that were written while each block has enough shards (%i drives)',
   async (count) => {
     await using testSet = await TestSet.begin(count);
     const frameSize = 32 + Math.ceil(MIB / (count - 2));
@@ -72,7 +72,7 @@ it('frees the spare buffers (slabs) of a failed upload and of an abandoned downl
   await expect.poll(memoryUsage).toEqual(NO_USAGE);
 });
 
-it('keeps the buffers of a hung read until it ends, and frees the buffers of other timed-out reads at once', async () => {
+it('a large read keeps the buffers of a hung read until it ends, and frees the buffers of other timed-out reads at once', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(5 * MIB);
   await testSet.put('key', bytes);
@@ -98,7 +98,7 @@ it('keeps the buffers of a hung read until it ends, and frees the buffers of oth
   await expect.poll(() => slabs.held).toBe(0);
 });
 
-it('returns ranges that end at the edge of a shard, whichever drives fail', async () => {
+it('a large read returns ranges that end at the edge of a shard, whichever drives fail', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(2 * MIB);
   await testSet.put('key', bytes);
@@ -119,7 +119,7 @@ it('returns ranges that end at the edge of a shard, whichever drives fail', asyn
 const blockMemory = (): BlockMemory =>
   new BlockMemory(transferMemory.take('test', 200), { share: 'test', dataShards: [0, 1], shardSize: 100 });
 
-it('does not reconstruct a shard in memory that a late read still has', () => {
+it('a large read does not reconstruct a shard in memory that a late read still has', () => {
   const block = blockMemory();
   const [late, second, parity] = [0, 1, 2].map((shard) => block.lend(shard));
   const rebuilt = block.rebuilt(0, [undefined, second, parity]).fill(1);

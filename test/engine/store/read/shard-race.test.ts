@@ -34,7 +34,7 @@ it.each([
 it.each([
   { name: 'no read while all disks are equally busy', readMs: [60, 60, 60, 60], hedges: 0 },
   { name: 'only the reads of a hung disk while the others are busy', readMs: [HUNG_MS, 60, 60, 60], hedges: 16 },
-])('starts a hedged read on another drive: $name', async ({ readMs, hedges }) => {
+])('a read starts a hedged read on another drive: $name', async ({ readMs, hedges }) => {
   const disks = readMs.map((ms) => ({ drive: {} as Drive, disk: { ms, queuedUntilMs: 0 } }));
   const read = vi.fn(({ disk }: (typeof disks)[number]) => {
     disk.queuedUntilMs = Math.max(disk.queuedUntilMs, performance.now()) + disk.ms;

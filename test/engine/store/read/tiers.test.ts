@@ -160,7 +160,7 @@ describe('objects on a tier', () => {
   });
 });
 
-it('hides a version whose removal waits to be replicated, and what is older, as MinIO does', async () => {
+it('the store hides a version whose removal waits to be replicated, and what is older, as MinIO does', async () => {
   await using fixture = new FixtureDeployment('2025-tiered');
   const store = storeOver(fixture);
   const { versionId } = await store.stat('versionsopen', 'warm-not/1', {});

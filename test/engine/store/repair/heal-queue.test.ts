@@ -5,7 +5,7 @@ import { HealQueue, type HealPriority } from '../../../../src/engine/store/repai
 
 const SET = {} as ErasureSet;
 
-it('runs the most urgent heals first, up to the concurrency limit, and separately for each set', async () => {
+it('the heal queue runs the most urgent heals first, up to the concurrency limit, and separately for each set', async () => {
   const queue = new HealQueue(1);
   const order: string[] = [];
   let release: () => void = () => undefined;
@@ -20,7 +20,7 @@ it('runs the most urgent heals first, up to the concurrency limit, and separatel
   expect(order.slice(1)).toEqual(['system 4', 'read 3', 'read 5', 'journal 2', 'drive 1', 'scanner 0']);
 });
 
-it('continues after a failure, and rejects waiters when it is closed', async () => {
+it('the heal queue continues after a failure, and rejects waiters when it is closed', async () => {
   const queue = new HealQueue(1);
   await expect(queue.run(SET, 'read', () => Promise.reject(new Error('broken')))).rejects.toThrow('broken');
   let release: () => void = () => undefined;

@@ -59,7 +59,7 @@ it.each<[Response[], string[]]>([
     [[free], [objectEntry(1, { metaSys: internal(ON_TIER) })], 'absent', 'absent'],
     ['1 dangling: missing ok missing missing'],
   ],
-])('derives the versions of an object, newest first (%#)', (held, expected) => {
+])('a heal derives the versions of an object, newest first (%#)', (held, expected) => {
   const states = [...versionStates(held.map(responseOf))];
   expect(states.map(({ versionId, kind, metas }) => `${versionId.at(-1)} ${kind}: ${metas.join(' ')}`)).toEqual(
     expected,
@@ -85,7 +85,7 @@ it.each<[Response[], Partial<SurveyedVersion>, string]>([
   [[[one], 'absent', 'absent', 'corrupt'], {}, 'dangling'],
   [[[one], 'absent', 'absent', 'unknown'], {}, 'failed'],
   [[[one], 'healing', 'healing', 'healing'], {}, 'failed'],
-])('treats a version as dangling only if no drive can complete it (case %#)', (held, more, outcome) => {
+])('a heal treats a version as dangling only if no drive can complete it (case %#)', (held, more, outcome) => {
   const version = surveyed(held, more);
   expect(classifyVersion(version, { responses: held.map(responseOf), versions: [version] }, 4).outcome).toBe(outcome);
 });
@@ -95,7 +95,7 @@ it('says how many drives have a dangling version', () => {
   expect(classifyVersion(version, { responses: [], versions: [] }, 4).reason).toContain('only 1 of 4 drives');
 });
 
-it('treats an empty part file as present, and a part file of another wrong size as corrupted', () => {
+it('a heal treats an empty part file as present, and a part file of another wrong size as corrupted', () => {
   const shapes = [0, 9].map((fileSizeBytes) => ({ number: 1, fileSizeBytes, pieceSizeBytes: 9 }));
   expect(
     [
@@ -128,7 +128,7 @@ it.each<[XlVersionEntry, Partial<SurveyedVersion>]>([
   expect(inlineStreams(version, version.state as AgreedState, [0])).toEqual(new Map());
 });
 
-it('writes a delete marker as it is', () => {
+it('a heal writes a delete marker as it is', () => {
   const marker = markerEntry(1);
   const version = surveyed([[marker], [marker], 'absent', 'absent']);
   expect(changeFor(version, version.state as AgreedState, 2, new Map())).toEqual({ kind: 'put', entry: marker });

@@ -35,7 +35,7 @@ it.each<[string, string, (testSet: TestSet) => unknown]>([
     'healed',
     ({ faulty }) => faulty.map((drive) => drive.misbehave('readData', { fail: 'drive-faulty' }, 2)),
   ],
-])('returns its working memory after a rebuild of part files that %s', async (_, outcome, begin) => {
+])('a heal returns its working memory after a rebuild of part files that %s', async (_, outcome, begin) => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(5_000_000));
   await testSet.idle();

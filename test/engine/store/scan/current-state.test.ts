@@ -318,7 +318,7 @@ it('nothing expires by the time at which the scan began if the clock has been se
   expect(await bucket.history()).toBe('o');
 });
 
-it('decides on the tags that a read of the version returns, not on those of its listed record', async () => {
+it('lifecycle expiration decides on the tags that a read of the version returns, not on those of its listed record', async () => {
   const filter = '<Tag><Key>old</Key><Value>yes</Value></Tag>';
   const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT, filter) });
   await bucket.put({ metaUser: new Map([['X-Amz-Tagging', 'old=yes']]) });

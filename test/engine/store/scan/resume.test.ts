@@ -15,7 +15,7 @@ function scanning(testSet: TestSet, hook: ScanHook): Store {
   return store;
 }
 
-it('continues an interrupted scan at its checkpoint, and counts every object once', async () => {
+it('the scanner continues an interrupted scan at its checkpoint, and counts every object once', async () => {
   await using testSet = await TestSet.begin(2);
   const keys = Array.from({ length: 230 }, (_, i) => `key-${String(i).padStart(3, '0')}`);
   for (let i = 0; i < keys.length; i += 23)
@@ -44,7 +44,7 @@ it('continues an interrupted scan at its checkpoint, and counts every object onc
   expect(second.healing.space.report().counted).toMatchObject({ drives: 2, buckets: [{ current: 2300, inodes: 920 }] });
 });
 
-it('counts the space of the other drives while one is offline, and names it', async () => {
+it('the scanner counts the space of the other drives while one is offline, and names it', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(1000));
   await testSet.idle();
@@ -59,7 +59,7 @@ it('counts the space of the other drives while one is offline, and names it', as
   });
 });
 
-it('reports the key that a hook failed on, and visits it again although nothing changed', async () => {
+it('the scanner reports the key that a hook failed on, and visits it again although nothing changed', async () => {
   await using testSet = await TestSet.begin(2);
   await testSet.put('key', content(10));
   await testSet.idle();

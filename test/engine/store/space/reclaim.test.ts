@@ -47,7 +47,7 @@ async function begin() {
 }
 type Scene = Awaited<ReturnType<typeof begin>>;
 
-it('reports in a dry run exactly what it then frees, and counts an orphan of several drives once', async () => {
+it('a reclaim of space reports in a dry run exactly what it then frees, and counts an orphan of several drives once', async () => {
   await using scene = await begin();
   const [orphaned, leftovers, caches] = Object.values(FILES).map((file) => found(...scene.on(dirname(file))));
   const none = { count: 0, examples: [] };
@@ -69,13 +69,13 @@ it('reports in a dry run exactly what it then frees, and counts an orphan of sev
   ]);
 });
 
-it('leaves orphans alone unless it is asked for them', async () => {
+it('a reclaim of space leaves orphans alone unless it is asked for them', async () => {
   await using scene = await begin();
   await scene.reclaim({ withOrphans: false });
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('keeps orphaned data on all drives while one copy is recent, and ignores the drives that lack it', async () => {
+it('a reclaim of space keeps orphaned data on all drives while one copy is recent, and ignores the drives that lack it', async () => {
   await using scene = await begin();
   plant([scene.testSet.paths[3]!], FILES.orphan);
   const rare = `bucket/other/${randomUUID()}`;
@@ -90,7 +90,7 @@ it('keeps orphaned data on all drives while one copy is recent, and ignores the 
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('takes the age at the start of the run, however long the run takes', async () => {
+it('a reclaim of space takes the age at the start of the run, however long the run takes', async () => {
   await using scene = await begin();
   const drive = scene.testSet.faulty[0]!;
   const listDir = drive.listDir.bind(drive);
@@ -148,7 +148,7 @@ it.each<[string, (scene: Scene) => unknown, string, string[]]>([
   },
 );
 
-it('reports a failure once, and the paths that a drive could not read', async () => {
+it('a reclaim of space reports a failure once, and the paths that a drive could not read', async () => {
   await using scene = await begin();
   const [first, second] = scene.testSet.faulty;
   for (const nth of [2, 3]) first!.misbehave('sweep', { fail: 'drive-timeout' }, nth);
@@ -181,7 +181,7 @@ it.each<[string, (scene: Scene) => unknown]>([
       age(scene.on(ORPHAN));
     },
   ],
-])('keeps an orphan on all drives if %s', async (reason, disturb) => {
+])('a reclaim of space keeps an orphan on all drives if %s', async (reason, disturb) => {
   await using scene = await begin();
   await disturb(scene);
   expect(await scene.reclaim()).toMatchObject({
@@ -192,7 +192,7 @@ it.each<[string, (scene: Scene) => unknown]>([
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('does not restore an orphan over a directory that exists again, and keeps its entry', async () => {
+it('a reclaim of space does not restore an orphan over a directory that exists again, and keeps its entry', async () => {
   await using scene = await begin();
   const { quarantine } = scene.store.healing;
   await scene.reclaim();
@@ -202,7 +202,7 @@ it('does not restore an orphan over a directory that exists again, and keeps its
   expect(await quarantine.list()).toEqual(entries);
 });
 
-it('counts every orphan, and lists the first hundred', async () => {
+it('a reclaim of space counts every orphan, and lists the first hundred', async () => {
   await using scene = await begin();
   for (let index = 0; index < 100; index++) plant([scene.testSet.paths[0]!], `bucket/z${index}/${randomUUID()}/part.1`);
   age(scene.on('bucket'));
@@ -210,7 +210,7 @@ it('counts every orphan, and lists the first hundred', async () => {
   expect([orphans.count, orphans.examples.length]).toEqual([101, 100]);
 });
 
-it('ends a run after 10,000 orphans, and says that there may be more', async () => {
+it('a reclaim of space ends a run after 10,000 orphans, and says that there may be more', async () => {
   await using testSet = await TestSet.begin(1);
   const drive = testSet.faulty[0]!;
   const orphans = Array.from({ length: 10_001 }, (_, index) => ({ path: `key-${index}`, dataDir: randomUUID() }));
@@ -228,7 +228,7 @@ it('ends a run after 10,000 orphans, and says that there may be more', async () 
   });
 });
 
-it('ends with the error if it is aborted, or if a failure is not that of a drive', async () => {
+it('a reclaim of space ends with the error if it is aborted, or if a failure is not that of a drive', async () => {
   await using scene = await begin();
   await expect(scene.reclaim({}, AbortSignal.abort(new Error('stopped')))).rejects.toThrow('stopped');
   scene.testSet.faulty[0]!.listDir = () => Promise.reject(new TypeError('a bug'));

@@ -83,17 +83,20 @@ it(
 it.each([
   { takesSeveral: true, transactions: 1 },
   { takesSeveral: false, transactions: 30 },
-])('deletes 30 versions in $transactions transactions (all nodes upgraded: $takesSeveral)', async (expected) => {
-  await using set = await TestSet.begin(4);
-  const ids = await writeHistory(set, 'key', Array<Kind>(31).fill('inline'));
-  const { takesSeveral: _, ...ofOldNode } = await set.drives[1]!.info();
-  if (!expected.takesSeveral) vi.spyOn(set.faulty[1]!, 'info').mockResolvedValue(ofOldNode);
-  set.faulty[0]!.counts.clear();
-  await Promise.all(ids.slice(1).map((id) => remove(set, 'key', id)));
-  expect([set.faulty[0]!.counts.get('stage'), idsOn(set, 1, 'key')]).toEqual([expected.transactions, [ids[0]]]);
-});
+])(
+  'a bulk deletion deletes 30 versions in $transactions transactions (all nodes upgraded: $takesSeveral)',
+  async (expected) => {
+    await using set = await TestSet.begin(4);
+    const ids = await writeHistory(set, 'key', Array<Kind>(31).fill('inline'));
+    const { takesSeveral: _, ...ofOldNode } = await set.drives[1]!.info();
+    if (!expected.takesSeveral) vi.spyOn(set.faulty[1]!, 'info').mockResolvedValue(ofOldNode);
+    set.faulty[0]!.counts.clear();
+    await Promise.all(ids.slice(1).map((id) => remove(set, 'key', id)));
+    expect([set.faulty[0]!.counts.get('stage'), idsOn(set, 1, 'key')]).toEqual([expected.transactions, [ids[0]]]);
+  },
+);
 
-it('fails every deletion of a transaction that has no quorum', async () => {
+it('a bulk deletion fails every deletion of a transaction that has no quorum', async () => {
   await using set = await TestSet.begin(4);
   const ids = await writeHistory(set, 'key', ['parts', 'inline']);
   for (const slot of [0, 1]) set.faulty[slot]!.misbehave('stage', { fail: 'drive-faulty' });
@@ -102,7 +105,7 @@ it('fails every deletion of a transaction that has no quorum', async () => {
   expect([idsOn(set, 3, 'key'), leftovers(set)]).toEqual([ids, []]);
 });
 
-it('completes an interrupted transaction, except on a drive whose object has changed since', async () => {
+it('recovery completes an interrupted transaction, except on a drive whose object has changed since', async () => {
   await using set = await TestSet.begin(4);
   const ids = await writeHistory(set, 'key', ['parts', 'parts', 'inline']);
   const otherIds = await writeHistory(set, 'other', ['inline']);

@@ -203,7 +203,7 @@ it.each<[Partial<Copy>, 'readXlMeta' | 'stage' | undefined, boolean, string, num
   },
 );
 
-it('moves a write out of a pool whose decommission began meanwhile', async () => {
+it('the store moves a write out of a pool whose decommission began meanwhile', async () => {
   const { context, left } = await storeWith('o', '');
   const leavingPools = () => Promise.resolve(new Map([[0, 'emptying' as const]]));
   const set = context.deployment.pools[0]!.sets[0]!;

@@ -43,7 +43,7 @@ function changesOf(drives: Map<string, Uint8Array>): Changes {
   });
 }
 
-it('removes the access keys of deleted users, and updates changed group memberships', async () => {
+it('the periodic cleanup removes the access keys of deleted users, and updates changed group memberships', async () => {
   await using server = await LdapServer.start();
   const ldap = new LdapSource((name) => server.settings[name] ?? '', []);
   const drives = new Map<string, Uint8Array>();
@@ -90,7 +90,7 @@ it('removes the access keys of deleted users, and updates changed group membersh
   expect([...drives.keys()].filter((path) => path.startsWith('service-accounts/'))).toHaveLength(2);
 });
 
-it('removes only expired temporary credentials', async () => {
+it('the periodic cleanup removes only expired temporary credentials', async () => {
   const drives = new Map<string, Uint8Array>();
   for (const [name, expiration] of Object.entries({ one: '2020-01-01', two: '2020-01-01', last: '2999-01-01' }))
     drives.set(

@@ -103,7 +103,7 @@ it.each<[string, Partial<Requester> | undefined, string[] | undefined]>([
   expect(contextOf(who && requester(who)).commonValues(key)).toEqual(expected);
 });
 
-it('reads stored state only for conditions on existing object tags, and for conditions on the multipart upload of a part', () => {
+it('authorization reads stored state only for conditions on existing object tags, and for conditions on the multipart upload of a part', () => {
   const read = (operation: OperationName, action: string, key: string, details: RequestDetails = {}): unknown => {
     const stored = { needed: new Set<string>(), tags: new Map([['team', 'stored']]) };
     let values: unknown;
@@ -158,9 +158,12 @@ it.each<[OperationName, string, Record<string, string>, string]>([
   ['CreateMultipartUpload', '?versionId=1', {}, 'PutObject ReplicateObject'],
   ['DeleteObject', '', { 'x-minio-source-mtime': '2020-01-01T00:00:00Z' }, 'DeleteObject ReplicateDelete'],
   ['GetObjectAttributes', '?versionId=1', {}, 'GetObjectVersionAttributes GetObjectVersion'],
-])('derives the required policy actions of %s%s from the headers %j', (operation, query, headers, actions) => {
-  expect(neededFor(requestOf(`/b/k${query}`, headers), operation).join(' ')).toBe(actions);
-});
+])(
+  'authorization derives the required policy actions of %s%s from the headers %j',
+  (operation, query, headers, actions) => {
+    expect(neededFor(requestOf(`/b/k${query}`, headers), operation).join(' ')).toBe(actions);
+  },
+);
 
 /** The values that a header may have had in the request that created an upload. */
 function candidates(header: string, upload: object, documents: Record<string, string> = {}, defaults = {}): unknown[] {

@@ -365,7 +365,7 @@ describe('a form is refused', () => {
   });
 });
 
-it('returns a SHA512 checksum, and refuses an unknown algorithm', async () => {
+it('a form upload returns a SHA512 checksum, and refuses an unknown algorithm', async () => {
   const value = createHash('sha512').update('hello').digest('base64');
   const fields = { key: 'summed', 'x-amz-checksum-sha512': value };
   expect((await post(allowed(fields))).headers.get('x-amz-checksum-sha512')).toBe(value);

@@ -74,7 +74,7 @@ it('stores and returns the logging configuration of a bucket', async () => {
   expect(await get()).toBeUndefined();
 });
 
-it('refuses a target that cannot receive the logs, with the reason', async () => {
+it('server access logging refuses a target that cannot receive the logs, with the reason', async () => {
   await makeBuckets('source', 'logs', 'logged');
   const setting = (target: string): Promise<unknown> => setLogging('source', toLogs(target));
   await expect(setting('nowhere')).rejects.toMatchObject({ name: 'InvalidTargetBucketForLogging' });

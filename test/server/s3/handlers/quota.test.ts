@@ -3,7 +3,7 @@ import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 import { openApiOn } from '../../../support/servers/api-fixture.js';
 
-it('accepts writes up to the quota', async () => {
+it('a bucket with a quota accepts writes up to the quota', async () => {
   const api = await openApiOn('drives');
   const s3 = api.client();
   const put = (size: number): Promise<string> =>

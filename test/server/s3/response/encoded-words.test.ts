@@ -15,7 +15,7 @@ function decode(header: string): string {
   return pieces.join('');
 }
 
-it('leaves an ASCII header value unencoded', () => {
+it('the header encoder leaves an ASCII header value unencoded', () => {
   for (const text of ['', 'a b', 'tab\there', '=?UTF-8?Q?a=C3=BC?=']) expect(encodeWords(text)).toBe(text);
 });
 
@@ -28,7 +28,7 @@ it.each([
     'Ein langer Name mit Umlauten wie ä und ö und ü und mehr Text',
     '=?UTF-8?q?Ein_langer_Name_mit_Umlauten_wie_=C3=A4_und_=C3=B6_und_=C3=BC_u?= =?UTF-8?q?nd_mehr_Text?=',
   ],
-])('writes %s as MinIO does', (text, encoded) => {
+])('the header encoder writes %s as MinIO does', (text, encoded) => {
   expect(encodeWords(text)).toBe(encoded);
 });
 

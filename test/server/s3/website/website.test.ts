@@ -190,7 +190,7 @@ it('exposes nothing of the S3 API or the console, and escapes keys', async () =>
   expect(await outcome('/')).toBe('403 AccessDenied');
 });
 
-it('ignores any query, and passes it on unchanged in redirects', async () => {
+it('a website ignores any query, and passes it on unchanged in redirects', async () => {
   const { outcome } = await openSite(['index.html', 'docs/index.html']);
   for (const query of ['off=50%-x', 'q=caf%E9', '%', '%zz=%u20ac', 'a[]=1&a[]={2}|^', '?=&&', 'response-expires=%00'])
     expect([await outcome(`/?${query}`), await outcome(`/docs?${query}`)]).toEqual([
@@ -199,7 +199,7 @@ it('ignores any query, and passes it on unchanged in redirects', async () => {
     ]);
 });
 
-it("lets other origins read a response only by the bucket's CORS rules", async () => {
+it("a website lets other origins read a response only by the bucket's CORS rules", async () => {
   const { get, server } = await openSite(['index.html', 'docs/index.html']);
   const allowed = async (origin: string): Promise<unknown[]> => {
     const responses = await Promise.all([
@@ -217,7 +217,7 @@ it("lets other origins read a response only by the bucket's CORS rules", async (
   expect([await allowed(origin), await allowed('https://other.test')]).toEqual([[origin], [undefined]]);
 });
 
-it('sends the headers of a page, and none about its storage', async () => {
+it('a website sends the headers of a page, and none about its storage', async () => {
   const { get, put } = await openSite([]);
   const ofPage = { 'cache-control': 'max-age=5', 'content-language': 'de', 'content-disposition': 'inline' };
   await put('a', { ...ofPage, 'x-amz-tagging': 'a=b', 'x-amz-meta-mc-attrs': 'uid:0', 'x-amz-meta-build': '7' });
@@ -252,7 +252,7 @@ it('declares UTF-8 for text that has no other encoding', async () => {
   }
 });
 
-it('serves a listed domain from the bucket of that name, also after a restart', async () => {
+it('the website endpoint serves a listed domain from the bucket of that name, also after a restart', async () => {
   const { outcome, server } = await openSite(['index.html'], 'www.example.test');
   await server.restart(ENVIRONMENT);
   expect(await outcome('/', { host: 'WWW.example.test.:8080' })).toBe('200 index.html');

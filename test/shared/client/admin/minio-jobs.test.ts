@@ -20,7 +20,7 @@ const RESPONSES: Record<string, unknown> = {
   'status-job': { LastMetric: { lastUpdate: LATER, complete: true, expired: { objects: 7, objectsFailed: 1 } } },
 };
 
-it("shows MinIO's background work as jobs, and cancels each with its own call", async () => {
+it("the client shows MinIO's background work as jobs, and cancels each with its own call", async () => {
   const changes: unknown[] = [];
   const call: AdminCaller = <T>(...request: Parameters<AdminCaller>) => {
     if (request[0] !== 'GET') changes.push(request);

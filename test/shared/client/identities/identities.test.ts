@@ -39,7 +39,7 @@ it('decrypts encrypted responses', async () => {
   });
 });
 
-it('treats an already attached policy as success', async () => {
+it('the IAM client treats an already attached policy as success', async () => {
   const refusal = answer(400, '{"Code":"XMinioAdminPolicyChangeAlreadyApplied","Message":"no change"}');
   await withServer([refusal], async (s3, asked) => {
     const { policies } = new Identities(s3);
@@ -49,14 +49,14 @@ it('treats an already attached policy as success', async () => {
   });
 });
 
-it('requests several users with a repeated parameter', async () => {
+it('the IAM client requests several users with a repeated parameter', async () => {
   await withServer([await sealed({ timestamp: '2026-05-04T12:00:00Z' })], async (s3, asked) => {
     await new Identities(s3).policies.entities({ user: ['bob', 'alice'], policy: undefined });
     expect(asked[0]?.url).toBe('/minio/admin/v3/idp/builtin/policy-entities?user=alice&user=bob');
   });
 });
 
-it("lists only the caller's keys if listing those of others is denied", async () => {
+it("the IAM client lists only the caller's keys if listing those of others is denied", async () => {
   const refusal = answer(403, '{"Code":"AccessDenied","Message":"Access Denied."}');
   const own = { alice: { serviceAccounts: null, stsKeys: null } };
   await withServer([refusal, await sealed(own), refusal], async (s3, asked) => {

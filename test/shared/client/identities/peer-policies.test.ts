@@ -56,19 +56,19 @@ it.each<[string, Responses, RegExp]>([
   ['only the peer has policies', { status: sites({ app: { a: NONE, b: OTHER } }) }, /differ\)/],
   ['a site is offline', { status: sites({ app: { a: OTHER, '': NONE } }) }, /site b does not respond/],
   ['the status fails', { status: 400 }, /former policies/],
-])('refuses to enable a user if %s', async (_, responses, expected) => {
+])('the client refuses to enable a user if %s', async (_, responses, expected) => {
   const { error, notices, calls } = await outcomeOf(enable, responses);
   expect(error).toMatch(expected);
   expect(notices).toEqual([expect.stringContaining('Waiting')]);
   expect(calls).not.toContain('set-user-status');
 });
 
-it('does not ask an mts server about its peers', async () => {
+it('the client does not ask an mts server about its peers', async () => {
   const { error, calls } = await outcomeOf(enable, { status: DIFFERENT }, 'mts');
   expect([error, calls.at(-1), calls.includes('status')]).toEqual(['', 'set-user-status', false]);
 });
 
-it('warns a caller who may not compare the sites, and fails if the comparison is required', async () => {
+it('the client warns a caller who may not compare the sites, and fails if the comparison is required', async () => {
   expect(await outcomeOf(enable, { status: 403 })).toMatchObject({
     error: '',
     notices: [expect.stringContaining('admin:SiteReplicationInfo')],
@@ -82,12 +82,15 @@ const ARCHIVE = writeZip([{ name: 'iam-assets/users.json', bytes: Buffer.from('{
 it.each<[string, Use]>([
   ['add-user', ({ users }, wait) => users.add('app', 'app-secret', wait)],
   ['import-iam-v2', (iam, wait) => iam.import(ARCHIVE, wait)],
-])("sends %s for a user who may be disabled only if all sites agree on that user's policies", async (call, use) => {
-  expect((await outcomeOf(use, { status: DIFFERENT, 'user-info': 403 })).calls).not.toContain(call);
-  expect((await outcomeOf(use, { status: sites({}), 'user-info': 403 })).calls).toContain(call);
-});
+])(
+  "the client sends %s for a user who may be disabled only if all sites agree on that user's policies",
+  async (call, use) => {
+    expect((await outcomeOf(use, { status: DIFFERENT, 'user-info': 403 })).calls).not.toContain(call);
+    expect((await outcomeOf(use, { status: sites({}), 'user-info': 403 })).calls).toContain(call);
+  },
+);
 
-it('compares 200 users in one request, and ignores the differences of others', async () => {
+it('the client compares 200 users in one request, and ignores the differences of others', async () => {
   const names = Array.from({ length: 200 }, (_, index) => `user-${index}`);
   const use: Use = ({ users }, wait) => users.awaitPeerPolicies(names, wait);
   const { error, calls } = await outcomeOf(use, { status: DIFFERENT });

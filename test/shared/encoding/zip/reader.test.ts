@@ -49,7 +49,7 @@ async function* inPieces(bytes: Buffer): AsyncGenerator<Uint8Array> {
     yield await Promise.resolve(piece.subarray(0, bytes.copy(piece, 0, at, at + piece.length)));
 }
 
-it('finds and unpacks a file in an archive of any size', async () => {
+it('the zip reader finds and unpacks a file in an archive of any size', async () => {
   const plain = Buffer.from('hello '.repeat(100));
   const archive = largeArchive('docs/a', plain);
   const [file] = await listZipFiles(readAtOf(archive), archive.length);
@@ -58,7 +58,7 @@ it('finds and unpacks a file in an archive of any size', async () => {
   expect(await buffer(extractFile(inPieces(archive.subarray(start, start + length)), file!))).toEqual(plain);
 });
 
-it('refuses a damaged archive, and never hangs', async () => {
+it('the zip reader refuses a damaged archive, and never hangs', async () => {
   const archive = largeArchive('docs/a', Buffer.from('hello '.repeat(100)));
   let refused = 0;
   for (let at = 0; at < archive.length; at++) {

@@ -38,7 +38,7 @@ const dying = withErrors({ corruptShards: 12, ioErrors: 1 });
 const nearlyFull = { usedspace: 14.9 * TIB, availspace: 1.1 * TIB };
 const expiring = (days: number): Partial<WireServer> => ({ mts: { certificateExpires: inDays(days) } });
 
-it('names the disk that has repeated errors, and advises a deep heal before its replacement', () => {
+it('the status names the disk that has repeated errors, and advises a deep heal before its replacement', () => {
   expect(textOf([], [dying])).toMatch(
     /^WARNING .*disk1 had 12 corrupt shards, 1 I\/O error\..* \/dev\/sdb1 ST16000NM001G S\/N ZL2K0ABC\. Run `mts admin heal -r --scan deep prod`\. Then replace the disk .* keep the old one/,
   );
@@ -59,7 +59,7 @@ it.each([
   expect(textOf([], [dying, other])).toMatch(/^(?!.*replace the disk).* replace one disk at a time and keep it/);
 });
 
-it('does not advise replacing a hanging disk whose data is needed', () => {
+it('the status does not advise replacing a hanging disk whose data is needed', () => {
   const hanging = {
     state: 'faulty',
     mts: { hardware, remark: 'the drive did not respond to readFile within 30000 ms' },
@@ -76,7 +76,7 @@ it('advises more space if all drives of a set are nearly full, and looks for oth
   expect(textOf([], [nearlyFull])).toMatch(/^(?!.*add a pool).*disk1 is 93% full.* It holds 4.9 TiB more/);
 });
 
-it('does not count the data of another drive on the same file system as unrelated files', () => {
+it('the status does not count the data of another drive on the same file system as unrelated files', () => {
   const shared = { ...nearlyFull, major: 8, minor: 1 };
   expect(textOf([], [shared, shared])).toContain('Delete objects or add a pool');
 });
@@ -90,16 +90,16 @@ it.each([
   [20, /^WARNING .* ▲ The TLS certificate of store-02\S+ expires on 2026-05-24/],
   [6, /^WARNING .* ✖ The TLS certificate/],
   [-1, /^DEGRADED .* expired on 2026-05-03/],
-])('reports a certificate with %i days left', (days, expected) => {
+])('the status reports a certificate with %i days left', (days, expected) => {
   expect(textOf([expiring(300), expiring(days)])).toMatch(expected);
 });
 
-it('names the queried node if its own clock is the wrong one', () => {
+it('the status names the queried node if its own clock is the wrong one', () => {
   const nodes = [0, -30e9, -30e9, -30e9].map((clockOffset) => ({ mts: { clockOffset } }));
   expect(textOf(nodes)).toContain(`The clock of ${nodeName(0)} is 30 s ahead`);
 });
 
-it('reports a starting node as one problem with its drives', () => {
+it('the status reports a starting node as one problem with its drives', () => {
   const text = textOf([{}, { state: 'initializing' }], [{}, {}, { state: 'offline' }, { state: 'offline' }]);
   expect(text).toContain(`${nodeName(1)} is starting, with 2 drives.`);
   expect(text).not.toMatch(/is offline|are offline|Start the node|replace/i);
@@ -113,7 +113,7 @@ it.each([
   expect(textOf(nodes)).toContain(`Upgrade ${nodeName(1)} next: install ${newer} there`);
 });
 
-it('does not advise restarting a node for its upgrade while the cluster needs it', () => {
+it('the status does not advise restarting a node for its upgrade while the cluster needs it', () => {
   const text = textOf([{ version: '0.6.0' }], [{ state: 'offline' }, { state: 'offline' }]);
   expect(text).toMatch(/^(?!.*systemctl).* cannot be stopped safely now/);
 });

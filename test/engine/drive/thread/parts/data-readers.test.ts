@@ -6,7 +6,7 @@ import { DriveRoot } from '../../../../../src/engine/drive/thread/files/root.js'
 import { DataReaders } from '../../../../../src/engine/drive/thread/parts/data-readers.js';
 import { temporaryFolder } from '../../../../support/folders.js';
 
-it('closes part files beyond the limit of open files, and reopens them for a read unless they were replaced', () => {
+it('a drive closes part files beyond the limit of open files, and reopens them for a read unless they were replaced', () => {
   using folder = temporaryFolder('readers');
   const partOf = (id: number): string => join(folder.toString(), `bkt/key${id}/data/part.1`);
   const readers = new DataReaders(new DriveRoot(folder.toString()), 2);

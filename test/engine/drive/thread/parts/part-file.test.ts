@@ -30,15 +30,18 @@ async function write(code: string, usesDirectIo: boolean): Promise<number> {
   return direct.mock.calls.length;
 }
 
-it.each(['EINVAL', 'ENOTSUP'])('continues through the page cache after a direct write fails with %s', async (code) => {
-  expect(await write(code, true)).toBe(1);
-});
+it.each(['EINVAL', 'ENOTSUP'])(
+  'writing a part file continues through the page cache after a direct write fails with %s',
+  async (code) => {
+    expect(await write(code, true)).toBe(1);
+  },
+);
 
-it('reports an I/O error of a direct write', async () => {
+it('writing a part file reports an I/O error of a direct write', async () => {
   await expect(write('EIO', true)).rejects.toThrow('EIO');
 });
 
-it('does not use direct I/O where it is turned off', async () => {
+it('writing a part file does not use direct I/O where it is turned off', async () => {
   expect(await write('EIO', false)).toBe(0);
 });
 

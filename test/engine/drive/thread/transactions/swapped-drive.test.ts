@@ -61,7 +61,7 @@ afterEach(() => {
   rmSync(base, { recursive: true, force: true });
 });
 
-it('changes nothing on a drive that was swapped in before the last reader closed', async () => {
+it('the cleanup of a transaction changes nothing on a drive that was swapped in before the last reader closed', async () => {
   const before = filesOf(other);
   await call('openData', [1, 'bucket', 'key', replaced, 1]);
   await call('settle', [OVERWRITE]);
@@ -71,7 +71,7 @@ it('changes nothing on a drive that was swapped in before the last reader closed
   expect(filesOf(root)).toEqual(before);
 });
 
-it('lets recovery remove the replaced data of a drive that was swapped in during its removal', async () => {
+it('the cleanup of a transaction lets recovery remove the replaced data of a drive that was swapped in during its removal', async () => {
   const { unlinkSync } = fs;
   const unlink = vi.spyOn(fs, 'unlinkSync').mockImplementation((path) => {
     unlinkSync(path);

@@ -90,7 +90,7 @@ it.each([
   expect(records).toHaveLength(1);
 });
 
-it('keeps the data of a message until the socket has written it', async () => {
+it('a channel keeps the data of a message until the socket has written it', async () => {
   const { line, channel } = open({ pings: false });
   const release = vi.fn();
   line.cork();
