@@ -9,6 +9,8 @@ export interface DriveFacts {
   /** `host:port` of its node; empty if unknown. */
   readonly node: string;
   readonly isOnline: boolean;
+  /** An operator took it offline, so `isOnline` is false. */
+  readonly isTakenOffline?: boolean | undefined;
   readonly isRebuilding?: boolean | undefined;
   readonly refusesWrites?: WriteRefusal | undefined;
   /** Heal journal entries for this drive. */
@@ -38,6 +40,8 @@ export interface NodeFacts {
   readonly name: string;
   /** It serves requests: it has started and is not stopping. */
   readonly isOnline: boolean;
+  /** An operator has announced that it may stop at any time. */
+  readonly isCordoned?: boolean | undefined;
   /** The nodes that it has no connection to. */
   readonly unreachableNodes?: readonly string[] | undefined;
   /** Endpoints of other nodes' drives that this node considers offline or rebuilding. */

@@ -9,3 +9,4 @@ export * from './maintenance.js';
 export * from './tolerance.js';
 export * from './stored-parity.js';
 export * from '../client/admin/data-types.js';
+export * from '../client/admin/maintenance-types.js';

@@ -1,4 +1,5 @@
 /** Whether a node can be stopped now, so that no request to the remaining nodes fails for lack of quorum. */
+import type { Obstacle } from '../client/admin/maintenance-types.js';
 import {
   isCurrent,
   isUsedBy,
@@ -10,20 +11,6 @@ import {
   type SetFacts,
 } from './facts.js';
 import { lowestParity, quorumsOf, setTolerance } from './tolerance.js';
-
-/**
- * `layout`: even a healthy cluster needs the node. `unknown`: a node has not reported enough to decide. `rebuild` and
- * `missed-writes` end by themselves. `drive`, `node` and `link` are faults.
- */
-export type ObstacleKind = 'layout' | 'unknown' | 'rebuild' | 'missed-writes' | 'drive' | 'node' | 'link';
-
-export interface Obstacle {
-  readonly kind: ObstacleKind;
-  /** A clause, such as `drive X is being rebuilt`. */
-  readonly reason: string;
-  /** The estimated time until it ends by itself. */
-  readonly remainingMs?: number | undefined;
-}
 
 export interface StopDecision {
   readonly node: string;

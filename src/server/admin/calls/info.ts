@@ -199,11 +199,30 @@ function server(context: AdminContext, view: InfoView, report: NodeReport, liste
       ...(report.roundTripMs !== undefined && { roundTrip: Math.round(report.roundTripMs * 1e6) }),
       ...(report.offlineMs !== undefined && { offlineFor: Math.round(report.offlineMs * 1e6) }),
       ...(report.reason !== '' && { reason: report.reason }),
+      resources: wireResources(report),
       scanner: report.scanner,
       background: report.background,
       journal: report.journal,
       ...(unreadable.length > 0 && { unreadable }),
     },
+  };
+}
+
+function wireResources({ resources, process }: NodeReport): object | undefined {
+  if (resources === undefined) return undefined;
+  const { cpu, memory } = resources;
+  const interfaces = resources.interfaces.filter(({ name }) => name !== 'lo');
+  const perSecond = (perMinute: 'rx_bytes' | 'tx_bytes'): number | undefined =>
+    resources.interfaces.length === 0
+      ? undefined
+      : sum(interfaces.map(({ values }) => values[perMinute]?.latest ?? 0)) / 60;
+  return {
+    cpuPercent: cpu.idle && Math.max(0, 100 - cpu.idle.latest - (cpu.iowait?.latest ?? 0)),
+    memoryUsedBytes: memory.used?.latest,
+    memoryTotalBytes: memory.total?.latest,
+    serverMemoryBytes: process?.residentBytes,
+    receivedBytesPerSecond: perSecond('rx_bytes'),
+    sentBytesPerSecond: perSecond('tx_bytes'),
   };
 }
 

@@ -3,6 +3,7 @@
  * Durations are in nanoseconds, sizes in bytes, times in RFC 3339.
  */
 import type { RecentHistory } from '../../history/events.js';
+import type { WireAnnouncement, WireCordon } from './maintenance-types.js';
 import type { PrimaryStatus } from './primary-types.js';
 import type { LossSummary, StoredParity } from './data-types.js';
 
@@ -89,6 +90,8 @@ export interface WireDrive {
     readonly latency?: number;
     readonly record?: WireDriveRecord;
     readonly hardware?: WireDriveHardware;
+    /** An operator took it offline. `state` is then `offline`. Also reported while the drive's node is down. */
+    readonly takenOffline?: WireAnnouncement;
   };
 }
 
@@ -120,6 +123,19 @@ export interface UnreadableObject {
   readonly reason: string;
 }
 
+/** The load of a node's machine. Rates are means over at least ten seconds. What is not known is absent. */
+export interface WireResources {
+  /** Of all cores together, from 0 to 100. */
+  readonly cpuPercent?: number;
+  readonly memoryUsedBytes?: number;
+  readonly memoryTotalBytes?: number;
+  /** The resident memory of the server, with its request workers. */
+  readonly serverMemoryBytes?: number;
+  /** On all network interfaces except loopback. */
+  readonly receivedBytesPerSecond?: number;
+  readonly sentBytesPerSecond?: number;
+}
+
 export interface WireServer {
   /** `online`, `offline`, or `initializing` while the node is starting. */
   readonly state: string;
@@ -138,6 +154,9 @@ export interface WireServer {
     readonly time?: string;
     readonly started?: string;
     readonly stopping?: boolean;
+    /** Also reported while the node is down. */
+    readonly cordon?: WireCordon;
+    readonly resources?: WireResources;
     /** Other nodes' drives that this node considers offline or rebuilding. */
     readonly unusedDrives?: readonly string[];
     /** Drives that this node's running uploads are not writing to. */
