@@ -9,8 +9,8 @@ import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
 /**
- * How long a request waits before the recovery calls answer it. Nodes that start together need less, and their clients
- * should get the response of the started server.
+ * How long a node waits for other nodes before it serves the recovery calls. Nodes that start together need less, and
+ * their clients should get the response of the started server.
  */
 const USUAL_WAIT_MS = 2000;
 const PEER_SITE_CALL =
