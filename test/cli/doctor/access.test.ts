@@ -63,23 +63,26 @@ it.each([
   ['some-reads', 's3:GetObject', CONDITION, 'warning', 'reads under conditions'],
   ['some-writes', 's3:PutObject', CONDITION, 'warning', 'writes under conditions'],
   ['wildcard', 's3:*', {}, 'critical', 'writes'],
-])('reports the policy %s, with a command that closes the bucket', async (bucket, Action, more, severity, access) => {
-  const statement = { Effect: 'Allow', Principal: '*', Action, Resource: `arn:aws:s3:::${bucket}/*`, ...more };
-  const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement: [statement] }));
-  await s3.createBucket(bucket);
-  (await s3.request({ method: 'PUT', bucket, query: { policy: '' }, body })).body.resume();
-  const found = await findings('public-buckets');
-  expect(found.map(lineOf)).toEqual([
-    `${severity} public-buckets ${bucket}: the bucket policy allows anonymous ${access}`,
-  ]);
-  // `anonymous set` cannot remove these statements, so the command opens an editor.
-  expect(found[0]?.command).toContain('vi policy.json');
-  const prelude = 'vi() { sed s/Allow/Deny/ "$1" > edited && mv edited "$1"; }';
-  await runFix({ url }, found[0]!, { prelude, cwd: folder.toString() });
-  expect(await lines('public-buckets')).toEqual([]);
-});
+])(
+  'doctor reports the policy %s, with a command that closes the bucket',
+  async (bucket, Action, more, severity, access) => {
+    const statement = { Effect: 'Allow', Principal: '*', Action, Resource: `arn:aws:s3:::${bucket}/*`, ...more };
+    const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement: [statement] }));
+    await s3.createBucket(bucket);
+    (await s3.request({ method: 'PUT', bucket, query: { policy: '' }, body })).body.resume();
+    const found = await findings('public-buckets');
+    expect(found.map(lineOf)).toEqual([
+      `${severity} public-buckets ${bucket}: the bucket policy allows anonymous ${access}`,
+    ]);
+    // `anonymous set` cannot remove these statements, so the command opens an editor.
+    expect(found[0]?.command).toContain('vi policy.json');
+    const prelude = 'vi() { sed s/Allow/Deny/ "$1" > edited && mv edited "$1"; }';
+    await runFix({ url }, found[0]!, { prelude, cwd: folder.toString() });
+    expect(await lines('public-buckets')).toEqual([]);
+  },
+);
 
-it('reports a check that the user may not run', async () => {
+it('doctor reports a check that the user may not run', async () => {
   const monitor = { accessKey: 'monitor', secretKey: 'monitor-secret' };
   const { users, policies } = new Identities(s3);
   await users.add(monitor.accessKey, monitor.secretKey);
@@ -92,7 +95,7 @@ it('reports a check that the user may not run', async () => {
   });
 });
 
-it('reports an audit target that is offline', async () => {
+it('doctor reports an audit target that is offline', async () => {
   await expect
     .poll(() => lines('queues'), WAIT)
     .toEqual([expect.stringMatching(/^warning queues audit-trail: the target is offline/)]);
@@ -101,7 +104,7 @@ it('reports an audit target that is offline', async () => {
   expect(finding?.command).not.toContain('config');
 });
 
-it('reports one offline KMS server as a warning, and all of them as critical', async () => {
+it('doctor reports one offline KMS server as a warning, and all of them as critical', async () => {
   const offline = (severity: string, { url: endpoint }: KesServer): unknown =>
     expect.stringMatching(`^${severity} kms .*${new URL(endpoint).host}.*: the KMS server is offline`);
   await kes[0].stop();

@@ -33,7 +33,7 @@ function clockJumpingWith(file: string): Record<string, string> {
 }
 
 it(
-  'finds nothing on four healthy nodes, then a hung node, a lost quorum, mixed versions and a wrong clock',
+  'doctor finds nothing on four healthy nodes, and then reports a hung node, a lost quorum, mixed versions and a wrong clock',
   { tags: ['soak'], timeout: 600_000 },
   async () => {
     await using cluster = await TestCluster.start({
@@ -76,7 +76,7 @@ it(
   },
 );
 
-it('reports a set that would not survive the loss of a node', async () => {
+it('doctor reports a set that would not survive the loss of a node', async () => {
   await using cluster = await TestCluster.start({
     nodes: 2,
     drivesPerNode: 2,
@@ -95,7 +95,7 @@ it('reports a set that would not survive the loss of a node', async () => {
 }, 360_000);
 
 it(
-  'reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity',
+  'doctor reports a server that waits for nodes, a slow node, a clock that is a little off and too little parity',
   { tags: ['soak'], timeout: 600_000 },
   async () => {
     await using cluster = await TestCluster.prepare({ nodes: 3, drivesPerNode: 2 });

@@ -35,31 +35,34 @@ const findings = async ({ address }: Site): Promise<string[]> =>
 it.each([
   ['another key of the same name', kmsKey('key', 2)],
   ['no key', ''],
-])('reports users, settings and objects with %s, until a start with the right key', async (_, key) => {
-  using folder = temporaryFolder('decryption');
-  await serve(String(folder), kmsKey('key', 1), async (site) => {
-    await site.s3.createBucket('docs');
-    await site.put('docs', 'sealed', 'text', { 'x-amz-server-side-encryption': 'AES256' });
-    await run(site, 'admin user add srv anna anna-secret');
-    await run(site, 'admin config set srv scanner speed=slow');
-    expect(await findings(site)).toEqual([]);
-  });
-  await serve(String(folder), key, async (site) => {
-    await expect(site.admin('GET', 'export-iam', {})).rejects.toThrow(/incomplete.*users\/anna/);
-    await expect(site.admin('GET', 'config', {})).rejects.toThrow(/encrypted with a key/);
-    expect(await findings(site)).toEqual([
-      expect.stringMatching(/^critical .*1 IAM document/),
-      expect.stringMatching(/^critical .*stored settings/),
-      expect.stringMatching(/^critical .*objects in 1 bucket.*docs\/sealed/),
-    ]);
-    await run(site, 'admin user add srv anna anna-secret');
-    await site.admin('GET', 'export-iam', {});
-    await run(site, 'admin user remove srv anna');
-    expect(await findings(site)).toHaveLength(2);
-    await site.admin('GET', 'export-iam', {});
-  });
-  await serve(String(folder), kmsKey('key', 1), async (site) => {
-    expect(await findings(site)).toEqual([]);
-    await run(site, 'cat srv/docs/sealed');
-  });
-});
+])(
+  'doctor reports users, settings and objects that cannot be decrypted with %s, until a start with the right key',
+  async (_, key) => {
+    using folder = temporaryFolder('decryption');
+    await serve(String(folder), kmsKey('key', 1), async (site) => {
+      await site.s3.createBucket('docs');
+      await site.put('docs', 'sealed', 'text', { 'x-amz-server-side-encryption': 'AES256' });
+      await run(site, 'admin user add srv anna anna-secret');
+      await run(site, 'admin config set srv scanner speed=slow');
+      expect(await findings(site)).toEqual([]);
+    });
+    await serve(String(folder), key, async (site) => {
+      await expect(site.admin('GET', 'export-iam', {})).rejects.toThrow(/incomplete.*users\/anna/);
+      await expect(site.admin('GET', 'config', {})).rejects.toThrow(/encrypted with a key/);
+      expect(await findings(site)).toEqual([
+        expect.stringMatching(/^critical .*1 IAM document/),
+        expect.stringMatching(/^critical .*stored settings/),
+        expect.stringMatching(/^critical .*objects in 1 bucket.*docs\/sealed/),
+      ]);
+      await run(site, 'admin user add srv anna anna-secret');
+      await site.admin('GET', 'export-iam', {});
+      await run(site, 'admin user remove srv anna');
+      expect(await findings(site)).toHaveLength(2);
+      await site.admin('GET', 'export-iam', {});
+    });
+    await serve(String(folder), kmsKey('key', 1), async (site) => {
+      expect(await findings(site)).toEqual([]);
+      await run(site, 'cat srv/docs/sealed');
+    });
+  },
+);

@@ -117,7 +117,7 @@ it('saves a support bundle without secrets', async () => {
     expect([...files.values()].join()).not.toContain(secret);
 });
 
-it('denies all of them to a user without admin permissions', async () => {
+it('denies every diagnostic command to a user without admin permissions', async () => {
   const node = cluster.node(1);
   expect(await node.mts('admin', 'user', 'add', 'local', 'reader', 'reader-secret')).toBeUndefined();
   const reader = { url: node.url, accessKey: 'reader', secretKey: 'reader-secret' };

@@ -25,7 +25,7 @@ const affected = (inventory: Partial<Inventory>): string[][] => {
   );
 };
 
-it('names what each difference affects', () => {
+it('the migration check names the policies and settings that each difference from MinIO affects', () => {
   const policies = {
     helpDesk: allow('admin:CreateUser', '*'),
     sites: allow('admin:SiteReplicationAdd', '*'),
@@ -89,11 +89,11 @@ it('names what each difference affects', () => {
   ]);
 });
 
-it('names no built-in policy', () => {
+it('the migration check reports no built-in policy as affected', () => {
   expect(affected({ policies: new Map(Object.entries(BUILT_IN_DOCUMENTS)) }).flat()).toEqual([]);
 });
 
-it('covers every list of differences in the manual', () => {
+it('the migration check covers every list of differences from MinIO in the manual', () => {
   const docs = join(import.meta.dirname, '../../../docs');
   const uncovered = readdirSync(docs, { recursive: true, encoding: 'utf8' }).filter((page) => {
     const text = page.endsWith('.md') ? readFileSync(join(docs, page), 'utf8') : '';
@@ -102,14 +102,17 @@ it('covers every list of differences in the manual', () => {
   expect(uncovered).toEqual([]);
 });
 
-it.each(['s3-compatibility', 's3-select', 'metrics'])('reports each difference in %s.md', (page) => {
-  const text = readFileSync(join(import.meta.dirname, `../../../docs/reference/${page}.md`), 'utf8');
-  const rows = (text.split('## Differences from MinIO')[1]?.split('\n## ')[0] ?? '').matchAll(
-    /^\| (.*?) \| .*\n(?!\|-)/gm,
-  );
-  const documented = [...rows].map(([, subject = '']) => subject.replaceAll('\\', ''));
-  const reported = assess({ backend: 'erasure', gaps: [] } as unknown as Inventory).find(({ note }) =>
-    note.includes(page),
-  );
-  expect(reported?.cases?.map(({ subject }) => subject)).toEqual(documented);
-});
+it.each(['s3-compatibility', 's3-select', 'metrics'])(
+  'the migration check reports each difference from MinIO that %s.md lists',
+  (page) => {
+    const text = readFileSync(join(import.meta.dirname, `../../../docs/reference/${page}.md`), 'utf8');
+    const rows = (text.split('## Differences from MinIO')[1]?.split('\n## ')[0] ?? '').matchAll(
+      /^\| (.*?) \| .*\n(?!\|-)/gm,
+    );
+    const documented = [...rows].map(([, subject = '']) => subject.replaceAll('\\', ''));
+    const reported = assess({ backend: 'erasure', gaps: [] } as unknown as Inventory).find(({ note }) =>
+      note.includes(page),
+    );
+    expect(reported?.cases?.map(({ subject }) => subject)).toEqual(documented);
+  },
+);

@@ -44,7 +44,7 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-it('space: a file that is no object fills a drive to 93%, and then completely', async () => {
+it('the remedy of the space check works when an unrelated file fills a drive to 93%, and then completely', async () => {
   const dump = join(drive(1), 'core.dump');
   const fill = (fraction: number): void => {
     rmSync(dump, { force: true });
@@ -60,7 +60,7 @@ it('space: a file that is no object fills a drive to 93%, and then completely', 
   await expectHealthy(server);
 });
 
-it('inodes: files that are no objects use most of them', async () => {
+it('the remedy of the inodes check works when unrelated files use most inodes', async () => {
   const spool = join(drive(2), '.spool');
   mkdirSync(spool);
   for (let left = statfsSync(drive(2)).ffree; left > 150; left--) writeFileSync(join(spool, String(left)), '');
@@ -70,7 +70,7 @@ it('inodes: files that are no objects use most of them', async () => {
   await expectHealthy(server);
 });
 
-it('drives: a disk is not mounted', async () => {
+it('the remedy of the drives check works when a disk is not mounted', async () => {
   sh(`mount --mkdir --move ${drive(3)} aside`);
   const status = /^1 DEGRADED (?!.*(unformatted|MINIO_CI_CD)).*drive3 is not mounted\..* `mount \S+drive3`/;
   const finding = await expectProblem(server, 'critical drives', status);
@@ -80,7 +80,7 @@ it('drives: a disk is not mounted', async () => {
   await expectHealthy(server);
 });
 
-it('drives: two disks have swapped their mount points', async () => {
+it('the remedy of the drives check works when two disks have swapped their mount points', async () => {
   const swap = async (): Promise<void> => {
     await server.end();
     sh('mount --mkdir --move drive1 aside && mount --move drive2 drive1 && mount --move aside drive2');
@@ -96,7 +96,7 @@ it('drives: two disks have swapped their mount points', async () => {
   await expectHealthy(server);
 });
 
-it('drive-errors: a disk has twelve corrupt shards, which are all repaired', async () => {
+it('the remedy of the drive-errors check works when a disk has had twelve corrupt shards, all of them repaired', async () => {
   for (let index = 0; index < 12; index++) await s3.put('files', `rotten${index}`, DATA);
   const parts = (): string[] =>
     sh(`find ${drive(2)}/files -name part.1`)
@@ -117,7 +117,7 @@ it('drive-errors: a disk has twelve corrupt shards, which are all repaired', asy
   await expectHealthy(server);
 });
 
-it('parity: versions have less parity than the setting', async () => {
+it('the remedy of the parity check works when versions have less parity than the setting', async () => {
   await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:1');
   await s3.put('files', 'weak', DATA);
   await server.mts('admin', 'config', 'set', 'srv', 'storage_class', 'standard=EC:2');
@@ -125,7 +125,7 @@ it('parity: versions have less parity than the setting', async () => {
   await expectHealthy(server);
 });
 
-it('file-system and drives: a drive on mergerfs is replaced by an ext4 disk, which then becomes slow', async () => {
+it('the remedies of the file-system and drives checks work when a drive on mergerfs is replaced by an ext4 disk, which then becomes slow', async () => {
   const findingWith = async (problem: string) =>
     (await findingsOf(server)).find((one) => one.problem.includes(problem));
   const expectRebuilt = async (): Promise<void> => {

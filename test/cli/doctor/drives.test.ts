@@ -39,7 +39,7 @@ async function putObject(server: RunningServer): Promise<void> {
   s3.transport.close();
 }
 
-it('names the state of each unusable or misplaced drive', async () => {
+it('doctor names the state of each unusable or misplaced drive', async () => {
   const drives = drivesNamed('mixed', 12);
   const [missing = '', empty = '', corrupt = '', twin = '', old = '', faulty = '', left = '', right = ''] = drives;
   await (await startServer({ ...KEYS, drives })).close();
@@ -69,7 +69,7 @@ it('names the state of each unusable or misplaced drive', async () => {
   );
 });
 
-it('reports a damaged format.json, with a command that returns the drive to service', async () => {
+it('doctor reports a damaged format.json, with a command that returns the drive to service', async () => {
   const drives = drivesNamed('corrupt', 4);
   await using server = await startServer({ ...KEYS, drives });
   writeFileSync(formatOf(drives[0]!), '{');
@@ -84,7 +84,7 @@ it('reports a damaged format.json, with a command that returns the drive to serv
 });
 
 it(
-  'reports a drive that is being healed, and the loss of write quorum and read quorum',
+  'doctor reports a drive that is being healed, and the loss of write quorum and read quorum',
   { tags: ['soak'] },
   async () => {
     const drives = drivesNamed('healing', 4);
@@ -113,7 +113,7 @@ it(
   },
 );
 
-it('reports a drive that lacks recent writes', async () => {
+it('doctor reports a drive that lacks recent writes', async () => {
   const drives = drivesNamed('behind', 4);
   await using before = await startServer({ ...KEYS, drives });
   unplug(drives[0]!);

@@ -16,6 +16,6 @@ it.each([
   ['a subvolume', { path: '/srv/data', major: 0, totalspace: 5000 }, 'btrfs'],
   ['a share below btrfs', { path: '/srv/share', major: 0, totalspace: 700 }, 'unknown'],
   ['an offline drive', { path: '/mnt/a' }, 'unknown'],
-])("derives the file system of %s from MinIO's partitions", (_, drive, type) => {
+])("doctor derives the file system of %s from MinIO's partitions", (_, drive, type) => {
   expect(partitionType(drive as WireDrive, PARTITIONS)).toBe(type);
 });

@@ -71,7 +71,7 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
 }
 
-it('reports a public bucket although the policy of another is denied', async () => {
+it('doctor reports a public bucket although the policy of another is denied', async () => {
   expect((await findingsOf({ url: server.url, ...LIMITED })).map(lineOf)).toEqual(
     expect.arrayContaining([
       PUBLIC,
@@ -80,7 +80,7 @@ it('reports a public bucket although the policy of another is denied', async () 
   );
 });
 
-it('keeps its findings at the deadline, and reports a missing status although `nodes` is ignored', async () => {
+it('doctor keeps the findings that it has at its deadline, and reports a missing cluster status even if the `nodes` check is ignored', async () => {
   await using proxy = await RemoteLink.open(server.url);
   proxy.hold(({ url = '' }) => /\/v3\/info|^\/denied/.test(url));
   // The deadline grows, because a busy machine needs longer for the first finding.
@@ -101,7 +101,7 @@ it.each([
   [403, ['unknown']],
   [426, []],
   [501, []],
-])('ignores a failed tier check only if the server lacks the call: %i', async (status, severities) => {
+])('doctor ignores a failed tier check only if the server lacks the call: %i', async (status, severities) => {
   const url = await serve((message, response) => {
     const { method, url: path = '', headers } = message;
     if (path.includes('unavailable-tiers')) return void response.writeHead(status).end();
@@ -114,7 +114,7 @@ it.each([
   expect(findings.map(({ severity }) => severity)).toEqual(severities);
 });
 
-it('lists the features of the other buckets if one is deleted or unreadable', async () => {
+it('the migration check lists the features of the other buckets if one bucket is deleted or unreadable', async () => {
   const admin = adminOf(server.url);
   await s3.createBucket('deleted');
   const exportBuckets = admin.exportBuckets.bind(admin);
@@ -130,13 +130,13 @@ it('lists the features of the other buckets if one is deleted or unreadable', as
   ]);
 });
 
-it('reports a variable whose value is on another server as blocking', () => {
+it('the migration check reports a variable whose value comes from another server (env://) as blocking', () => {
   const environment = { MINIO_REGION: 'env://127.0.0.1:1/region' };
   const uses = assess({ backend: 'erasure', environment, gaps: [] } as unknown as Inventory);
   expect(uses[0]).toMatchObject({ support: 'blocking', usedBy: ['MINIO_REGION'] });
 });
 
-it('removes from a bundle the credentials and paths of URLs that are no longer configured', async () => {
+it('a support bundle omits the credentials and paths of URLs, even of those that are no longer configured', async () => {
   const admin = adminOf(server.url);
   const minio_env_vars = { MINIO_AUDIT_WEBHOOK_ENDPOINT: 'https://hooks.example.com' };
   const info = await admin.info();

@@ -46,7 +46,7 @@ afterAll(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-it('reports a drive with files of another user, with a command that fixes it', async () => {
+it('doctor reports a drive with files of another user, with a command that fixes it', async () => {
   const drive = node.drive(1);
   await expect.poll(() => chownSync(join(drive, 'files'), NOBODY, NOBODY), WAIT).toBeUndefined();
   await s3.put('files', 'denied', Buffer.from('text'));
@@ -57,7 +57,7 @@ it('reports a drive with files of another user, with a command that fixes it', a
   await expect.poll(() => linesFor(drive), WAIT).toEqual([]);
 });
 
-it('reports a drive without free inodes as critical', async () => {
+it('doctor reports a drive without free inodes as critical', async () => {
   const drive = node.drive(2);
   const filler = join(drive, '.minio.sys/filler');
   onTestFinished(() => rmSync(filler, { recursive: true }));
@@ -70,7 +70,7 @@ it('reports a drive without free inodes as critical', async () => {
     .toContainEqual(expect.stringMatching(/^critical inodes .*: (the drive is full|.*(99|100)% used)/));
 });
 
-it('reports a drive that is mostly empty but too small for a write', async () => {
+it('doctor reports a drive that is mostly empty but too small for a write', async () => {
   const drive = node.drive(3);
   execFileSync('mount', ['-o', 'remount,size=1m', drive]);
   onTestFinished(() => void execFileSync('mount', ['-o', 'remount,size=64m', drive]));
@@ -82,7 +82,7 @@ it('reports a drive that is mostly empty but too small for a write', async () =>
   await expect.poll(afterWrite, WAIT).toEqual([expect.stringContaining(`critical drives ${drive}: the drive is full`)]);
 });
 
-it('reports a mount point without its file system', async () => {
+it('doctor reports a mount point without its file system', async () => {
   const drive = node.drive(4);
   execFileSync('umount', ['-l', drive]);
   onTestFinished(() => mount(drive));

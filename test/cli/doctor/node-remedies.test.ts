@@ -31,7 +31,7 @@ beforeAll(async () => {
 
 afterAll(() => cluster[Symbol.asyncDispose]());
 
-it("certificate: another node's has expired, and is renewed without a restart", async () => {
+it("the remedy of the certificate check renews another node's expired certificate without a restart", async () => {
   const sign =
     'openssl req -new -key private.key -subj /CN=node | openssl x509 -req -signkey private.key -days -1 -out public.crt';
   execFileSync('sh', ['-c', sign], { cwd: certificates, stdio: 'ignore' });
@@ -42,7 +42,7 @@ it("certificate: another node's has expired, and is renewed without a restart", 
   await expectHealthy(first);
 });
 
-it('clock: a node is a little ahead, and then so far that the others refuse it', async () => {
+it('the remedy of the clock check works when a node is a little ahead, and when it is so far ahead that the others refuse it', async () => {
   await last.kill();
   last.setClock(20_000);
   last.launch();
@@ -56,7 +56,7 @@ it('clock: a node is a little ahead, and then so far that the others refuse it',
   await expectHealthy(first);
 });
 
-it('nodes and quorum: one node is offline, and then two', async () => {
+it('the remedies of the nodes and quorum checks work when one node is offline, and then two', async () => {
   await last.kill();
   await expectProblem(first, 'critical nodes', new RegExp(`^1 DEGRADED .* ${nameOf(last)} .*offline.* Start the node`));
   await second.kill();
@@ -65,7 +65,7 @@ it('nodes and quorum: one node is offline, and then two', async () => {
   await expectHealthy(first);
 });
 
-it('node-loss: the parity is lower than the number of drives in a node', async () => {
+it('the remedy of the node-loss check works when the parity is lower than the number of drives in a node', async () => {
   const findings = async () =>
     (await doctor(first, ['--insecure'])).findings.filter(({ check }) => check === 'node-loss');
   const lowerParity = ['admin', 'config', 'set', '--insecure', 'srv', 'storage_class', 'standard=EC:1'];
@@ -76,7 +76,7 @@ it('node-loss: the parity is lower than the number of drives in a node', async (
   await expectHealthy(first);
 });
 
-it('versions: the status names each node of a rolling upgrade in turn', async () => {
+it('the remedy of the versions check names each node of a rolling upgrade in turn', async () => {
   const folder = join(cluster.root, 'release');
   mkdirSync(folder);
   const release = otherRelease(folder);

@@ -63,7 +63,7 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-describe('a server on four file systems', () => {
+describe('doctor, for a server on four file systems,', () => {
   it('has no finding, and prints nothing with --quiet', async () => {
     await becomes();
     expect(await mtsOn(server, ['doctor', '-q', '--timeout', '60', 'srv'])).toMatchObject({ code: 0, stdout: '' });
@@ -193,7 +193,7 @@ describe('a server on four file systems', () => {
 /** The temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
 
-it('reports default credentials until they are rotated, and drives that share a disk until each has its own', async () => {
+it('doctor reports default credentials until they are rotated, and drives that share a disk until each has its own', async () => {
   const drives = [join(root, 'shared1'), join(root, 'shared2')];
   await using shared = await startServer({ drives });
   for (const words of [
@@ -228,7 +228,7 @@ it('reports default credentials until they are rotated, and drives that share a 
   await rotated.mts('verify', 'srv/files');
 });
 
-it('reports an offline target, rejected events and an offline KMS', async () => {
+it('doctor reports an offline target, rejected events and an offline KMS', async () => {
   await using kes = await KesServer.start();
   const authority = join(root, 'kes.crt');
   writeFileSync(authority, one.cert);
@@ -273,7 +273,7 @@ it('reports an offline target, rejected events and an offline KMS', async () => 
   await expectHealthy(own);
 });
 
-it('reports an offline replication target, and a resync job that fails', { tags: ['soak'] }, async () => {
+it('doctor reports an offline replication target, and a resync job that fails', { tags: ['soak'] }, async () => {
   const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
   await using source = await startServer(keys);
   await using target = await startServer(keys);
@@ -299,7 +299,7 @@ it('reports an offline replication target, and a resync job that fails', { tags:
   await expect.poll(findings, WAIT).toContain('warning jobs');
 });
 
-it('reports a replication target that rejects changes, and an offline tier, until the target works', async () => {
+it('doctor reports a replication target that rejects changes, and an offline tier, until the target works', async () => {
   const keys = { accessKey: 'operator', secretKey: 'operator-secret' };
   const ofTarget = { ...keys, drives: [join(root, 'target')], port: await reservePort() };
   await using source = await startServer(keys);
@@ -330,7 +330,7 @@ it('reports a replication target that rejects changes, and an offline tier, unti
   await expect.poll(() => versionsIn(remote, 'files'), WAIT).toHaveLength(1);
 });
 
-it('reports an isolated server until a start with --end-isolation', async () => {
+it('doctor reports an isolated server until a start with --end-isolation', async () => {
   const drives = [join(root, 'isolated')];
   await (await startServer({ ...KEYS, drives })).close();
   await using isolated = await ServerProcess.start(drives, {}, { flags: ['--isolated'] });
@@ -340,7 +340,7 @@ it('reports an isolated server until a start with --end-isolation', async () => 
   await expectHealthy(ended);
 });
 
-it('reports site replication that is configured but not running, until the site is added again', async () => {
+it('doctor reports site replication that is configured but not running, until the site is added again', async () => {
   const drives = [join(root, 'site')];
   const opened = await openTarget(drives, silentLog);
   await new Documents(opened.store, {}).write(SITE_REPLICATION_PATH, Buffer.from('{'), SETUP);
@@ -354,41 +354,45 @@ it('reports site replication that is configured but not running, until the site 
   await expect.poll(async () => (await doctor(site, ANY_DISK)).findings, WAIT).toEqual([]);
 });
 
-it('reports a certificate that expires soon or has expired, and a wrong local clock', { tags: ['soak'] }, async () => {
-  const certsDir = join(root, 'certs');
-  mkdirSync(certsDir);
-  const sign = (days: number): void =>
-    void execFileSync(
-      'sh',
-      [
-        '-c',
-        'openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout private.key -subj /CN=127.0.0.1 -out request && ' +
-          `openssl x509 -req -in request -signkey private.key -days ${days} -out public.crt`,
-      ],
-      { cwd: certsDir, stdio: 'ignore' },
-    );
-  const keys = { accessKey: 'operator', secretKey: 'operator-secret', certsDir };
-  sign(15);
-  await using soon = await startServer(keys);
-  const { validTo } = new X509Certificate(readFileSync(join(certsDir, 'public.crt')));
-  expect((await doctor(soon, [...ANY_DISK, '--insecure'])).findings).toMatchObject([
-    {
-      check: 'certificate',
-      severity: 'warning',
-      problem: expect.stringContaining(new Date(validTo).toISOString().slice(0, 10)) as unknown,
-    },
-  ]);
-  const inDays = async (days: number): Promise<string[]> => {
-    const ahead = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${days} * 86400000;`);
-    const environment = { NODE_OPTIONS: `--import data:text/javascript,${ahead}` };
-    return (await doctor(soon, [...ANY_DISK, '--insecure'], environment)).findings.map(lineOf);
-  };
-  expect((await inDays(10)).slice(0, 2)).toEqual([
-    expect.stringMatching(/^critical clock .*: its clock is \d+ s behind that of this machine/),
-    expect.stringMatching(/^critical certificate .* expires on/),
-  ]);
-  expect(await inDays(20)).toContainEqual(expect.stringMatching(/^critical certificate .* expired on/));
-  sign(-1);
-  await using expired = await startServer(keys);
-  expect(await doctor(expired)).toMatchObject({ code: 2, summary: ['critical certificate'] });
-});
+it(
+  'doctor reports a certificate that expires soon or has expired, and a wrong local clock',
+  { tags: ['soak'] },
+  async () => {
+    const certsDir = join(root, 'certs');
+    mkdirSync(certsDir);
+    const sign = (days: number): void =>
+      void execFileSync(
+        'sh',
+        [
+          '-c',
+          'openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout private.key -subj /CN=127.0.0.1 -out request && ' +
+            `openssl x509 -req -in request -signkey private.key -days ${days} -out public.crt`,
+        ],
+        { cwd: certsDir, stdio: 'ignore' },
+      );
+    const keys = { accessKey: 'operator', secretKey: 'operator-secret', certsDir };
+    sign(15);
+    await using soon = await startServer(keys);
+    const { validTo } = new X509Certificate(readFileSync(join(certsDir, 'public.crt')));
+    expect((await doctor(soon, [...ANY_DISK, '--insecure'])).findings).toMatchObject([
+      {
+        check: 'certificate',
+        severity: 'warning',
+        problem: expect.stringContaining(new Date(validTo).toISOString().slice(0, 10)) as unknown,
+      },
+    ]);
+    const inDays = async (days: number): Promise<string[]> => {
+      const ahead = encodeURIComponent(`const { now } = Date; Date.now = () => now() + ${days} * 86400000;`);
+      const environment = { NODE_OPTIONS: `--import data:text/javascript,${ahead}` };
+      return (await doctor(soon, [...ANY_DISK, '--insecure'], environment)).findings.map(lineOf);
+    };
+    expect((await inDays(10)).slice(0, 2)).toEqual([
+      expect.stringMatching(/^critical clock .*: its clock is \d+ s behind that of this machine/),
+      expect.stringMatching(/^critical certificate .* expires on/),
+    ]);
+    expect(await inDays(20)).toContainEqual(expect.stringMatching(/^critical certificate .* expired on/));
+    sign(-1);
+    await using expired = await startServer(keys);
+    expect(await doctor(expired)).toMatchObject({ code: 2, summary: ['critical certificate'] });
+  },
+);

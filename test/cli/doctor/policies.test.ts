@@ -20,7 +20,7 @@ const allow = (Action: string, ...names: string[]): object => ({
 });
 const CORRECTED = '{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::shop/*","arn:aws:s3:::shop"]}';
 
-it('names the policies that grant less, restores their meaning with the setting, and helps to correct them', async () => {
+it('doctor names the policies that grant less than on MinIO, and its remedies restore their meaning with a setting or correct them', async () => {
   const server = await AccessServer.start();
   const app = await server.addUser('app', allow('s3:*', 'shop/*'));
   await server.addUser('ordinary', allow('s3:*', 'shop', 'shop/*'), allow('s3:GetObject', 'docs/*'));
@@ -90,6 +90,6 @@ it('names the policies that grant less, restores their meaning with the setting,
   expect((await statuses()).slice(0, 5)).toEqual([200, 200, 200, 204, 200]);
 });
 
-it('refuses an unknown kind of evaluation', async () => {
+it('the server refuses to start with an unknown value of MTS_POLICY_EVALUATION', async () => {
   await expect(AccessServer.start({ MTS_POLICY_EVALUATION: 'on' })).rejects.toThrow('MTS_POLICY_EVALUATION is invalid');
 });

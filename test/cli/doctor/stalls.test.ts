@@ -83,7 +83,7 @@ async function withTieredObject(client: S3, url: string): Promise<TierCalls> {
   return tiers;
 }
 
-it('reports a status and a check that do not arrive in time', { tags: ['soak'] }, async () => {
+it('doctor reports a status and a check that do not arrive in time', { tags: ['soak'] }, async () => {
   await using proxy = await RemoteLink.open(server.url);
   proxy.hold(({ url = '' }) => /\/v3\/info|\?policy/.test(url));
   await expect
@@ -96,7 +96,7 @@ it('reports a status and a check that do not arrive in time', { tags: ['soak'] }
     );
 });
 
-it('reports a tier, a job and a replication target that hang, until the network works', async () => {
+it('doctor reports a tier, a job and a replication target that hang, until the network works', async () => {
   const tiers = await withTieredObject(s3, link.url);
   const target = `${hostOf({ url: link.url, ...KEYS })}/replicated`;
   expect((await mtsOn(server, ['replicate', 'add', 'srv/replicated', '--remote-bucket', target])).code).toBe(0);
@@ -122,7 +122,7 @@ it('reports a tier, a job and a replication target that hang, until the network 
   await expectNoFinding(server);
 });
 
-it('reports a job that waits for an offline tier, until the tier is started', { tags: ['soak'] }, async () => {
+it('doctor reports a job that waits for an offline tier, until the tier is started', { tags: ['soak'] }, async () => {
   using folder = temporaryFolder('doctor-tier');
   const ofCold = { ...KEYS, drives: [String(folder)], port: await reservePort() };
   await using source = await startServer(KEYS);
@@ -141,23 +141,27 @@ it('reports a job that waits for an offline tier, until the tier is started', { 
   await expectNoFinding(source);
 });
 
-it('reports a site that lacks changes of the primary, until it is started', { tags: ['soak'] }, async () => {
-  using folder = temporaryFolder('doctor-site');
-  const ofSecond = { ...KEYS, drives: [String(folder)], port: await reservePort() };
-  await using first = await startServer(KEYS);
-  await using second = await startServer(ofSecond);
-  const client = clientOf(first);
-  onTestFinished(() => client.transport.close());
-  const sites = Object.entries({ first, second }).map(([name, { url }]) => ({ name, endpoints: url, ...KEYS }));
-  await new ReplicationAdmin(client).addSites(sites, { replicateILMExpiry: false, force: false });
-  await second.close();
-  await client.createBucket('missed');
-  await expect
-    .poll(() => findings(60_000, first.url), WAIT)
-    .toContainEqual(
-      matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/),
-    );
-  await using restarted = await startServer(ofSecond);
-  await expectNoFinding(first);
-  await expect.poll(() => mtsOn(restarted, ['ls', 'srv/missed']), WAIT).toMatchObject({ code: 0 });
-});
+it(
+  'doctor reports a site that lacks changes of the primary, until that site is started',
+  { tags: ['soak'] },
+  async () => {
+    using folder = temporaryFolder('doctor-site');
+    const ofSecond = { ...KEYS, drives: [String(folder)], port: await reservePort() };
+    await using first = await startServer(KEYS);
+    await using second = await startServer(ofSecond);
+    const client = clientOf(first);
+    onTestFinished(() => client.transport.close());
+    const sites = Object.entries({ first, second }).map(([name, { url }]) => ({ name, endpoints: url, ...KEYS }));
+    await new ReplicationAdmin(client).addSites(sites, { replicateILMExpiry: false, force: false });
+    await second.close();
+    await client.createBucket('missed');
+    await expect
+      .poll(() => findings(60_000, first.url), WAIT)
+      .toContainEqual(
+        matching(/^warning site-replication: site "second" (lacks 1 change|may lack changes) .*it is offline/),
+      );
+    await using restarted = await startServer(ofSecond);
+    await expectNoFinding(first);
+    await expect.poll(() => mtsOn(restarted, ['ls', 'srv/missed']), WAIT).toMatchObject({ code: 0 });
+  },
+);
