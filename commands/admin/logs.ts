@@ -4,7 +4,9 @@ import { logObject, logText } from '../../src/cli/views/index.js';
 
 export default class AdminLogs extends AdminCommand<typeof AdminLogs> {
   static override summary = 'Show and follow the server log.';
-  static override description = `Prints recent log entries, then follows new entries until you press Ctrl-C. ${EXIT_HELP}`;
+  static override description =
+    'Prints recent log entries, then follows new entries until you press Ctrl-C. A node forgets its entries when it ' +
+    `restarts. For earlier problems, changes and deletions, use "mts cluster events". ${EXIT_HELP}`;
   static override args = {
     target: defaultAlias(['last', 'type']),
     node: argument('show entries from this node only: HOST:PORT', 'optional'),

@@ -1,7 +1,9 @@
 import { Flags } from '@oclif/core';
-import { parseDurationMs, shell, UsageError } from '../../src/shared/base/index.js';
+import { parseDurationMs, shell, toError, UsageError } from '../../src/shared/base/index.js';
 import { isUnknownAdminCall } from '../../src/shared/client/index.js';
+import type { Forecast } from '../../src/shared/health/status/history/forecast.js';
 import type { ReclaimResult, SpaceReport } from '../../src/shared/space/index.js';
+import { loadCluster } from '../../src/cli/operations/index.js';
 import {
   AdminCommand,
   defaultAlias,
@@ -15,7 +17,7 @@ import { loadSpaceView } from '../../src/cli/views/index.js';
 const DEFAULT_AGE = '1h';
 
 export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
-  static override summary = 'Show what uses the disk space and inodes, and reclaim what is unused.';
+  static override summary = 'Show what uses the disk space and when it will be full, and reclaim what is unused.';
   static override description =
     "For an alias, shows the scanner's last count. For drive directories, also those of a running MinIO, counts " +
     'now and writes nothing. The command fails if a drive is not counted.\n\n' +
@@ -52,14 +54,30 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     const target = await this.target(text);
     if (target.path !== '') throw new UsageError(`\`${text}\` is not an alias.`, 'Name only the alias of the cluster.');
     if (this.flags.reclaim) return this.#reclaim(target);
-    const report = await target.admin.space(this.signal).catch(failing(target, 'Unable to get the disk space.'));
-    return this.#show(report, target.alias);
+    const [report, forecast] = await Promise.all([
+      target.admin.space(this.signal).catch(failing(target, 'Unable to get the disk space.')),
+      // The forecast needs admin:ServerInfo, which the report does not.
+      this.#forecast(target).catch(toError),
+    ]);
+    return this.#show(report, target.alias, forecast);
   }
 
-  async #show(report: SpaceReport, alias: string | undefined): Promise<void> {
-    const { spaceText } = await loadSpaceView();
+  async #forecast({ admin }: AdminTarget): Promise<Forecast | undefined> {
+    const [{ clusterState }, info] = await Promise.all([loadCluster(), admin.info(this.signal)]);
+    return clusterState({ info, nowMs: Date.now() }).forecast;
+  }
+
+  async #show(report: SpaceReport, alias: string | undefined, forecast?: Forecast | Error): Promise<void> {
+    const { spaceText, forecastText } = await loadSpaceView();
     const isComplete = report.uncounted.length === 0 && report.counted?.unreadable === 0;
-    this.say({ status: isComplete ? 'success' : 'error', ...report }, spaceText(report, alias));
+    this.say(
+      {
+        status: isComplete ? 'success' : 'error',
+        ...report,
+        forecast: forecast instanceof Error ? undefined : forecast,
+      },
+      [spaceText(report, alias), ...(forecast === undefined ? [] : [forecastText(forecast)])].join('\n\n'),
+    );
     if (!isComplete) process.exitCode = this.failureCode;
   }
 

@@ -61,6 +61,7 @@ export function onBrowserKey(state: State, folder: Folder, key: string): Step | 
       if (key === 'escape' && state.filters.browser !== '') return undefined;
       if (state.adminFailure !== '') return unchanged;
       return { state: { ...state, view: 'panels', folder: undefined }, effects: [{ kind: 'close-browser' }] };
+    case 'e':
     case 't':
     case 'tab':
     case 'shift-tab':

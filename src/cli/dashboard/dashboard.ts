@@ -8,6 +8,7 @@ import { loadCluster } from '../operations/index.js';
 import { Folders } from './folders.js';
 import { frameOf } from './frame.js';
 import { Heals } from './heals.js';
+import { followHistory } from './live-history.js';
 import { followTrace } from './live-trace.js';
 import { reduce, type Action } from './reducer.js';
 import { Screen } from './screen.js';
@@ -92,7 +93,8 @@ class DashboardRun {
   readonly #folders: Folders;
   readonly #screen = new Screen(process.stdout);
   readonly #closed = new AbortController();
-  #trace: AbortController | undefined;
+  /** Stops the requests of the trace or the history, whichever is open. */
+  #liveView: AbortController | undefined;
   #state: State;
   #draw: () => void = () => undefined;
   #unmount: () => void = () => undefined;
@@ -164,7 +166,7 @@ class DashboardRun {
 
   close(): void {
     this.#closed.abort(new Error('closed'));
-    this.#trace?.abort(new Error('closed'));
+    this.#liveView?.abort(new Error('closed'));
     this.#folders.close();
     this.#screen.close();
     this.#unmount();
@@ -180,15 +182,17 @@ class DashboardRun {
         return void this.#folders.open(effect.path, this.#state.value.buckets, effect.isRecount);
       case 'close-browser':
         return this.#folders.close();
+      case 'history':
       case 'trace':
-        this.#trace?.abort(new Error('closed'));
-        this.#trace = effect.isOn ? new AbortController() : undefined;
-        if (this.#trace !== undefined) void this.#follow(this.#trace.signal);
+        this.#liveView?.abort(new Error('closed'));
+        this.#liveView = effect.isOn ? new AbortController() : undefined;
+        if (this.#liveView !== undefined) void this.#follow(effect.kind, this.#liveView.signal);
     }
   }
 
-  #follow(signal: AbortSignal): Promise<void> {
+  #follow(view: 'trace' | 'history', signal: AbortSignal): Promise<void> {
     const { admin } = this.#options;
+    if (view === 'history') return followHistory(admin, (update) => this.dispatch({ kind: 'history', update }), signal);
     return followTrace(
       admin,
       {

@@ -18,6 +18,7 @@ import { capacityPanel } from './panels/capacity.js';
 import { clientsPanel } from './panels/clients.js';
 import { driveDetail, drivesPanel } from './panels/drives.js';
 import { healingPanel } from './panels/healing.js';
+import { historyPanel } from './panels/history.js';
 import { jobsPanel } from './panels/jobs.js';
 import { nodeDetail, nodesPanel } from './panels/nodes.js';
 import type { PanelContent } from './panels/panel.js';
@@ -88,6 +89,7 @@ function bodyOf(state: State): Pick<Frame, 'top' | 'columns'> {
   const alone = (key: string, content: PanelContent) => ({ top: titled(key, whole, content, true), columns: [] });
   if (state.view === 'help') return alone('help', { title: 'Help', lines: helpLines() });
   if (state.view === 'trace') return alone('trace', tracePanel(state, whole));
+  if (state.view === 'history') return alone('history', historyPanel(state, whole));
   if (state.folder !== undefined) return alone('browser', browserPanel(state, state.folder, whole));
   const { top, columns } = layoutOf(state);
   const paneOf = (box: PanelBox): Pane =>
@@ -170,9 +172,10 @@ function footerLines(state: State): Line[] {
       line('enter apply   esc clear filter', 'dim'),
     ];
   const words = {
-    panels: 'tab panel  enter zoom  o objects  / filter  h heal  t trace  ? help  q quit',
+    panels: 'tab panel  enter zoom  o objects  e events  h heal  t trace  ? help  q quit',
     browser: `enter open  left parent  s sort  r recount  / filter  ${state.adminFailure === '' ? 'o back  ' : ''}? help  q quit`,
     trace: 't back  / filter  arrows select  ? help  q quit',
+    history: 'e back  / filter  arrows scroll  ? help  q quit',
     help: 'any key: back  q quit',
   }[state.view];
   return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];

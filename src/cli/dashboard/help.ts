@@ -13,6 +13,7 @@ const KEYS: readonly (readonly [keys: string, meaning: string])[] = [
   ['  enter, left', 'open a folder, return to its parent'],
   ['  s, r', 'change the order, count again'],
   ['  ? ≥ ~', 'size not counted, partly counted, from the last scan'],
+  ['e', 'toggle the history of problems, changes and deletions'],
   ['t', 'toggle the live trace of S3 requests'],
   ['?', 'toggle this help'],
   ['q, ctrl-c', 'quit'],

@@ -1,6 +1,7 @@
 /** The dashboard's lists: their filtered items and selection. */
 import { byUrgency } from '../../shared/health/status/problem.js';
 import type { BucketSize, DriveView, FolderEntry, NodeView, SeenRequest, SetView } from '../operations/index.js';
+import type { EventRow } from '../views/index.js';
 import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
@@ -102,6 +103,11 @@ export function traceItems({ trace, filters }: Pick<State, 'trace' | 'filters'>)
     .map((request) => ({ id: requestId(request), request, isSlow: false }));
 }
 
+/** Newest first. */
+export function historyItems({ history: { rows = [] }, filters }: State): readonly EventRow[] {
+  return rows.filter(({ time, kind, text }) => matches(`${time} ${kind} ${text}`, filters.history));
+}
+
 const requestId = ({ atMs, api, path, durationMs, client, node }: SeenRequest): string =>
   [atMs, api, path, durationMs, client, node].join(' ');
 const requestWords = ({ api, path, status, client, node, error }: SeenRequest): string =>
@@ -120,6 +126,8 @@ export function idsOf(list: ListName, state: State): string[] {
       return requestItems(state).map(({ id }) => id);
     case 'browser':
       return folderItems(state).map(({ path }) => path);
+    case 'history':
+      return historyItems(state).map(({ id }) => id);
     case 'trace':
       return traceItems(state).map(({ id }) => id);
   }

@@ -1,5 +1,6 @@
 /** The problems in the words and order of `cluster status`, with less of each if the space is short. */
 import { plural } from '../../shared/base/index.js';
+import { endedProblems } from '../../shared/health/status/history/recent.js';
 import { sentencesText } from '../../shared/health/status/phrases.js';
 import { problemText } from '../../shared/health/status/problem.js';
 import { problemsOf } from '../../shared/health/status/problems.js';
@@ -14,7 +15,7 @@ interface ProblemLines {
 }
 
 /** A word that is wider than the screen continues on the next line. */
-const wrapped = (text: string, width: number): string[] =>
+export const wrapped = (text: string, width: number): string[] =>
   wrapWords(span(text).text, width, widthOf).flatMap((one) => (widthOf(one) > width ? wrapText(one, width) : one));
 
 /** At most `height` lines. The advice of the later problems is left out first, then those problems themselves. */
@@ -34,7 +35,8 @@ export function problemLines({ value: { cluster }, alias, columns }: State, heig
     };
   });
   const count = blocks.length;
-  const caveats = wrapped(sentencesText(caveatsOf(cluster)), columns).map((text) => line(text, 'dim'));
+  const notes = sentencesText([...endedProblems(cluster, alias), ...caveatsOf(cluster)]);
+  const caveats = wrapped(notes, columns).map((text) => line(text, 'dim'));
   const withAdvice = (advised: number, shown = count): Line[] =>
     blocks.slice(0, shown).flatMap(({ cause, advice }, index) => (index < advised ? [...cause, ...advice] : cause));
   const whole = [...withAdvice(count), ...caveats];

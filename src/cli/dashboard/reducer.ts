@@ -4,7 +4,15 @@ import { onBrowserKey, openBrowser, openFolder, withFolder } from './browser.js'
 import { healTarget } from './heal-target.js';
 import { bodyHeight, driveIdLines, nextPanel, panelBoxOf } from './layout.js';
 import { chosenId, idsOf } from './lists.js';
-import { listOf, type Effect, type HealJob, type ListName, type State, type Step } from './state.js';
+import {
+  listOf,
+  type Effect,
+  type HealJob,
+  type HistoryUpdate,
+  type ListName,
+  type State,
+  type Step,
+} from './state.js';
 
 export type Action =
   | { readonly kind: 'key'; readonly key: string }
@@ -15,6 +23,7 @@ export type Action =
   /** Newest first. */
   | { readonly kind: 'trace'; readonly lines: readonly SeenRequest[] }
   | { readonly kind: 'trace-failed'; readonly failure: string }
+  | { readonly kind: 'history'; readonly update: HistoryUpdate }
   /** A heal that was started here, as it is now. */
   | { readonly kind: 'heal'; readonly job: HealJob };
 
@@ -38,6 +47,8 @@ export function reduce(state: State, action: Action): Step {
       return still({ ...state, trace: [...action.lines, ...state.trace].slice(0, TRACE_MAX), traceFailure: '' });
     case 'trace-failed':
       return still({ ...state, traceFailure: action.failure });
+    case 'history':
+      return still({ ...state, history: { ...state.history, ...action.update } });
     case 'heal':
       return still({ ...state, heals: withHeal(state.heals, action.job) });
   }
@@ -67,13 +78,15 @@ function onKey(state: State, key: string): Step {
   if (ofBrowser !== undefined) return ofBrowser;
   switch (key) {
     case 'o':
-      return state.view === 'trace' ? still(state) : openBrowser(state);
+      return isLive(state.view) ? still(state) : openBrowser(state);
     case 'q':
       return askToQuit(state);
     case '?':
-      return { state: { ...state, view: 'help' }, effects: traceEffect(state, 'help') };
+      return { state: { ...state, view: 'help' }, effects: closeLiveView(state) };
     case 't':
-      return toggleTrace(state);
+      return toggleLiveView(state, 'trace');
+    case 'e':
+      return toggleLiveView(state, 'history');
     case 'h':
       return still(askToHeal(state));
     case '/':
@@ -82,9 +95,9 @@ function onKey(state: State, key: string): Step {
       return onEscape(state);
     case 'tab':
     case 'shift-tab':
-      return still(state.view === 'trace' ? state : { ...state, panel: nextPanel(state, key === 'tab' ? 1 : -1) });
+      return still(isLive(state.view) ? state : { ...state, panel: nextPanel(state, key === 'tab' ? 1 : -1) });
     case 'enter':
-      return still(state.view === 'trace' ? state : { ...state, isZoomed: !state.isZoomed });
+      return still(isLive(state.view) ? state : { ...state, isZoomed: !state.isZoomed });
     default:
       return still(onMove(state, key));
   }
@@ -115,23 +128,25 @@ function askToHeal(state: State): State {
   return { ...state, question: { kind: 'heal', target } };
 }
 
-function toggleTrace(state: State): Step {
-  const view = state.view === 'trace' ? 'panels' : 'trace';
+type LiveView = 'trace' | 'history';
+
+const isLive = (view: State['view']): view is LiveView => view === 'trace' || view === 'history';
+
+function toggleLiveView(state: State, view: LiveView): Step {
+  if (state.view === view) return { state: { ...state, view: 'panels' }, effects: closeLiveView(state) };
   return {
-    state: { ...state, view, ...(view === 'trace' && { trace: [], traceFailure: '' }) },
-    effects: [{ kind: 'trace', isOn: view === 'trace' }],
+    state: { ...state, view, trace: [], traceFailure: '', history: { warnings: [] } },
+    effects: [...closeLiveView(state), { kind: view, isOn: true }],
   };
 }
 
-/** A trace loads the server, so it stops when its view closes. */
-function traceEffect({ view }: State, next: State['view']): Effect[] {
-  return view === 'trace' && next !== 'trace' ? [{ kind: 'trace', isOn: false }] : [];
-}
+/** The requests of these views load the server, so they stop when the view closes. */
+const closeLiveView = ({ view }: State): Effect[] => (isLive(view) ? [{ kind: view, isOn: false }] : []);
 
 function onEscape(state: State): Step {
   const list = listOf(state);
   if (list !== undefined && state.filters[list] !== '') return still(withFilter(state, list, ''));
-  if (state.view === 'trace') return toggleTrace(state);
+  if (isLive(state.view)) return toggleLiveView(state, state.view);
   return still({ ...state, isZoomed: false });
 }
 
@@ -181,7 +196,8 @@ function onMove(state: State, key: string): State {
   if (list === undefined || move === undefined) return state;
   const chosen = chosenId(list, state);
   if (chosen === undefined) return state;
-  const height = list === 'trace' || list === 'browser' ? bodyHeight(state) : panelBoxOf(list, state).height;
+  const height =
+    list === 'trace' || list === 'history' || list === 'browser' ? bodyHeight(state) : panelBoxOf(list, state).height;
   const { lines = 0, cells = 0 } = move(Math.max(1, Math.floor(height / 2)));
   const byLine = list === 'drives' ? driveIdLines(state) : idsOf(list, state).map((id) => [id]);
   const next = cells === 0 ? movedByLines(byLine, chosen, lines) : movedByCells(byLine.flat(), chosen, cells);

@@ -1,5 +1,6 @@
 /** The dashboard's data and UI state, as one value. */
 import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
+import type { EventRow } from '../views/index.js';
 
 /** As often as `cluster status --watch`. */
 const POLL_MS = 2000;
@@ -26,7 +27,16 @@ export type Panel =
 export type Order = 'size' | 'objects' | 'name';
 
 /** Panels that are lists, and the lists that take the whole screen. */
-export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace' | 'browser';
+export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace' | 'history' | 'browser';
+
+export const HISTORY_DAYS = 7;
+
+export interface HistoryUpdate {
+  /** Newest first; absent until the history has been read. */
+  readonly rows?: readonly EventRow[];
+  /** Why the rows are incomplete or out of date. */
+  readonly warnings: readonly string[];
+}
 
 export interface HealTarget {
   /** For display: `bucket photos`, `pool 1 set 2`. */
@@ -62,7 +72,7 @@ export interface State {
   readonly rows: number;
   readonly value: DashboardValue;
   readonly nowMs: number;
-  readonly view: 'panels' | 'help' | 'trace' | 'browser';
+  readonly view: 'panels' | 'help' | 'trace' | 'history' | 'browser';
   /** The folder in the browser, sorted by `order`; undefined while the browser is closed. */
   readonly folder: Folder | undefined;
   readonly order: Order;
@@ -83,6 +93,7 @@ export interface State {
   readonly trace: readonly SeenRequest[];
   /** Why the trace is interrupted; empty while it works. */
   readonly traceFailure: string;
+  readonly history: HistoryUpdate;
   /** A message about the last key press; cleared by the next one. */
   readonly notice: string;
 }
@@ -93,7 +104,7 @@ export type Effect =
   | { readonly kind: 'heal'; readonly target: HealTarget }
   | { readonly kind: 'browse'; readonly path: string; readonly isRecount: boolean }
   | { readonly kind: 'close-browser' }
-  | { readonly kind: 'trace'; readonly isOn: boolean };
+  | { readonly kind: 'trace' | 'history'; readonly isOn: boolean };
 
 export interface Step {
   readonly state: State;
@@ -103,7 +114,7 @@ export interface Step {
 export type Size = Pick<State, 'columns' | 'rows'>;
 
 export function initialState(alias: string, size: Size, value: DashboardValue): State {
-  const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '', browser: '' };
+  const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '', history: '', browser: '' };
   return {
     alias,
     ...size,
@@ -122,12 +133,13 @@ export function initialState(alias: string, size: Size, value: DashboardValue): 
     heals: [],
     trace: [],
     traceFailure: '',
+    history: { warnings: [] },
     notice: '',
   };
 }
 
 /** The list that has the keyboard focus; undefined for panels that are not lists. */
 export function listOf({ view, panel }: State): ListName | undefined {
-  if (view === 'trace' || view === 'browser') return view;
+  if (view === 'trace' || view === 'history' || view === 'browser') return view;
   return panel === 'drives' || panel === 'nodes' || panel === 'buckets' || panel === 'requests' ? panel : undefined;
 }

@@ -6,6 +6,7 @@ export { infoText } from './admin/admin-info.js';
 export * from './admin/cluster-summary.js';
 export * from './admin/dead-letters.js';
 export * from './admin/drive-names.js';
+export type { EventRow } from './admin/events.js';
 export { restartEventText, stopText } from './admin/maintenance.js';
 export * from './admin/marks.js';
 export * from './admin/prometheus.js';
@@ -49,6 +50,7 @@ export { countsObject, statsLine, statsObject, summaryText, type Ending } from '
 // These views are loaded on first use, to keep their code and packages out of the start-up of other commands.
 export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
+export const loadEventsView = () => import('./admin/events.js');
 export const loadHealStatusView = () => import('./admin/heal-status.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadJobsView = () => import('./admin/jobs.js');

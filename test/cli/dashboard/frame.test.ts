@@ -117,13 +117,13 @@ describe('the screen of a cluster', () => {
     expect(text).toMatch(/p99 +- /);
   });
 
-  it('shows growth, clients and the end of a job at 80x24', () => {
+  it('shows the capacity, clients and the end of a job at 80x24', () => {
     const sample = { atMs: NOW_MS, usedBytes: 1024 ** 3, freeBytes: 3 * 1024 ** 3 };
     const none = { objects: 0, bytes: 0 };
     const text = textOf({
       drives: { 1: healing },
       value: {
-        capacity: { ...sample, history: [sample], bytesPerSecond: 1024 ** 3 / 3600 },
+        capacity: { ...sample, history: [sample] },
         clients: [
           { user: 'ada', address: '10.0.0.7', requestsPerSecond: 12, bytesPerSecond: 2048, operation: 's3.GetObject' },
         ],
@@ -147,7 +147,7 @@ describe('the screen of a cluster', () => {
     });
     for (const part of [
       '25% of 4.0 GiB',
-      '+1.0 GiB/h, full in 3 hours',
+      'This server has no forecast.',
       /ada 10.0.0.7 +12\/s +2.0 KiB/,
       '3h 20m left',
       '3m 0s left',

@@ -20,7 +20,8 @@ const REPORTS =
   admin:group:list admin:heal admin:info admin:jobs:list admin:kms:key:list admin:kms:key:status admin:logs
   admin:policy:entities admin:policy:list admin:prometheus:generate admin:prometheus:metrics admin:quarantine:list
   admin:rebalance:status admin:replicate:info admin:replicate:status admin:scanner:status admin:top:api admin:top:drives
-  admin:top:locks admin:trace admin:user:list batch:list cluster:losses cluster:space cluster:status dashboard doctor
+  admin:top:locks admin:trace admin:user:list batch:list cluster:events cluster:losses cluster:space cluster:status
+  dashboard doctor
   event:dead-letter:list export format:inspect idp:ldap:accesskey:list idp:ldap:info idp:ldap:list idp:ldap:policy:entities
   idp:openid:accesskey:list idp:openid:info idp:openid:list ilm:tier:info ilm:tier:list ping ready`.split(/\s+/);
 
@@ -145,6 +146,7 @@ describe('the default alias', () => {
       'cluster space --reclaim --yes',
       'cluster losses --acknowledge --yes',
       'admin config history --clear',
+      'cluster events --local',
       'cluster status --local',
       'ready --maintenance',
     ];

@@ -27,10 +27,13 @@ const style = { alias: 'prod', width: 80, paint: NO_COLOURS, hasUnicode: true, i
 const stateOf = (deployment: Deployment): ClusterState =>
   clusterState({ info: serverInfoOf(deployment), nowMs: NOW_MS });
 const screenOf = (cluster: ClusterState, columns = 80, rows = 24) =>
-  linesOf(dashboard({ columns, rows, value: { cluster, jobs: [], capacity: CAPACITY } }));
+  linesOf(
+    dashboard({ columns, rows, value: { cluster: { ...cluster, forecast: STEADY }, jobs: [], capacity: CAPACITY } }),
+  );
 const flat = (text: string): string => text.replace(/\s+/g, ' ');
 
-const CAPACITY = { atMs: NOW_MS, usedBytes: 10 * 1024 ** 4, freeBytes: 6 * 1024 ** 4, history: [], bytesPerSecond: 0 };
+const CAPACITY = { atMs: NOW_MS, usedBytes: 10 * 1024 ** 4, freeBytes: 6 * 1024 ** 4, history: [] };
+const STEADY = { samples: 30, pools: [{ pool: 0, bytesPerDay: 0 }], buckets: [] };
 const SIZES: Readonly<Record<string, Deployment>> = {
   1: { pools: [{ nodes: 1, sets: 1, setSize: 1 }], parity: 0 },
   6: { pools: [{ nodes: 3, sets: 1, setSize: 6 }], parity: 3 },

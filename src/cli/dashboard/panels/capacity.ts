@@ -1,19 +1,21 @@
-/** How full the cluster is, and how fast it fills. */
+/** How full the cluster is, and when it will be full. */
+import { plural } from '../../../shared/base/index.js';
+import { HORIZON_DAYS, isFullSoon, wholeDays } from '../../../shared/health/status/checks/forecast.js';
+import { SAMPLES_NEEDED, type Forecast } from '../../../shared/health/status/history/forecast.js';
 import type { SpaceReport } from '../../../shared/space/index.js';
 import type { Capacity } from '../../operations/index.js';
-import { formatPercent, formatRemaining, formatRoughDuration, formatSize } from '../../views/index.js';
+import { formatPercent, formatRemaining, formatSize } from '../../views/index.js';
 import { bar, fillTone, graph } from '../bars.js';
 import type { PanelBox } from '../layout.js';
 import { line, span, type Line } from '../line.js';
 import type { State } from '../state.js';
 import type { PanelContent } from './panel.js';
 
-const DAY_MS = 86_400_000;
 const SCALE_COLUMNS = 10;
 const SHARES_MAX = 3;
 
 export function capacityPanel(
-  { value: { capacity, space }, isZoomed }: State,
+  { value: { capacity, space, cluster }, isZoomed }: State,
   { width, height }: PanelBox,
 ): PanelContent {
   if (capacity === undefined) return { title: 'Capacity', lines: [line('Not reported by the drives.', 'dim')] };
@@ -29,7 +31,7 @@ export function capacityPanel(
         span(used, 'strong'),
         span(bar(usedBytes / total, Math.max(0, width - used.length)), fillTone(usedBytes / total)),
       ],
-      growthLine(capacity),
+      forecastLine(cluster?.forecast),
       ...shares,
       ...(isZoomed ? changeGraph(capacity, width - SCALE_COLUMNS, height - 3 - shares.length) : []),
     ],
@@ -51,14 +53,14 @@ function shareLines(space: SpaceReport | undefined): Line[] {
 
 const signed = (bytes: number): string => `${bytes < 0 ? '-' : '+'}${formatSize(Math.round(Math.abs(bytes)))}`;
 
-function growthLine({ bytesPerSecond, freeBytes }: Capacity): Line {
-  if (bytesPerSecond === undefined) return line('Measuring the growth.', 'dim');
-  if (bytesPerSecond === 0) return line('Not growing');
-  const rate = `${signed(bytesPerSecond * 3600)}/h`;
-  if (bytesPerSecond < 0) return line(`${rate}, shrinking`);
-  const leftMs = (freeBytes / bytesPerSecond) * 1000;
-  const left = leftMs > 365 * DAY_MS ? 'over a year' : formatRoughDuration(leftMs);
-  return line(`${rate}, full in ${left}`, leftMs < 7 * DAY_MS ? 'warn' : 'plain');
+function forecastLine(forecast: Forecast | undefined): Line {
+  if (forecast === undefined) return line('This server has no forecast.', 'dim');
+  const [first, second] = forecast.pools;
+  if (first === undefined) return line(`Forecast: ${forecast.samples} of ${SAMPLES_NEEDED} daily samples`, 'dim');
+  if (first.daysLeft === undefined) return line('Not growing');
+  const left = first.daysLeft > HORIZON_DAYS ? 'over a year' : `about ${plural(wholeDays(first.daysLeft), 'day')}`;
+  const subject = second === undefined ? 'Full' : `Pool ${first.pool + 1} is full`;
+  return line(`${subject} in ${left}`, isFullSoon(first) ? 'warn' : 'plain');
 }
 
 /** The change since the first sample, which would be invisible on the scale of the drives. */

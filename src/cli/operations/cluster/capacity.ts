@@ -1,4 +1,4 @@
-/** The space for objects, and how fast it fills. */
+/** The space for objects, and how it changed in the last hour. A forecast needs the history's daily samples. */
 import { groupBy, sum } from '../../../shared/base/index.js';
 import type { ServerInfo } from '../../../shared/client/index.js';
 import type { ClusterState } from '../../../shared/health/status/cluster-views.js';
@@ -13,16 +13,9 @@ export interface CapacitySample {
 export interface Capacity extends CapacitySample {
   /** Oldest first, up to this sample. */
   readonly history: readonly CapacitySample[];
-  /** Over the history; undefined while that is too short. */
-  readonly bytesPerSecond: number | undefined;
 }
 
 const HISTORY_MS = 3_600_000;
-/**
- * The shortest history from which growth is computed. Over less, one large upload would predict full drives within
- * hours.
- */
-const GROWTH_FROM_MS = 900_000;
 
 export class CapacityMeter {
   #history: readonly CapacitySample[] = [];
@@ -65,10 +58,7 @@ export class CapacityMeter {
     const comparable = drives === this.#drives ? this.#history : [];
     this.#drives = drives;
     this.#history = [...comparable.filter((old) => old.atMs < atMs && atMs - old.atMs <= HISTORY_MS), sample];
-    const [first = sample] = this.#history;
-    const spanMs = atMs - first.atMs;
-    const bytesPerSecond = spanMs < GROWTH_FROM_MS ? undefined : ((sample.usedBytes - first.usedBytes) * 1000) / spanMs;
-    return { ...sample, history: this.#history, bytesPerSecond };
+    return { ...sample, history: this.#history };
   }
 }
 

@@ -17,6 +17,7 @@ export {
   type SeenRequest,
 } from './dashboard-feed.js';
 export { detailSignal } from './detail-signal.js';
+export { mayConcern, ShownEvents } from './events.js';
 export { runHeal, type HealRun } from './heal-run.js';
 export { lossesAt, readLosses } from './losses.js';
 export { parseMetrics, type MetricFamily, type TrafficRates } from '../../../shared/health/status/prometheus.js';

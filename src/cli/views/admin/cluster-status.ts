@@ -1,5 +1,7 @@
 /** `cluster status` as text that begins with the summary and the problems, and as a JSON object. */
-import { phraseText, sentencesText } from '../../../shared/health/status/phrases.js';
+import { growingBuckets, isFullSoon, outlookOf } from '../../../shared/health/status/checks/forecast.js';
+import { endedProblems } from '../../../shared/health/status/history/recent.js';
+import { phrase, phraseText, sentencesText } from '../../../shared/health/status/phrases.js';
 import { problemsOf } from '../../../shared/health/status/problems.js';
 import { storedData } from '../../../shared/health/status/stored-data.js';
 import { caveatsOf, summaryOf } from '../../../shared/health/status/summary.js';
@@ -32,7 +34,7 @@ export function clusterText(state: ClusterState, options: StatusOptions): string
   const problems = problemsOf(state, alias, isComplete);
   const head = headLines(state, problems.length > 0, options);
   const listed = (isCompact: boolean): string[] => problems.flatMap((one) => problemLines(one, options, isCompact));
-  const notes = noteSentences(state, nowMs).flatMap((sentences) => sentenceLines(sentences, width));
+  const notes = noteSentences(state, options).flatMap((sentences) => sentenceLines(sentences, width));
   if (isComplete) return joined([head, listed(false), notes, ...detailSections(state, options, nowMs)]).join('\n');
   const stop = summaryOf(state).level === 'critical' ? '' : stopSentence(state.maintenance, problems.length > 0);
   const foot = [...notes, ...sentenceLines([stop, 'Add --all to list every node and drive.'], width)];
@@ -67,7 +69,7 @@ function headLines(state: ClusterState, hasProblems: boolean, style: StatusStyle
   ];
 }
 
-function noteSentences(state: ClusterState, nowMs: number): string[][] {
+function noteSentences(state: ClusterState, { alias, nowMs }: StatusOptions): string[][] {
   const { lost, countedMs } = storedData(state);
   const usage = usageSentence(state);
   const isDated = countedMs !== undefined && state.objects !== undefined;
@@ -81,7 +83,17 @@ function noteSentences(state: ClusterState, nowMs: number): string[][] {
     ({ id, kind, percent }) =>
       `Running: ${kind}${percent === undefined ? '' : `, ${Math.floor(percent)}% done`} (job ${id}).`,
   );
-  return [stored, caveatsOf(state).map((one) => phraseText(one)), jobs];
+  const ended = endedProblems(state, alias).map((one) => phraseText(one));
+  return [ended, stored, forecastNotes(state), caveatsOf(state).map((one) => phraseText(one)), jobs];
+}
+
+/** About the pool that will be full first, unless that is so soon that it is one of the problems. */
+function forecastNotes({ forecast }: ClusterState): string[] {
+  const first = forecast?.pools[0];
+  if (forecast === undefined || first?.daysLeft === undefined || isFullSoon(first)) return [];
+  return [phrase('sentence', { text: outlookOf(first, forecast) }), ...growingBuckets(forecast)].map((one) =>
+    phraseText(one),
+  );
 }
 
 /**

@@ -1,5 +1,8 @@
 /** The output of `cluster space`. */
 import { plural, shell } from '../../../shared/base/index.js';
+import { forecastSentences } from '../../../shared/health/status/checks/forecast.js';
+import { SAMPLES_NEEDED, type Forecast } from '../../../shared/health/status/history/forecast.js';
+import { phraseText } from '../../../shared/health/status/phrases.js';
 import type { ReclaimList, ReclaimResult, SpaceCategory, SpaceReport, SpaceUse } from '../../../shared/space/index.js';
 import { printable } from '../output/printable.js';
 import { formatRoughDuration } from '../output/short-time.js';
@@ -67,6 +70,15 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
     ...bucketLines(counted),
     ...(advice.length > 0 ? ['', adviceHeading, ...advice] : []),
   ].join('\n');
+}
+
+/** @param forecast an error if the server could not be asked for the samples */
+export function forecastText(forecast: Forecast | Error): string {
+  if (forecast instanceof Error) return `The forecast is unknown: ${printable(forecast.message)}`;
+  if (forecast.pools.length === 0)
+    return `No forecast yet: it needs ${SAMPLES_NEEDED} daily samples of the current pools, and has ${forecast.samples}.`;
+  const sentences = forecastSentences(forecast).map((one) => `  ${printable(phraseText(one))}`);
+  return [`Forecast from ${forecast.samples} daily samples:`, ...sentences].join('\n');
 }
 
 function bucketLines({ buckets }: Counted): string[] {

@@ -4,6 +4,7 @@ import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeF
 import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
 import { driveView, slowThresholds, unmountedTest } from './drive-view.js';
 import { isOnline, setFacts, setsWithoutLocks } from './health-facts.js';
+import { forecastOf } from './history/forecast.js';
 import { withSafeRemarks } from './replacement.js';
 import { serviceViews } from './services.js';
 import { withoutSharedDisks } from '../disks.js';
@@ -57,6 +58,7 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
   const unreadable = new Map(
     servers.flatMap(({ mts }) => mts?.unreadable ?? []).map((object) => [`${object.bucket}/${object.key}`, object]),
   );
+  const history = info.mts?.history;
   const isCounted = info.objects?.error === undefined;
   return summarize(
     {
@@ -75,6 +77,10 @@ export function clusterState({ info, storage, background, nowMs }: ClusterInfo):
       ...(info.mts?.replication !== undefined && { replication: info.mts.replication }),
       ...(info.mts?.losses !== undefined && { losses: info.mts.losses }),
       ...(info.mts?.moves !== undefined && { moves: info.mts.moves }),
+      ...(history !== undefined && {
+        history: { problems: history.problems, nowMs: history.nowMs },
+        forecast: forecastOf(history.samples, sets, history.nowMs),
+      }),
       ...serviceViews(info),
       ...(unreadable.size > 0 && { unreadable: [...unreadable.values()] }),
     },

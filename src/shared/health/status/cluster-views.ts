@@ -2,6 +2,8 @@
 import type { LossSummary, StoredParity } from '../../client/admin/data-types.js';
 import type { ServerInfo, UnreadableObject, WireDriveHardware, WireDriveRecord } from '../../client/admin/types.js';
 import type { Health, SetTolerance, StopDecision, WriteRefusal } from '../../health/index.js';
+import type { RecentHistory } from '../../history/events.js';
+import type { Forecast } from './history/forecast.js';
 
 export type DriveState =
   | 'online'
@@ -162,6 +164,9 @@ export interface ClusterState {
   readonly losses?: Omit<LossSummary, 'first'>;
   /** The running jobs that move or rewrite data. Absent where there are none. */
   readonly moves?: NonNullable<ServerInfo['mts']>['moves'];
+  /** Both are absent if the server keeps no history. */
+  readonly history?: Omit<RecentHistory, 'samples'>;
+  readonly forecast?: Forecast;
   /** The keys of the first 100 lost versions. Absent where there are none. */
   readonly unreadable?: readonly UnreadableObject[];
 }

@@ -1,7 +1,9 @@
 /** The cluster status in Chinese, for the console. */
+import { CHINESE_HISTORY } from './history/words-chinese.js';
 import type { Translation } from './phrases.js';
 
 export const CHINESE_STATUS: Translation = {
+  ...CHINESE_HISTORY,
   space: '',
   comma: '、',
   sentence: '{text}。',

@@ -1,8 +1,10 @@
 /** The wording of the cluster status. A phrase stays data until it is shown, so that the console can translate it. */
 import { fillPattern } from '../../base/values.js';
+import { HISTORY_WORDS } from './history/words.js';
 
 /** `{name}` stands for a value, `{count|drive|drives}` for a number with its noun. */
 const ENGLISH = {
+  ...HISTORY_WORDS,
   space: ' ',
   comma: ', ',
   sentence: '{text}.',

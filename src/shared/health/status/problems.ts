@@ -1,6 +1,8 @@
 /** Evaluates the health checks on the state of a cluster. */
 import { HEALTH_CHECKS, type Check } from './checks/list.js';
 import type { ClusterState } from './cluster-views.js';
+import { ageOf } from './history/recent.js';
+import { durationPhrase, phrase } from './phrases.js';
 import type { Problem, ProblemContext } from './problem.js';
 
 export interface CheckedProblem extends Problem {
@@ -26,5 +28,12 @@ export function problemsOf(state: ClusterState, alias: string, isComplete = fals
   const isCritical = ({ severity }: Problem): number => Number(severity === 'critical');
   return evaluateChecks({ state, alias, namesShown: isComplete ? Infinity : NAMES_SHOWN })
     .filter(({ isImplied }) => isImplied !== true)
+    .map((problem) => withAge(problem, state))
     .sort((a, b) => isCritical(b) - isCritical(a) || a.failuresLeft - b.failuresLeft || 0);
+}
+
+function withAge(problem: CheckedProblem, state: ClusterState): CheckedProblem {
+  const ageMs = ageOf(problem.check, problem, state);
+  if (ageMs === undefined) return problem;
+  return { ...problem, effects: [phrase('began', { age: durationPhrase(ageMs) }), ...problem.effects] };
 }

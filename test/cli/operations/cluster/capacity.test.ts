@@ -19,20 +19,17 @@ function measure(
   return meter.add(clusterState({ ...responses, nowMs: 0 }), responses.info.servers, seconds * 1000);
 }
 
-it('measures the growth of stored data without parity, and does not mistake a rebuild or an outage for growth', () => {
+it('keeps an hour of samples without parity, and takes neither a rebuild nor an outage for a change', () => {
   const meter = new CapacityMeter();
-  expect(measure(meter, 0, [100, 100, 100, 100, 100, 0])).toMatchObject({
-    usedBytes: 300,
-    freeBytes: 2700,
-    bytesPerSecond: undefined,
-  });
-  expect(measure(meter, 899, [100, 100, 100, 100, 100, 0])?.bytesPerSecond).toBeUndefined();
-  expect(measure(meter, 900, [100, 100, 100, 100, 100, 90])?.bytesPerSecond).toBe(0);
+  const used = (...args: [number, number[], number[]?]): number[] | undefined =>
+    measure(meter, ...args)?.history.map(({ usedBytes }) => usedBytes);
+  expect(measure(meter, 0, [100, 100, 100, 100, 100, 0])).toMatchObject({ usedBytes: 300, freeBytes: 2700 });
+  expect(used(900, [100, 100, 100, 100, 100, 90])).toEqual([300, 300]);
   const full = Array<number>(6).fill(200);
-  expect(measure(meter, 1000, full)?.bytesPerSecond).toBe(0.3);
-  expect(measure(meter, 4525, full)?.bytesPerSecond).toBe(0);
-  expect(measure(meter, 4540, full, [3])).toMatchObject({ usedBytes: 600, bytesPerSecond: undefined });
-  expect(measure(meter, 4550, [], [1, 2, 3])).toBeUndefined();
+  expect(used(1000, full)).toEqual([300, 300, 600]);
+  expect(used(4525, full)).toEqual([600, 600]);
+  expect(used(4540, full, [3])).toEqual([600]);
+  expect(used(4550, [], [1, 2, 3])).toBeUndefined();
 });
 
 it('the capacity of a cluster counts a file system that two drives share once', () => {

@@ -4,8 +4,11 @@ import { clusterText } from '../../../../src/cli/views/admin/cluster-status.js';
 import { NO_COLOURS } from '../../../../src/cli/views/output/terminal.js';
 import type { ServerInfo, WireDrive, WireServer } from '../../../../src/shared/client/admin/types.js';
 import { clusterState } from '../../../../src/shared/health/status/cluster-state.js';
+import { evaluateChecks } from '../../../../src/shared/health/status/problems.js';
+import type { RecentHistory } from '../../../../src/shared/history/index.js';
 import { NOW_MS } from '../../../support/doubles/admin-responses.js';
 import { nodeName, serverInfoOf } from '../../../support/doubles/deployments.js';
+import { dailySamples, MINUTE_MS, problemEvent } from '../../../support/doubles/history.js';
 
 const TIB = 1024 ** 4;
 const inDays = (days: number): string => new Date(NOW_MS + days * 86_400_000).toISOString();
@@ -118,6 +121,63 @@ it('the status does not advise restarting a node for its upgrade while the clust
   expect(text).toMatch(/^(?!.*systemctl).* cannot be stopped safely now/);
 });
 
+const withHistory = (info: ServerInfo, history: Partial<RecentHistory>): ServerInfo => ({
+  ...info,
+  mts: { ...info.mts, history: { problems: [], samples: [], nowMs: NOW_MS, ...history } },
+});
+const flatScreenOf = (info: ServerInfo): string => screenOf(info).replace(/\s+/g, ' ');
+const minutesAgo = (minutes: number): number => NOW_MS - minutes * MINUTE_MS;
+const ended = problemEvent({ startMs: minutesAgo(600), endMs: minutesAgo(500) });
+
+/** The drives have 6 of 16 TiB free, which is 375 TiB of the samples' pool. */
+const growing = (tibPerDay: number, days = 7): RecentHistory['samples'] =>
+  dailySamples(
+    days,
+    (day) => [day * tibPerDay],
+    (day) => ({ logs: day * 2, photos: day }),
+  );
+
+it.each([
+  [
+    13,
+    7,
+    /^WARNING .* ▲ The storage will be full in about 28 days, at 13 TiB a day.* logs \(\+2.0 TiB a day\), photos .*add a pool/,
+  ],
+  [12, 7, /^HEALTHY [^▲]* The storage will be full in about 31 days.* Growing most: logs/],
+  [1, 7, /^HEALTHY .* will last for over a year/],
+  [13, 6, /^HEALTHY (?!.*The storage)/],
+])('forecasts a growth of %i TiB a day from %i samples', (tibPerDay, days, expected) => {
+  expect(flatScreenOf(withHistory(infoOf([]), { samples: growing(tibPerDay, days) }))).toMatch(expected);
+});
+
+it('gives doctor and the metric the forecast as a check of each pool', () => {
+  const state = clusterState({ info: withHistory(infoOf([]), { samples: growing(13) }), nowMs: NOW_MS });
+  expect(evaluateChecks({ state, alias: 'prod', namesShown: 0, isPerSubject: true })).toMatchObject([
+    { check: 'forecast', severity: 'warning', subjects: ['pool 1'], command: 'mts cluster space prod' },
+  ]);
+});
+
+it("takes a problem's age from its own lasting entry in the history, and counts the problems that ended", () => {
+  const info = infoOf([], [{ state: 'offline' }]);
+  const subject = info.servers![0]!.drives![0]!.endpoint;
+  const others = [
+    { ...ended, subject },
+    problemEvent({ startMs: minutesAgo(900) }),
+    problemEvent({ startMs: minutesAgo(900), subject, severity: 'warning' }),
+  ];
+  expect(flatScreenOf(withHistory(info, { problems: others }))).not.toContain('Began');
+  const problems = [...others, problemEvent({ startMs: minutesAgo(180), subject })];
+  expect(flatScreenOf(withHistory(info, { problems }))).toMatch(
+    /disk1 is offline\. Began 3 hours ago\..* 1 problem ended in the last 24 hours: see `mts cluster events prod`\./,
+  );
+});
+
+it('prefers the age in the history to the time since the queried node saw a node leave', () => {
+  const info = infoOf([{}, { state: 'offline', mts: { offlineFor: 300e9 } }]);
+  const problems = [problemEvent({ check: 'nodes', subject: nodeName(1), startMs: minutesAgo(180) })];
+  expect(flatScreenOf(withHistory(info, { problems }))).toMatch(/^(?!.*5 minutes).* is offline.* Began 3 hours ago/);
+});
+
 it('fits any three problems into 24 lines', () => {
   const faults: readonly Parameters<typeof infoOf>[] = [
     [[{}, {}, {}, expiring(-1)], []],
@@ -135,9 +195,13 @@ it('fits any three problems into 24 lines', () => {
     faults.slice(0, i).flatMap((b, j) => faults.slice(0, j).map((c) => [a, b, c])),
   );
   for (const three of triples) {
-    const screen = screenOf(
-      infoOf(merged(three.map(([nodes]) => nodes)), merged(three.map(([, drives = []]) => drives))),
+    const info = infoOf(merged(three.map(([nodes]) => nodes)), merged(three.map(([, drives = []]) => drives)));
+    const lasting = evaluateChecks({ state: clusterState({ info, nowMs: NOW_MS }), alias: '', namesShown: 0 }).map(
+      ({ check, severity, subjects: [subject = ''] }) =>
+        problemEvent({ check, severity, subject, startMs: minutesAgo(100) }),
     );
+    const screen = screenOf(withHistory(info, { problems: [ended, ...lasting], samples: growing(5) }));
+    expect(screen.match(/Began/g), screen).toHaveLength(3);
     expect(screen.split('\n').length, screen).toBeLessThan(24);
   }
 });

@@ -1,6 +1,8 @@
 /** The problems of the cluster, in the words and order of `mts cluster status`. */
 import type { JSX } from 'preact';
 import type { ClusterState } from '../../../../shared/health/status/cluster-views.js';
+import { forecastSentences, isFullSoon } from '../../../../shared/health/status/checks/forecast.js';
+import { endedProblems } from '../../../../shared/health/status/history/recent.js';
 import { sentencesText } from '../../../../shared/health/status/phrases.js';
 import { problemText, type Problem } from '../../../../shared/health/status/problem.js';
 import { caveatsOf } from '../../../../shared/health/status/summary.js';
@@ -11,7 +13,9 @@ import { problemsIn, statusTexts } from './state.js';
 
 export function Problems({ state }: { readonly state: ClusterState }): JSX.Element {
   const problems = problemsIn(state);
-  const caveats = sentencesText(caveatsOf(state), statusTexts());
+  const { forecast } = state;
+  const outlook = forecast === undefined || forecast.pools.some(isFullSoon) ? [] : forecastSentences(forecast);
+  const notes = sentencesText([...endedProblems(state, 'ALIAS'), ...outlook, ...caveatsOf(state)], statusTexts());
   return (
     <>
       {problems.length > 0 && (
@@ -24,7 +28,7 @@ export function Problems({ state }: { readonly state: ClusterState }): JSX.Eleme
           </ul>
         </section>
       )}
-      {caveats !== '' && <p class="hint">{caveats}</p>}
+      {notes !== '' && <p class="hint">{withCommands(notes)}</p>}
     </>
   );
 }

@@ -12,6 +12,7 @@ import { Checkbox, SearchInput } from '../ui/controls.js';
 import { Empty, Problem } from '../ui/notes.js';
 import { TabbedPage } from '../ui/page.js';
 import { Table } from '../ui/table.js';
+import { History } from './history.js';
 import '../style/cluster.css';
 
 const SHOWN_MAX = 300;
@@ -26,6 +27,7 @@ export const Live = (): JSX.Element => (
     tabs={[
       { name: t('Trace'), part: 'requests', isAllowed: may('admin:ServerTrace'), view: () => <Requests /> },
       { name: t('Logs'), part: 'log', isAllowed: may('admin:ConsoleLog'), view: () => <Log /> },
+      { name: t('History'), part: 'history', isAllowed: may('admin:ConsoleLog'), view: () => <History /> },
     ]}
   />
 );

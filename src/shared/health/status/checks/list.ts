@@ -8,6 +8,7 @@ import { clockProblems } from './clocks.js';
 import { lossProblems, parityProblems, quorumProblems } from './data.js';
 import { driveErrorProblems } from './drive-errors.js';
 import { driveProblems } from './drives.js';
+import { forecastProblems } from './forecast.js';
 import { nodeProblems } from './nodes.js';
 import { isolationProblems, kmsProblems, queueProblems, siteProblems } from './services.js';
 import { capacityProblems } from './space.js';
@@ -72,6 +73,11 @@ const ROWS = [
     warning: "90% of a drive's inodes are used",
     critical: '99%, or the drive is full',
     evaluate: (context) => capacityProblems(context, 'inodes'),
+  },
+  {
+    code: 'forecast',
+    warning: 'A pool [will be full](guides/history.md#forecast) within 30 days',
+    evaluate: forecastProblems,
   },
   {
     code: 'file-system',

@@ -1,6 +1,7 @@
 /** The check `nodes`. A node that is offline or starting is one problem together with its drives. */
 import { shell } from '../../../base/shell.js';
 import type { DriveView, NodeView } from '../cluster-views.js';
+import { ageOf } from '../history/recent.js';
 import { durationPhrase, namesPhrase, phrase, type Phrase } from '../phrases.js';
 import { impactOn, problem, setsPhrase, type Problem, type ProblemContext } from '../problem.js';
 import { isRefusedForClock, SET_CLOCK } from './clocks.js';
@@ -39,7 +40,8 @@ function nodeDetail({ reason, endpoint }: NodeView): string {
   return NETWORK_ERRORS[code] ?? reason.replaceAll(`node ${endpoint} `, 'the node ').replace(/; synchronize .*/, '');
 }
 
-function nodeCause(nodes: Group<NodeView>, { namesShown, isPerSubject }: ProblemContext): Phrase {
+function nodeCause(nodes: Group<NodeView>, context: ProblemContext): Phrase {
+  const { namesShown, isPerSubject } = context;
   const [{ endpoint, state, offlineMs }] = nodes;
   const word = phrase(state === 'online' ? 'impaired' : state === 'offline' ? 'offline' : 'starting');
   if (isPerSubject === true) return phrase('is', { name: phrase('theNode'), state: word });
@@ -51,7 +53,9 @@ function nodeCause(nodes: Group<NodeView>, { namesShown, isPerSubject }: Problem
         namesShown,
       ),
     });
-  return offlineMs === undefined || state !== 'offline'
+  // The age from the history takes precedence, because `offlineMs` is lost when the queried node restarts.
+  const hasAge = ageOf('nodes', { severity: 'critical', subjects: [endpoint] }, context.state) !== undefined;
+  return offlineMs === undefined || state !== 'offline' || hasAge
     ? phrase('is', { name: endpoint, state: word })
     : phrase('offlineFor', { name: endpoint, age: durationPhrase(offlineMs) });
 }

@@ -100,6 +100,9 @@ export const MESSAGES = {
   'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.':
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
+  'No matching events.': '没有匹配的事件。',
+  'Older events are left out. Use a filter, or run mts cluster events.':
+    '较早的事件未显示。请使用筛选，或运行 mts cluster events。',
   'The disk space has not been counted.': '尚未统计磁盘空间。',
   'In your time zone, between 15 minutes and 365 days from now.': '使用您所在的时区，须在 15 分钟至 365 天之后。',
   'LDAP users and groups are listed only while a policy is attached to them.': '仅列出已附加策略的 LDAP 用户和用户组。',

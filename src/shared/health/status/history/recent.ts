@@ -1,0 +1,30 @@
+/** What the status takes from the history: the ages of its problems, and the problems that have ended. */
+import { shell } from '../../../base/shell.js';
+import type { ClusterState } from '../cluster-views.js';
+import { phrase, type Phrase } from '../phrases.js';
+import type { Problem } from '../problem.js';
+
+/** The nodes record a problem some seconds after it began, so a smaller age would be mostly that error. */
+const AGE_MIN_MS = 60_000;
+
+/** The age of the problem on the subject that has had it longest; undefined if that is unknown or under a minute. */
+export function ageOf(
+  check: string,
+  { severity, subjects }: Pick<Problem, 'severity' | 'subjects'>,
+  { history }: ClusterState,
+): number | undefined {
+  if (history === undefined) return undefined;
+  const ages = history.problems
+    .filter((event) => event.endMs === undefined && event.check === check && event.severity === severity)
+    // The start of a summed flood is that of its first occurrence, not of the one that lasts.
+    .filter(({ subject, count }) => count === 1 && (subjects.length === 0 || subjects.includes(subject)))
+    .map(({ startMs }) => history.nowMs - startMs);
+  const ageMs = Math.max(0, ...ages);
+  return ageMs < AGE_MIN_MS ? undefined : ageMs;
+}
+
+/** One sentence, or none if no problem ended in the last 24 hours. */
+export function endedProblems({ history }: ClusterState, alias: string): Phrase[] {
+  const count = history?.problems.filter(({ endMs }) => endMs !== undefined).length ?? 0;
+  return count === 0 ? [] : [phrase('endedProblems', { count, command: shell`mts cluster events ${alias}` })];
+}

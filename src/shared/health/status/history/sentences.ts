@@ -1,0 +1,223 @@
+/** One line for each event of the history, as `cluster events`, the dashboard and the console show it. */
+import { escapeControls } from '../../../base/sanitize.js';
+import type {
+  AdminEvent,
+  DeletionEvent,
+  HistoryEvent,
+  HistoryResponse,
+  JobEvent,
+  NodeEvent,
+  ProblemEvent,
+} from '../../../history/events.js';
+import { phrase, phraseText, type Phrase, type PhraseId, type Translation } from '../phrases.js';
+import { CHANGES } from './words.js';
+
+/** Formats a second time within a sentence. A view can leave out the date if it is that of `startMs`. */
+type TimeText = (atMs: number, startMs: number) => string;
+
+/** The result has no line breaks or other control characters, whatever the event contains. */
+export const eventText = (event: HistoryEvent, timeText: TimeText, texts?: Translation): string =>
+  escapeControls(phraseText(eventPhrase(event, timeText), texts));
+
+/** Says that the entries of a node, or of a drive that was read without a server, are missing. */
+export const gapText = (gap: HistoryResponse['unreachable'][number], texts?: Translation): string =>
+  escapeControls(phraseText(phrase('notAsked', gap), texts));
+
+function eventPhrase(event: HistoryEvent, timeText: TimeText): Phrase {
+  const { startMs, endMs = startMs, count } = event;
+  const withEnd = (text: Phrase): Phrase =>
+    endMs - startMs < MINUTE_MS ? text : phrase('until', { text, time: timeText(endMs, startMs) });
+  const withRepeats = (text: Phrase): Phrase =>
+    count > 1 ? withEnd(phrase('repeated', { text, count: counted(count) })) : text;
+  switch (event.kind) {
+    case 'problem': {
+      if (count === 1) return withDetail(problemPhrase(event), event.detail);
+      const text = withDetail(withRepeats(problemState(event, 'was')), event.detail);
+      return event.endMs === undefined ? phrase('notEnded', { text }) : text;
+    }
+    case 'node':
+      return withRepeats(nodePhrase(event, timeText));
+    case 'job':
+      return withRepeats(jobPhrase(event));
+    case 'admin':
+      return withRepeats(acted(event, changePhrase(event)));
+    case 'objects':
+      return withEnd(acted(event, deletionPhrase(event)));
+  }
+}
+
+const MINUTE_MS = 60_000;
+
+/** Quotes a name that could pass for part of the sentence, such as the key `a, until 03:00`. */
+const quoted = (name: string): string => (/^[^\s\p{C}\p{Z}"\\()]+$/u.test(name) ? name : JSON.stringify(name));
+
+/** A count of 1 stays a number, because the patterns choose the singular by it. */
+const counted = (count: number): string | number => (count === 1 ? count : count.toLocaleString('en-US'));
+
+const withoutScheme = (endpoint: string): string => endpoint.replace(/^https?:\/\//, '');
+
+const withDetail = (text: Phrase, detail: string | Phrase | undefined): Phrase =>
+  detail === undefined || detail === '' ? text : phrase('withDetail', { text, detail });
+
+/** The row of a table for a key from the server, which may be any text, also `constructor`. */
+const rowOf = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
+  Object.hasOwn(table, key) ? table[key] : undefined;
+
+/** `40 s`, `41 min`, `2 h 4 min`, `3 d 5 h`. */
+function lengthPhrase({ startMs, endMs = startMs }: HistoryEvent): Phrase {
+  const seconds = Math.max(1, Math.round((endMs - startMs) / 1000));
+  const id = seconds < 60 ? 'inSeconds' : seconds < 3600 ? 'inMinutes' : seconds < 86_400 ? 'inHours' : 'inDays';
+  const [days, hours, minutes] = [seconds / 86_400, (seconds / 3600) % 24, (seconds / 60) % 60];
+  return phrase(id, { days: Math.floor(days), hours: Math.floor(hours), minutes: Math.floor(minutes), seconds });
+}
+
+const PLAIN_STATES: readonly PhraseId[] = [
+  'offline',
+  'starting',
+  'impaired',
+  'unmounted',
+  'hanging',
+  'rejecting',
+  'lagging',
+  'unformatted',
+  'foreign',
+  'doubled',
+  'misplaced',
+  'healing',
+  'full',
+  'read-only',
+  'denied',
+  'slow',
+  'faulty',
+  'corrupt',
+  'unrecognized',
+  'hindered',
+  'cutOff',
+];
+
+/** The words for a problem's condition. Those of the status that need a figure have a form without one. */
+const STATES: Readonly<Record<string, PhraseId>> = {
+  ...Object.fromEntries(PLAIN_STATES.map((id) => [id, id])),
+  percentFull: 'nearlyFull',
+  percentInodes: 'shortOfInodes',
+  behind: 'catchingUp',
+  noReadQuorum: 'belowReads',
+  noWriteQuorum: 'belowWrites',
+};
+
+const TOPICS: Readonly<Record<string, PhraseId>> = {
+  clock: 'ofClock',
+  certificate: 'ofCertificate',
+  'drive-errors': 'ofDriveErrors',
+  versions: 'ofVersions',
+  'unreadable-objects': 'ofLosses',
+  parity: 'ofParity',
+  forecast: 'ofForecast',
+};
+
+/** `NAME was offline`, or `NAME: CAUSE` for a condition that has no words here. */
+function problemState({ check, subject, condition, cause }: ProblemEvent, tense: 'is' | 'was'): Phrase {
+  // The subjects of the other checks are endpoints, or names such as `pool 1, set 2`. This one's is a key.
+  const name = check === 'unreadable-objects' && subject !== '' ? quoted(subject) : withoutScheme(subject);
+  const state = rowOf(STATES, condition);
+  if (state !== undefined && name !== '') return phrase(tense, { name, state: phrase(state) });
+  const detail = phrase(rowOf(TOPICS, check) ?? 'ofOtherCheck', { cause });
+  return name === '' ? detail : phrase('withDetail', { text: name, detail });
+}
+
+function problemPhrase(event: ProblemEvent): Phrase {
+  const { endMs, isEndUnobserved } = event;
+  const text = problemState(event, endMs === undefined ? 'is' : 'was');
+  if (endMs === undefined) return text.id === 'is' ? text : phrase('notEnded', { text });
+  const [exact, atMost] =
+    text.id === 'was' ? (['lasted', 'lastedAtMost'] as const) : (['causeLasted', 'causeLastedAtMost'] as const);
+  return phrase(isEndUnobserved === true ? atMost : exact, { text, time: lengthPhrase(event) });
+}
+
+function nodePhrase({ action, node: name, version, lastSeenMs, startMs }: NodeEvent, timeText: TimeText): Phrase {
+  const node = name ?? phrase('severalNodes');
+  if (action !== 'unclean-end') return phrase(action === 'start' ? 'nodeStarted' : 'nodeStopped', { node, version });
+  const text = phrase('nodeCrashed', { node });
+  return lastSeenMs === undefined ? text : phrase('lastSeen', { text, time: timeText(lastSeenMs, startMs) });
+}
+
+const JOB_STATES: Readonly<Record<JobEvent['state'], PhraseId>> = {
+  running: 'jobRunning',
+  completed: 'jobCompleted',
+  failed: 'jobFailed',
+  canceled: 'jobCanceled',
+};
+
+function jobPhrase(event: JobEvent): Phrase {
+  const { state, done, failed, error } = event;
+  const text = phrase(JOB_STATES[state], { job: jobName(event), time: lengthPhrase(event) });
+  if (state === 'running' || done === undefined) return withDetail(text, error);
+  const id = failed === undefined ? 'versionCount' : failed === 0 ? 'versionsDone' : 'versionsFailed';
+  return withDetail(withDetail(text, phrase(id, { count: counted(done), failed: counted(failed ?? 0) })), error);
+}
+
+function jobName({ jobKind, description }: JobEvent): Phrase {
+  const [, drive] = jobKind === 'heal' ? (/^drive (.+)$/.exec(description) ?? []) : [];
+  if (drive !== undefined) return phrase('rebuildOf', { drive: withoutScheme(drive) });
+  const text = phrase('jobNamed', { kind: jobKind });
+  return description ? phrase('named', { text, names: description }) : text;
+}
+
+const SERVICES: Readonly<Record<string, PhraseId>> = {
+  lifecycle: 'byLifecycle',
+  replication: 'byReplication',
+  provisioning: 'byProvisioning',
+  anonymous: 'byAnonymous',
+};
+
+/** `ada (10.0.0.7, access key backup) ACTION`. */
+function acted({ service, user, address, accessKey, isSummed }: AdminEvent | DeletionEvent, action: Phrase): Phrase {
+  const unnamed = rowOf(SERVICES, service ?? '') ?? (isSummed === true ? 'bySeveral' : 'byUnknown');
+  const text = service === undefined && user !== undefined ? quoted(user) : phrase(unnamed);
+  const from = address ? quoted(address) : undefined;
+  const key = accessKey ? phrase('withKey', { name: quoted(accessKey) }) : undefined;
+  const names = from !== undefined && key !== undefined ? phrase('pair', { first: from, second: key }) : (from ?? key);
+  return phrase('acted', { actor: names === undefined ? text : phrase('named', { text, names }), action });
+}
+
+const PUBLIC_ACCESS: Readonly<Record<string, PhraseId>> = {
+  read: 'publicRead',
+  write: 'publicWrite',
+  'read-write': 'publicReadWrite',
+  none: 'notPublic',
+};
+
+/** Details that the pattern has no place for follow in parentheses, so that the line never hides one. */
+function changePhrase({ action, bucket, details }: AdminEvent): Phrase {
+  const given = Object.entries({ ...(bucket !== undefined && { bucket }), ...details });
+  const values = Object.fromEntries(given.map(([key, value]) => [key, quoted(value)]));
+  const holder = values['user'] === undefined ? 'group' : 'user';
+  const target = phrase(holder === 'user' ? 'userNamed' : 'groupNamed', { name: values[holder] ?? '' });
+  // The variants of a call for LDAP users and for newer clients make the same change.
+  const change = action.replace(/(?:LDAP|V2)$/, '');
+  const pattern = rowOf(CHANGES, change);
+  const needed = (pattern?.match(/(?<=\{)\w+/g) ?? []).map((key) => (key === 'target' ? holder : key));
+  const fits = pattern !== undefined && needed.every((key) => values[key] !== undefined);
+  const access = fits && action === 'PutBucketPolicy' ? rowOf(PUBLIC_ACCESS, details['public'] ?? '') : undefined;
+  const text = fits
+    ? phrase(access ?? (change as keyof typeof CHANGES), { ...values, target })
+    : phrase('called', { action: quoted(action) });
+  const shown = fits ? [...needed, ...(access === undefined ? [] : ['public'])] : [];
+  const names = given.flatMap(([key, value]) => (shown.includes(key) ? [] : `${quoted(key)} ${quoted(value)}`));
+  return names.length === 0 ? text : phrase('named', { text, names });
+}
+
+function deletionPhrase(event: DeletionEvent): Phrase {
+  const { bucket, prefix = '', count, markers } = event;
+  const values = { path: quoted(`${bucket}/${prefix}`), count: counted(count) };
+  const text = phrase(deletionWords(event), values);
+  if (markers === 0) return text;
+  return markers === count ? phrase('allMarkers', { text }) : phrase('someMarkers', { text, count: counted(markers) });
+}
+
+function deletionWords({ bucket, prefix = '', count, isForced }: DeletionEvent): PhraseId {
+  if (bucket === undefined) return 'deletedAnywhere';
+  if (isForced === true) return 'forceDeleted';
+  if (prefix === '' || prefix.endsWith('/')) return 'deletedBelow';
+  return count === 1 ? 'deletedOne' : 'deletedStarting';
+}

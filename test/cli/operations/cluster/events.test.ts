@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import { mayConcern, ShownEvents } from '../../../../src/cli/operations/cluster/events.js';
+import { NOW_MS } from '../../../support/doubles/admin-responses.js';
+import { adminEvent, deletionEvent, problemEvent } from '../../../support/doubles/history.js';
+
+it.each([
+  ['deletions below it', deletionEvent({ prefix: '2024/01/' }), true],
+  ['deletions that are summed under a shorter prefix', deletionEvent({ prefix: '20' }), true],
+  ['a forced deletion of a shorter prefix', deletionEvent({ prefix: '20', count: 1, isForced: true }), true],
+  ['a change to the bucket', adminEvent({ bucket: 'invoices' }), true],
+  ['deletions below another prefix', deletionEvent({ prefix: '2023/' }), false],
+  ['the deletion of the single key 20', deletionEvent({ prefix: '20', count: 1 }), false],
+])('decides whether the prefix 2024 is concerned by %s', (_, event, expected) => {
+  expect(mayConcern(event, '2024')).toBe(expected);
+});
+
+it("a watch shows a problem's beginning and its end once each, also if a response lacks the end again", () => {
+  const shown = new ShownEvents();
+  const [open, ended] = [problemEvent(), problemEvent({ endMs: NOW_MS + 1 })];
+  const news = [[open], [open], [], [ended], [open], [ended]].flatMap((events) => shown.takeNews(events));
+  expect(news).toEqual([open, ended]);
+});
+
+it('a watch counts each deletion once while the sum grows, also if a response lacks a node', () => {
+  const shown = new ShownEvents();
+  const news = [10, 10, 25, 15, 25, 26].flatMap((count) => shown.takeNews([deletionEvent({ count, markers: count })]));
+  expect(news).toMatchObject([10, 15, 1].map((count) => ({ count, markers: count })));
+});
+
+it('a watch forgets old events, but not a problem that lasts', () => {
+  const shown = new ShownEvents();
+  const events = [problemEvent({ id: 'lasting' }), adminEvent({ id: 'old' })];
+  shown.takeNews(events);
+  shown.forgetBefore(NOW_MS + 1);
+  expect(shown.takeNews(events)).toMatchObject([{ id: 'old' }]);
+});
