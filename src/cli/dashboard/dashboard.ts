@@ -134,7 +134,7 @@ class DashboardRun {
         onKey: (key: string) => this.dispatch({ kind: 'key', key }),
       });
     this.#screen.open();
-    // `debug` makes Ink emit whole frames. The screen diffs them by cell, whereas Ink would rewrite whole lines.
+    // `debug` makes Ink emit whole frames, of which the screen writes the changed lines.
     const app = render(element(), {
       stdout: frameStream(this.#screen),
       stdin: process.stdin,

@@ -1,4 +1,5 @@
 /** Suggestions for mistyped names. */
+import { distance } from 'fastest-levenshtein';
 
 /** The largest edit distance that counts as a typo. */
 const TYPING_ERRORS_MAX = 2;
@@ -7,7 +8,7 @@ const TYPING_ERRORS_MAX = 2;
 export function closest(typed: string, names: readonly string[]): string | undefined {
   const near = names
     .filter((name) => Math.abs(name.length - typed.length) <= TYPING_ERRORS_MAX)
-    .map((name) => ({ name, distance: editDistance(typed, name) }))
+    .map((name) => ({ name, distance: distance(typed, name) }))
     .sort((a, b) => a.distance - b.distance)[0];
   return near !== undefined && near.distance <= Math.min(TYPING_ERRORS_MAX, typed.length - 1) ? near.name : undefined;
 }
@@ -31,19 +32,4 @@ export function suggestion(typed: string, names: readonly string[]): string {
 /** A user's text, cut to a length that a message can quote. */
 export function shortened(text: string): string {
   return text.length > QUOTED_LENGTH_MAX ? `${text.slice(0, QUOTED_LENGTH_MAX)}...` : text;
-}
-
-/** The Levenshtein distance. */
-function editDistance(from: string, to: string): number {
-  let row = Array.from({ length: to.length + 1 }, (_, index) => index);
-  for (let i = 1; i <= from.length; i += 1) {
-    const next = [i];
-    for (let j = 1; j <= to.length; j += 1) {
-      next.push(
-        Math.min((row[j] ?? 0) + 1, (next[j - 1] ?? 0) + 1, (row[j - 1] ?? 0) + (from[i - 1] === to[j - 1] ? 0 : 1)),
-      );
-    }
-    row = next;
-  }
-  return row[to.length] ?? 0;
 }

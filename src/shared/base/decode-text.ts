@@ -1,6 +1,7 @@
 /**
  * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 (Windows), detected by its
- * mark or by the zero byte of an ASCII first character.
+ * mark or by the zero byte of an ASCII first character. The decoders of libraries detect only the mark, but the manual
+ * promises UTF-16 in general, and `iconv -t UTF-16LE` writes no mark.
  */
 export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   const [first, second] = bytes;

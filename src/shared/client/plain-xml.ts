@@ -1,6 +1,6 @@
 /**
- * A shortcut for the XML that S3 servers write: unprefixed elements and text, with a namespace as the only attribute. One
- * regular expression reads a listing several times as fast as a parser that the process has yet to load and optimize.
+ * A shortcut for the XML that S3 servers write: unprefixed elements and text, with a namespace as the only attribute.
+ * With saxes alone, `mts ls -r` takes 13% more CPU time for 100,000 objects, and 7% more instructions for one object.
  */
 import type { XmlElement } from '../encoding/index.js';
 

@@ -37,7 +37,7 @@ export async function connectThrough(proxy: Proxy, url: URL, options: TunnelOpti
   try {
     await once(socket, isTls ? 'secureConnect' : 'connect');
     socket.setNoDelay(true);
-    if (proxy.protocol === 'socks5') await socksConnect(socket, proxy, url);
+    if (proxy.protocol === 'socks5') await socksConnect(socket, proxy, url, timeoutMs);
     else if (!isForwarded(proxy, url)) await httpConnect(socket, proxy, url);
     return socket;
   } catch (error) {
@@ -64,44 +64,25 @@ async function httpConnect(socket: Socket, proxy: Proxy, url: URL): Promise<void
   throw Object.assign(new Error(`the proxy refused a tunnel to ${path} with HTTP ${status}; ${advice}`), { status });
 }
 
-const SOCKS = { version: 5, anonymous: 0, password: 2, connect: 1, ipv4: 1, name: 3 } as const;
-
-async function socksConnect(socket: Socket, { credentials }: Proxy, url: URL): Promise<void> {
-  const methods = credentials === undefined ? [SOCKS.anonymous] : [SOCKS.anonymous, SOCKS.password];
-  socket.write(Buffer.from([SOCKS.version, methods.length, ...methods]));
-  const [version, method] = await readExactly(socket, 2);
-  if (version !== SOCKS.version) throw new Error('the proxy is not a SOCKS5 proxy');
-  let isAuthenticated = method === SOCKS.anonymous;
-  if (method === SOCKS.password && credentials !== undefined) {
-    socket.write(Buffer.from([1, ...withLength(credentials.user), ...withLength(credentials.password)]));
-    isAuthenticated = (await readExactly(socket, 2))[1] === 0;
-  }
-  if (!isAuthenticated) throw new Error(`the proxy refused the connection; ${CHECK_CREDENTIALS}`);
-  const [host, port] = [bareHost(url), portOf(url)];
-  const address = isIP(host) === 4 ? [SOCKS.ipv4, ...host.split('.').map(Number)] : [SOCKS.name, ...withLength(host)];
-  socket.write(Buffer.from([SOCKS.version, SOCKS.connect, 0, ...address, port >> 8, port & 0xff]));
-  const [, reply, , type, first = 0] = await readExactly(socket, 5);
-  if (reply !== 0) throw new Error(`the proxy refused a tunnel to ${url.host} with SOCKS5 reply ${reply}`);
-  // The rest of the proxy's own address, and its port.
-  await readExactly(socket, (type === SOCKS.ipv4 ? 3 : type === SOCKS.name ? first : 15) + 2);
-}
-
-function withLength(text: string): number[] {
-  const bytes = Buffer.from(text);
-  if (bytes.length > 255) throw new Error('SOCKS5 limits host names, user names and passwords to 255 bytes');
-  return [bytes.length, ...bytes];
-}
-
-function readExactly(socket: Socket, length: number): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    const onClose = (): void => reject(socket.errored ?? failure('the proxy closed the connection', 'ECONNRESET'));
-    const onReadable = (): void => {
-      const bytes = socket.read(length) as Buffer | null;
-      if (bytes?.length !== length) return;
-      socket.off('readable', onReadable).off('close', onClose);
-      resolve(bytes);
-    };
-    if (socket.destroyed) onClose();
-    else socket.on('readable', onReadable).on('close', onClose);
+async function socksConnect(socket: Socket, proxy: Proxy, url: URL, timeoutMs: number): Promise<void> {
+  const { user = '', password = '' } = proxy.credentials ?? {};
+  const destination = { host: bareHost(url), port: portOf(url) };
+  // The library would throw in an event listener, which ends the process.
+  if ([user, password, destination.host].some((text) => Buffer.byteLength(text) > 255))
+    throw new Error('SOCKS5 limits host names, user names and passwords to 255 bytes');
+  const { SocksClient } = await import('socks');
+  if (socket.errored) throw socket.errored;
+  await SocksClient.createConnection({
+    command: 'connect',
+    proxy: { type: 5, host: proxy.hostname, port: proxy.port, userId: user, password },
+    destination,
+    existing_socket: socket,
+    timeout: timeoutMs,
+  }).catch(({ message }: Error) => {
+    // The library's errors have no code, and the code decides whether the request is retried.
+    if (socket.errored) throw socket.errored;
+    if (socket.readableEnded) throw failure('the proxy closed the connection', 'ECONNRESET');
+    const advice = /authentication/i.test(message) ? `; ${CHECK_CREDENTIALS}` : '';
+    throw new Error(`the proxy refused a tunnel to ${url.host}: ${message}${advice}`);
   });
 }

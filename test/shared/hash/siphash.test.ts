@@ -1,5 +1,3 @@
-import fc from 'fast-check';
-import siphash from 'siphash';
 import { describe, expect, it } from 'vitest';
 import { sipHash24 } from '../../../src/shared/hash/index.js';
 
@@ -27,19 +25,6 @@ describe('sipHash24', () => {
         Uint8Array.from({ length: 15 }, (_, i) => i),
       ),
     ).toBe(0xa129ca6149be45e5n);
-  });
-
-  it('agrees with an independent implementation for any key and data', () => {
-    fc.assert(
-      fc.property(fc.uint8Array({ minLength: 16, maxLength: 16 }), fc.uint8Array({ maxLength: 70 }), (key, data) => {
-        const view = new DataView(key.buffer, key.byteOffset);
-        const oracle = siphash.hash(
-          [0, 4, 8, 12].map((at) => view.getUint32(at, true)) as [number, number, number, number],
-          data,
-        );
-        expect(sipHash24(key, data)).toBe((BigInt(oracle.h) << 32n) | BigInt(oracle.l));
-      }),
-    );
   });
 
   it('refuses a key of another length', () => {

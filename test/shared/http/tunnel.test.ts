@@ -118,6 +118,27 @@ test('a request is canceled while the proxy does not respond', async () => {
   await expect(sent).rejects.toThrow('stopped');
 });
 
+test.each([
+  ['closes the connection', 'secret', (client: Socket) => client.end(), { code: 'ECONNRESET' }],
+  [
+    'speaks HTTP',
+    'secret',
+    (client: Socket) => client.write('HTTP/1.1 400'),
+    { message: expect.stringContaining('invalid socks version') as string },
+  ],
+  [
+    'cannot take the password',
+    'x'.repeat(256),
+    (client: Socket) => client.write('\x05\x02'),
+    { message: expect.stringContaining('255 bytes') as string },
+  ],
+])('a request fails if a SOCKS5 proxy %s', async (_, password, respond, expected) => {
+  const port = await listen(createServer((client) => client.once('data', () => respond(client))));
+  vi.stubEnv('HTTPS_PROXY', `socks5://user:${password}@127.0.0.1:${port}`);
+  const target = { origin: new URL(`https://${HOST}`), path: '/' };
+  await expect(new Transport().send({ method: 'GET', target, headers: {} })).rejects.toMatchObject(expected);
+});
+
 describe('the S3 client behind a forwarding proxy', () => {
   async function sendThrough(listener: http.RequestListener, method: string): ReturnType<Transport['send']> {
     vi.stubEnv('HTTP_PROXY', `http://127.0.0.1:${await listen(http.createServer(listener))}`);
