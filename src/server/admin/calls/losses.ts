@@ -15,7 +15,7 @@ async function listLosses({ healing, nodes }: AdminContext, { query }: AdminRequ
   if (kind === 'deleted') return { json: await healing.losses.list(after, kind) };
   const page = await healing.losses.list(after);
   const reports = after === '' ? await nodes.reports() : [];
-  const unsaved = reports.flatMap(({ unreadable = [] }) => unreadable);
+  const unsaved = reports.flatMap(({ unreadable = [] }) => unreadable.filter((one) => one.isProbablyDeleted !== true));
   return { json: { ...page, versions: [...page.versions, ...unsaved] } };
 }
 
