@@ -175,7 +175,7 @@ describe('admin prometheus', () => {
   });
 });
 
-it('upgrades the parity in a job, and refuses the options of a heal with it', async () => {
+it('heal --upgrade-parity runs a job that raises the parity of objects, and refuses --dry-run', async () => {
   await run('admin', 'config', 'set', 'loc', 'storage_class', 'standard=EC:1');
   await s3.request({ method: 'PUT', bucket: 'photos', key: 'weak', body: Buffer.from('data') });
   await run('admin', 'config', 'reset', 'loc', 'storage_class');

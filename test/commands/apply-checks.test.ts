@@ -97,7 +97,7 @@ describe("the caller's permissions", () => {
     ['admin:SetBucketQuota', { buckets: [{ name: 'never', quota: { size: 1 } }] }],
   ])('are checked before the first write: %s', (action, file) => expectRefusal('lead', file, action));
 
-  it('include those that the file itself revokes before they are needed', () =>
+  it('count as missing if the file itself revokes them before the step that needs them', () =>
     expectRefusal(
       'lead',
       {
@@ -123,7 +123,7 @@ describe("the caller's permissions", () => {
     expect(await apply('lead', { buckets }, '--dry-run ')).toMatchObject({ code: 0, stderr: '' });
   });
 
-  it('include those that the file grants before they are needed', () =>
+  it('count as present if the file itself grants them before the step that needs them', () =>
     applied('lead', {
       policies: [allowing('lead', ...LEAD, ...S3, 'admin:AddUserToGroup')],
       groups: [{ name: 'team', members: ['app'] }],
@@ -157,7 +157,7 @@ describe('a caller of an identity provider', () => {
     }));
 });
 
-it('mts apply changes a policy of more than half the size limit together with a user', async () => {
+it('mts apply changes a user together with a bucket policy of more than half the size limit, or asks for a separate run if that cannot fit', async () => {
   const networks = (first: number): string[] =>
     Array.from(
       { length: 700 },

@@ -33,7 +33,7 @@ async function loggedIn(
   };
 }
 
-it("narrows another administrative policy, but not the role's own", async () => {
+it("a caller with an OpenID role can narrow another admin policy, but not the role's own, which would lock it out", async () => {
   using folder = temporaryFolder('apply-providers');
   await using provider = await OpenIdProvider.start({ ada: {} }, ['staff']);
   await using server = await ServerProcess.start([join(String(folder), 'drive')], {

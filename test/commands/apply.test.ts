@@ -67,7 +67,7 @@ it('mts apply prints a diff without secrets, and reports drift in its exit code'
   expect(stdout + stderr).not.toMatch(/-secret\b/);
 });
 
-it('exports placeholders for secrets, and escapes other references', async () => {
+it('mts export writes a $(env:...) reference instead of each secret, and escapes a literal $( in other values', async () => {
   expect((await mts('export', '--json', 'root')).objects).toMatchObject([
     { accessKeys: [{ secretKey: '$(env:SECRET_KEY_DEPLOY)', description: 'costs $$(5)' }] },
   ]);
@@ -119,7 +119,9 @@ it.each([
       ],
     },
   ],
-])('mts apply refuses with "%s" before any change', (message, file) => expectRefusal('root', file, message));
+])('mts apply refuses an invalid file before any change, with an error that contains "%s"', (message, file) =>
+  expectRefusal('root', file, message),
+);
 
 it.each([
   ['removing its key', { accessKeys: [] }],

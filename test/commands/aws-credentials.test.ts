@@ -52,18 +52,21 @@ test('an alias with a profile stores no credentials, and works for objects and f
 test.each([
   [{ credentialProvider: 'aws' }, 'FROMENV'],
   [{}, undefined],
-] as const)('the alias %j uses the access key %s', async (fields, expected) => {
-  vi.stubEnv('AWS_ACCESS_KEY_ID', 'FROMENV');
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
-  await withServer(
-    [answer(200)],
-    async (s3, asked) => {
-      await s3.headBucket('bkt');
-      expect(asked.map(keyOf)).toEqual([expected]);
-    },
-    { accessKey: '', secretKey: '', ...fields },
-  );
-});
+] as const)(
+  'an alias without keys signs with AWS_ACCESS_KEY_ID only if its credentialProvider is aws: %j',
+  async (fields, expected) => {
+    vi.stubEnv('AWS_ACCESS_KEY_ID', 'FROMENV');
+    vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'secret');
+    await withServer(
+      [answer(200)],
+      async (s3, asked) => {
+        await s3.headBucket('bkt');
+        expect(asked.map(keyOf)).toEqual([expected]);
+      },
+      { accessKey: '', secretKey: '', ...fields },
+    );
+  },
+);
 
 test('a missing profile fails without a request, although other credentials exist', async () => {
   vi.stubEnv('AWS_ACCESS_KEY_ID', 'FROMENV');
@@ -113,7 +116,7 @@ test('the credentials of a role are reused, renewed before they expire, and limi
 });
 
 test.each([{ credentialProvider: 'aws', accessKey: 'key' }, { awsProfile: 'backup' }, { credentialProvider: 'gcp' }])(
-  'the stored alias %j is refused',
+  'a stored alias is refused if its credentialProvider is unknown, is combined with an access key, or is missing for its awsProfile: %j',
   (fields) => {
     expect(() => parseAlias('x', { url: 'http://localhost', ...fields }, '', 'It')).toThrow('"credentialProvider"');
   },

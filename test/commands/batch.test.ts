@@ -267,7 +267,7 @@ describe('replicate', () => {
     expect(await s3.tagsOf('back', 'a ü')).toEqual({ a: 'b c' });
   });
 
-  it('copies only the latest versions that pass the filter with the type s3, under the default encryption', async () => {
+  it("with an endpoint of type s3 copies only the latest versions that pass the filter, and applies the target bucket's default encryption", async () => {
     await Promise.all([remote.createBucket('flat'), s3.createBucket('sealed')]);
     await s3.setEncryption('sealed', { algorithm: 'AES256' });
     await expect(batch.start(job('replicate', { source: here('source'), target: there('flat') }))).rejects.toThrow(
@@ -327,7 +327,7 @@ describe('replicate', () => {
     });
   });
 
-  it('pulls delete markers and checksums with only the permissions to write', async () => {
+  it('pulls delete markers and checksums for a user who has only write permissions on the target', async () => {
     await Promise.all([versionedBucket(remote, 'summed'), versionedBucket(s3, 'summed')]);
     const headers = { 'x-amz-checksum-crc32': crc32Header(content(9)) };
     for (const key of ['deleted', 'whole']) await remote.put('summed', key, content(9), { headers });

@@ -54,13 +54,13 @@ describe('folder objects', () => {
     ]);
   });
 
-  it('are selected by an age only if they are empty', async () => {
+  it('are selected by an age filter only if no object is below them', async () => {
     expect(await lines(`find loc/bkt/d --older-than ${cutoff}`)).toEqual(['loc/bkt/d/a/old', 'loc/bkt/d/empty/']);
     expect(await lines(`find loc/bkt/d --older-than ${cutoff} --exclude a/???`)).toEqual([]);
     expect(await mts(`rm --older-than ${cutoff} loc/bkt/d/a/`)).toMatchObject({ code: 1, stdout: '' });
   });
 
-  it('are not passed to a command in place of contents that do not match', async () => {
+  it('are passed to find --exec only if the folder is empty, so that the command cannot reach contents that do not match', async () => {
     const { stdout } = await harness.run('find', 'loc/bkt/d', '--smaller', '1B', '--exec', 'echo {}');
     expect(stdout).toBe('loc/bkt/d/empty/\n');
   });
@@ -102,7 +102,7 @@ describe('a backup in a local backup directory', () => {
     },
   );
 
-  it('does not pass its age on to a file that is moved into it', async () => {
+  it('does not make a newer backup file count as old if that file is moved into its directory', async () => {
     await backUp('monday', 'first');
     const cutoff = await instant();
     await backUp('tuesday', 'second');

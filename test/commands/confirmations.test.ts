@@ -164,7 +164,7 @@ describe('admin quarantine empty', () => {
     expect([stdout, await scene.remaining()]).toEqual(['Deleted 2100 versions.\n', ['first']]);
   });
 
-  it('keeps an old version of a drive that returns', async () => {
+  it('keeps an old quarantined version that appears only after the listing, as on a drive that returns', async () => {
     const scene = await scenes.quarantineScene();
     scenes.plantQuarantined(scene.drives, 'first', Date.now() - DAY_MS);
     const run = (): void => scenes.plantQuarantined(scene.drives, 'second', Date.now() - 2 * DAY_MS);
@@ -174,14 +174,17 @@ describe('admin quarantine empty', () => {
   });
 });
 
-it.each(BY_FLAG)('%s is refused without its flag', async (command, rest, refusal) => {
-  const admin = await openAdmin(1);
-  const { url, accessKey, secretKey } = admin.server;
-  const environment = { MC_HOST_a: url.replace('//', `//${accessKey}:${secretKey}@`) };
-  await runMts(['mb', 'a/data'], environment);
-  const ended = await runMts(`${command} ${rest}`.split(' '), environment).finally(() => admin.close());
-  expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(refusal) as string });
-});
+it.each(BY_FLAG)(
+  'a destructive command without a prompt is refused unless its confirming flag is given: %s',
+  async (command, rest, refusal) => {
+    const admin = await openAdmin(1);
+    const { url, accessKey, secretKey } = admin.server;
+    const environment = { MC_HOST_a: url.replace('//', `//${accessKey}:${secretKey}@`) };
+    await runMts(['mb', 'a/data'], environment);
+    const ended = await runMts(`${command} ${rest}`.split(' '), environment).finally(() => admin.close());
+    expect(ended).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(refusal) as string });
+  },
+);
 
 describe('a prompt for credentials', () => {
   const words = ['alias', 'set', 'new', 'http://127.0.0.1:1'];
@@ -207,7 +210,7 @@ describe('a prompt for credentials', () => {
       130,
       '',
     ],
-  ] as const)('is refused by %s', async (_, answers, code, text) => {
+  ] as const)('ends with a failure and no internal error at %s', async (_, answers, code, text) => {
     const ended = await onTerminal(words, answers);
     expect(ended).toEqual({ code, screen: expect.stringContaining(text) as string });
     expect(ended.screen).not.toMatch(LIBRARY_ERROR);

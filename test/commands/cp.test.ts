@@ -77,7 +77,7 @@ describe('cp, mv, put and get', () => {
       ['T8/data/b.txt', 'T8/data/sub/c.txt'],
     ],
     [['loc/bkt/T1', 'far/bkt/T9/'], ['T9/T1']],
-  ])('cp %j stores %j', async (words, keys) => {
+  ])('cp names its copies as mc does, depending on trailing slashes and --recursive: %j', async (words, keys) => {
     expect(await h.run('cp', ...words)).toMatchObject({ code: 0, stderr: '' });
     expect(await h.keys('bkt', keys[0]!.split('/')[0])).toEqual(keys);
   });
@@ -92,11 +92,14 @@ describe('cp, mv, put and get', () => {
     [['a.txt', 'loc/'], /Object name cannot be empty/],
     [['--checksum', 'FOO', 'a.txt', 'loc/bkt/'], /unknown checksum type: FOO/],
     [['--older-than', 'zz', 'a.txt', 'loc/bkt/'], /Unable to parse --older-than/],
-  ])('refuses %j', async (words, message) => {
-    const { code, stderr } = await h.run('cp', ...words);
-    expect(stderr).toMatch(message);
-    expect(code).toBe(1);
-  });
+  ])(
+    'cp exits with 1 and gives the reason for a missing source, an unusable target or an invalid flag: %j',
+    async (words, message) => {
+      const { code, stderr } = await h.run('cp', ...words);
+      expect(stderr).toMatch(message);
+      expect(code).toBe(1);
+    },
+  );
 
   it('copies the rest when one item fails, and exits with 1', async () => {
     await h.put('mixed/ok', '1');

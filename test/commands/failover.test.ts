@@ -85,7 +85,7 @@ it.each([
   expect([(await mts('cluster status x')).code, second.requests]).toEqual([4, []]);
 });
 
-it("the CLI sends neither a change nor a check of the alias's own node to another node", async () => {
+it("the CLI does not fail over to another node for a command that changes something or reads one node's metrics", async () => {
   const { first, second, mts } = await twoNodes();
   first.stop();
   for (const line of [

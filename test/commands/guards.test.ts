@@ -54,7 +54,7 @@ describe('undo', () => {
     expect(await exists('report')).toBe(false);
   });
 
-  it('does not ask if a flag states the intention', async () => {
+  it('asks no question with --dry-run, --action or --force', async () => {
     for (const text of ['a', 'b', 'c']) await s3.put('kept', 'upload', Buffer.from(text));
     for (const flag of ['--dry-run', '--action PUT', '--force'])
       expect(await typed(`undo ${flag} a/kept/upload`), flag).toMatchObject({ code: 0 });
@@ -87,7 +87,7 @@ it('convert refuses a source that a server can write to', async () => {
   expect(await inScript(line)).toMatchObject({ code: 0, stderr: '' });
 });
 
-it('convert fails if the target still has a user that the source has disabled since', async () => {
+it('a second convert fails if a user that the first one copied has been disabled on the source in the meantime', async () => {
   const line = `convert ${at('used')} ${at('outdated')}`;
   const change = async (...commands: string[]): Promise<void> => {
     await using old = await ServerProcess.start([at('used')]);
@@ -160,11 +160,13 @@ describe('admin replicate remove', () => {
     ['an offline site', 'b', status([{ ...lagging, online: false }], 3), ''],
     ['the backlog of a site that stays', 'c', status([lagging, peer('c')], 3), ''],
     ['a status that the caller may not read', 'b', answer(403), ''],
-  ])('removes in a script, and warns only of unfinished changes: %s', (_, sites, reply, warning) =>
-    withStatus(reply, async (environment, removals) => {
-      const ended = await inScript(`admin replicate remove a ${sites} --force`, environment);
-      expect(ended).toMatchObject({ code: 0, stderr: warning && containing(warning) });
-      expect(removals()).toBe(1);
-    }),
+  ])(
+    'removes sites without a prompt in a script, and warns only if unreplicated changes would be left behind: %s',
+    (_, sites, reply, warning) =>
+      withStatus(reply, async (environment, removals) => {
+        const ended = await inScript(`admin replicate remove a ${sites} --force`, environment);
+        expect(ended).toMatchObject({ code: 0, stderr: warning && containing(warning) });
+        expect(removals()).toBe(1);
+      }),
   );
 });

@@ -64,7 +64,7 @@ it('lists the versions that reads and heals find lost, restores only current one
   expect((await s3.listObjectsV2({ Bucket: 'data' })).KeyCount).toBe(4);
 });
 
-it('fails a normal heal of a path with known bitrot losses, and heals them from the disk that was replaced', async () => {
+it('heal fails for a path with versions that are known to be lost to bitrot, and a deep heal recovers them once the old disk is back', async () => {
   using folder = temporaryFolder('losses');
   const root = String(folder);
   await using server = await ServerProcess.start([join(root, 'd{1...4}')], { MINIO_CI_CD: '1' });

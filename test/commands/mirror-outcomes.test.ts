@@ -50,9 +50,12 @@ it.each([
   ['mirror --versions loc/history t', 1, 'names no bucket'],
   ['mirror --files-from directories s t', 1, 'does not stand for its contents'],
   ['diff --exit-code --files-from absolute s t', 2, 'matched no file'],
-])('`mts %s` exits with %i and gives the reason', async (line, code, reason) => {
-  expect(await mts(line)).toMatchObject({ code, stderr: expect.stringContaining(reason) as string });
-});
+])(
+  'mirror and diff fail with the reason if their flags cannot be honoured for the given paths: `mts %s`',
+  async (line, code, reason) => {
+    expect(await mts(line)).toMatchObject({ code, stderr: expect.stringContaining(reason) as string });
+  },
+);
 
 it('--ignore-errors removes after a failed copy, and still fails', async () => {
   await h.put('ignoring/stale', 'x');

@@ -136,7 +136,7 @@ it('the server takes back its own large drive although it has no system data and
   expect(existsSync(formatFile(at('d4')))).toBe(true);
 });
 
-it('the server recognizes a drive by the placement of its keys only if that depends on the deployment ID', async () => {
+it('the server recognizes a drive as its own if 16 of its keys hash to its erasure set, but only with a hash that uses the deployment ID', async () => {
   const format = { deploymentId: randomUUID(), sets: [[], []], algorithm: 'SIPMOD+PARITY' } as const;
   const kindOf = async (algorithm: 'SIPMOD+PARITY' | 'CRCMOD', count: number, setIndex: number): Promise<string> => {
     const setIndexOf = setChooser(algorithm, format.deploymentId, 2);
@@ -205,22 +205,25 @@ it('the server starts no new deployment on a drive whose objects the other drive
 it.each([
   ['running', 3],
   ['waiting', 1],
-])('format rebuild compares a drive with those of a %s peer', async (_, count) => {
-  const port = await reservePort();
-  const layout = [1, 2, 3, 4].map((drive) => `http://127.0.0.${drive <= count ? 1 : 2}:${port}${at(`d${drive}`)}`);
-  const peer = startNode(port, layout);
-  const request = { drives: [at('d4')], from: [`http://127.0.0.1:${port}`], host: '127.0.0.2', credentials };
-  rmSync(formatFile(at('d4')));
-  let failure: unknown;
-  const isPlanned = (): Promise<boolean> =>
-    prepare(request)
-      .then(Boolean, (error: unknown) => void (failure = error))
-      .then(Boolean);
-  await until(isPlanned, 'a plan', { details: () => `${String(failure)}\n${peer.output}` });
-  expect((await prepare(request)).warnings.filter((warning) => warning.includes(Bucket))).toEqual([]);
-  mount('other4', 'd4');
-  await expect(prepare(request)).rejects.toThrow(FOREIGN);
-});
+])(
+  "format rebuild accepts the deployment's own drive and refuses a foreign one, by comparing its objects with those of a %s peer",
+  async (_, count) => {
+    const port = await reservePort();
+    const layout = [1, 2, 3, 4].map((drive) => `http://127.0.0.${drive <= count ? 1 : 2}:${port}${at(`d${drive}`)}`);
+    const peer = startNode(port, layout);
+    const request = { drives: [at('d4')], from: [`http://127.0.0.1:${port}`], host: '127.0.0.2', credentials };
+    rmSync(formatFile(at('d4')));
+    let failure: unknown;
+    const isPlanned = (): Promise<boolean> =>
+      prepare(request)
+        .then(Boolean, (error: unknown) => void (failure = error))
+        .then(Boolean);
+    await until(isPlanned, 'a plan', { details: () => `${String(failure)}\n${peer.output}` });
+    expect((await prepare(request)).warnings.filter((warning) => warning.includes(Bucket))).toEqual([]);
+    mount('other4', 'd4');
+    await expect(prepare(request)).rejects.toThrow(FOREIGN);
+  },
+);
 
 it.each([
   ['objects', 'n4', UNREADABLE],

@@ -88,11 +88,14 @@ it.each<[string, Responses, object]>([
   ['a peer returns meanwhile', { status: [OFFLINE, ONLINE] }, saying(1, 'site two')],
   ['the comparison fails', { status: ['Other'] }, saying(1, 'state of site two is unknown')],
   ['the caller may not list the sites', { info: ['AccessDenied'] }, saying(0, 'admin:SiteReplicationInfo')],
-])('a command reports the outcome of a revocation if %s', async (_, responses, expected) => {
-  expect(await outcomeOf(DISABLE, responses)).toEqual(expected);
-});
+])(
+  'a command that revokes access on a MinIO site fails if a peer may have missed the change, and warns if it may not check: %s',
+  async (_, responses, expected) => {
+    expect(await outcomeOf(DISABLE, responses)).toEqual(expected);
+  },
+);
 
-it('a command needs no peer for a new user, or on an mts site', async () => {
+it('an offline peer site does not make a command fail if it adds a new user, or if the site runs mts', async () => {
   const responses = { status: [OFFLINE], 'user-info': ['XMinioAdminNoSuchUser'] };
   expect(await outcomeOf('admin user add one ada ada-secret', responses)).toEqual(SUCCESS);
   expect(await outcomeOf(DISABLE, responses, 'mts')).toEqual(SUCCESS);

@@ -103,7 +103,7 @@ test('rm repeats an error that its other lines have pushed off the screen', asyn
   );
 });
 
-test('--stats has the total of more files than are planned ahead', async () => {
+test('--stats shows the total number of files even if there are more than the 10,000 that are planned ahead', async () => {
   h.file('many/last', 1000);
   for (let index = 0; index < 10_500; index++) closeSync(openSync(h.path(`many/${index}`), 'w'));
   const held = hold();

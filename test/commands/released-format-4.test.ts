@@ -35,7 +35,7 @@ async function expectLocks(s3: aws.S3): Promise<void> {
   expect(await s3.headObject({ Bucket, Key: 'retained' })).toMatchObject({ ObjectLockMode: 'COMPLIANCE' });
 }
 
-it('keeps the changes that two drives missed, also if they return while two others are offline', async () => {
+it('format 4 data: object locks and tags that two drives missed stay in effect, even if those drives return while two others are offline', async () => {
   using folder = temporaryFolder('format-4');
   const archive = join(import.meta.dirname, '../support/fixtures/released-format-4.tar.gz');
   execFileSync('tar', ['xzf', archive, '-C', folder.toString()]);

@@ -134,7 +134,7 @@ it("accepts a user's SSH key, and refuses the one that was removed", async () =>
   }
 });
 
-it('finishes a resize with every version intact, and starts with neither layout alone before that', async () => {
+it('a resize that release 0.5 began finishes with every version intact, and until then the server needs both the old and the new drives', async () => {
   // A job continues at its checkpoint only if the drive arguments are the same.
   process.chdir(String(root));
   const [old, wanted] = ['old{1...2}', 'new{1...4}'];

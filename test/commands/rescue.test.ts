@@ -21,7 +21,7 @@ it.each(['rescue ls', 'verify'])('%s of a bucket that no drive has fails', async
   expect(stderr).toContain('no bucket with that name was found on any drive');
 });
 
-describe('a destination on a source drive is refused, and the drive is unchanged', () => {
+describe('a command whose destination is on a source drive is refused and leaves the drive unchanged', () => {
   it.each([
     ['rescue cp onto the drive', () => ['rescue', 'cp', drive, '/', drive]],
     ['rescue cp into it', () => ['rescue', 'cp', drive, '/', join(drive, 'safe')]],

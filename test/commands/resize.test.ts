@@ -50,7 +50,7 @@ async function moveTo(drives: string): Promise<string> {
   });
 }
 
-it('no order of restarts hides an object, and the change can be reversed at every step', async () => {
+it('during a resize, no sequence of restarts with the old or new drives hides an object, and the resize can be reversed at every step', async () => {
   const [old, wanted] = [at('disk1'), at('disk{1...4}/.mts')];
   const both = [old, 'resize-to', wanted];
   await restart(old);

@@ -78,7 +78,7 @@ describe('rm', () => {
     },
   );
 
-  it('detects a directory by its versions when removing versions', async () => {
+  it('--versions recognizes a directory that holds only deleted objects, and keeps names that merely start like it', async () => {
     for (const key of ['tmp/a', 'tmpl/b']) await h.s3.put('versioned', key, Buffer.from(key));
     await h.s3.delete('versioned', 'tmp/a');
     await h.run('rm', '-r', '--force', '--versions', 'loc/versioned/tmp');
@@ -140,7 +140,7 @@ describe('rm', () => {
     expect((await h.s3.listVersions('versioned', { prefix: 'marked' })).entries).toHaveLength(2);
   });
 
-  it('keeps local files if a flag selects uploads or versions, and behind a link', async () => {
+  it('refuses --incomplete and --versions for a local path, and removes a link to a directory without the files behind it', async () => {
     h.file('kept/f', 'x');
     for (const flags of [['-I'], ['--versions', '--non-current']])
       expect((await h.run('rm', '-r', '--force', ...flags, 'kept')).stderr).toContain('local path');

@@ -60,7 +60,7 @@ test.each([
   expect([code, read('dst/a')]).toEqual([1, 'old']);
 });
 
-test('the retry command has the filters that came from a pipe', async () => {
+test('the printed retry command includes the exclusions that were read from standard input', async () => {
   h.file('src/secret', 'secret');
   rule = ({ kind }) => kind === 'put' && { respond: errorResponse(403, 'AccessDenied') };
   const child = h.spawn('mirror --exclude-from - src loc/bkt/piped'.split(' '), { MC_HOST_loc: host }, 'pipe');
@@ -74,7 +74,7 @@ test('an empty file list selects nothing', async () => {
   expect([(await run('rm -r --force --files-from - dst')).code, read('dst/a')]).toEqual([0, 'old']);
 });
 
-test('an excluded backup directory keeps files and directories that replace each other, as the dry run predicts', async () => {
+test('mirror backs up a file that a directory replaces, and the reverse, into an excluded directory of the target, as its dry run predicts', async () => {
   for (const name of ['src/b', 'dst/b/c', 'src/d/e', 'dst/d', 'dst/old/earlier', 'outside']) h.file(name, name);
   for (const flag of ['--dry-run', '--stats=1h']) {
     const { stderr } = await run(`mirror ${flag} --overwrite --remove --exclude old/* --backup-dir dst/old src dst`);

@@ -55,14 +55,14 @@ describe('a server that reports SSE-S3 for an object, but refuses that header', 
       },
     }));
 
-  it('still copies if it is Amazon S3, which encrypts every object', async () => {
+  it('gets the copy without the header if it is Amazon S3, which encrypts every object', async () => {
     await harness.put('amazon', 'a');
     const via = await posingAs('AmazonS3');
     for (const line of ['cp via/bkt/amazon loc/bkt/down', 'mv via/bkt/amazon via/bkt/within'])
       expect(await withInput(line, '', via), line).toMatchObject({ code: 0, stderr: '' });
   });
 
-  it('otherwise gets no plain copy, and keeps the source of a move', async () => {
+  it('gets no unencrypted copy if it is not Amazon S3, so a move fails and keeps its source', async () => {
     await harness.put('sealed', 'a');
     const result = await withInput('mv via/bkt/sealed via/bkt/sealed-copy', '', await posingAs('mts'));
     expect(result).toMatchObject({ code: 1, stderr: containing('--enc-s3 via/bkt') });
@@ -84,7 +84,7 @@ describe('undo in a script', () => {
     expect(await countOf('report')).toBe(0);
   });
 
-  it('needs --force if --last reaches an upload below a delete marker', async () => {
+  it('needs --force if --last would remove both a delete marker and the version that it hides', async () => {
     await harness.s3.put('kept', 'below', Buffer.from('a'));
     await harness.s3.delete('kept', 'below');
     expect(await mts('undo --last 2 loc/kept/below')).toMatchObject({ code: 1, stderr: containing('Add --force') });
@@ -298,7 +298,7 @@ describe('an --exclude that other tools match in every directory', () => {
   });
 });
 
-it('a filter that cannot select what it names is refused in copies and listings', async () => {
+it('cp refuses an include rule that would exclude nothing, and find refuses an --exclude that ends with a slash', async () => {
   harness.file('album/private.key', 'a');
   expect(await harness.run('cp', '-r', '--filter', '+ *.jpg', 'album/', 'loc/bkt/album/')).toMatchObject({ code: 1 });
   expect(await harness.keys('bkt', 'album/')).toEqual([]);

@@ -84,13 +84,13 @@ test('a filter that starts with --exclude selects what the AWS CLI selects, or i
   expect(acceptedCount).toBeGreaterThan(400);
 });
 
-test('an absolute pattern below a local argument is refused', () => {
+test('an --exclude pattern that is an absolute path below a local argument is refused', () => {
   const flags: GivenFlag[] = [{ flag: 'exclude', input: '/data/tmp/*' }];
   expect(() => refuseAmbiguousFilters(flags, ['/data/', 'loc/bkt'])).toThrow(/absolute path/);
 });
 
 test.each([400, 405, 501])(
-  'a bucket is emptied on a service that lacks operations and says so with %i',
+  'a bucket can be emptied on a service that supports only ListObjectsV2 and DeleteObject, and answers other calls with %i',
   async (status) => {
     const keys = new Set(['a', 'b']);
     const row = (key: string): string =>

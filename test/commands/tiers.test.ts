@@ -190,7 +190,7 @@ describe('a transition', () => {
       .toEqual([2]);
   });
 
-  it('keeps tags that change during the upload, and yields to an overwrite and to the removal of its rule', async () => {
+  it('keeps tags that change during the upload to the tier, and is abandoned if the object is overwritten or the rule removed meanwhile', async () => {
     await tieredBucket('race');
     let hold = link.hold(({ method }) => method === 'PUT');
     await s3.put('race', 'overwritten', content(10));

@@ -52,10 +52,13 @@ it.each([
   ['sync s t', 'mts mirror'],
   ['ls loc:bkt', '`loc/bkt`'],
   ['ls s3://bkt/a', '`ALIAS/bkt/a`'],
-])('mts refuses `%s` and mentions %s', async (line, hint) => {
-  expect(await mts(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(hint) as string });
-  expect(sh('cat link/keep/a.jpg')).toBe('only');
-});
+])(
+  "a command line that would not do what it appears to, such as one in another tool's syntax, is refused with a hint: `%s`",
+  async (line, hint) => {
+    expect(await mts(line)).toMatchObject({ code: 1, stderr: expect.stringContaining(hint) as string });
+    expect(sh('cat link/keep/a.jpg')).toBe('only');
+  },
+);
 
 it('resolves .. after a link as the kernel does', async () => {
   sh('ln -s ../t/keep s/inner; echo x > t/a');
@@ -100,7 +103,7 @@ it('--update replaces only older files and objects', async () => {
   ]);
 });
 
-it('mts restores only a deleted folder, and prints its time in the retry command', async () => {
+it('cp --rewind restores a deleted folder without its similarly named siblings, and its retry command has an absolute time', async () => {
   const { s3 } = harness;
   await s3.createBucket('homes');
   await s3.setVersioning('homes', 'Enabled');
@@ -115,7 +118,7 @@ it('mts restores only a deleted folder, and prints its time in the retry command
   expect((await mts('undo --dry-run loc/homes/user/a')).stdout).toMatch(/^DRYRUN/);
 });
 
-it('mts keeps the only version after a repeated restore, and after a rollback to a time before it', async () => {
+it("an object's only version survives a repeated undo --action DELETE, and a mirror --rewind to a time before it existed", async () => {
   const { s3 } = harness;
   await s3.createBucket('single');
   await s3.setVersioning('single', 'Enabled');
@@ -170,7 +173,7 @@ it('mts keeps metadata files current, and refuses one that would set other heade
   });
 });
 
-it('mts does not replace a moved file with the link of the same name, also when repeated', async () => {
+it('mv --links fails instead of replacing the file x with the link x.rclonelink, also in a second run', async () => {
   for (const key of ['twins/x', 'twins/x.rclonelink']) await harness.put(key, 'data');
   for (let run = 0; run < 2; run++) expect((await mts('mv -r --links loc/bkt/twins/ t')).code).toBe(1);
   expect(sh('cat t/x')).toBe('data');

@@ -165,7 +165,7 @@ const row = (key: string, second: number, kind: 'version' | 'marker', isLatest =
   storageClass: '',
 });
 
-test('versions are ordered although the delete markers are listed apart', () => {
+test('the versions and delete markers of a key are merged newest first, although the server lists them separately', () => {
   const rows = [
     row('a', 2, 'marker', true),
     row('a', 2, 'version'),
@@ -185,7 +185,7 @@ test.each([
     'a version and a delete marker have one time',
     [row('a', 2, 'version', true), row('a', 1, 'version'), row('a', 1, 'marker')],
   ],
-])('undo refuses if %s', async (_title, entries) => {
+])("undo refuses to guess the order of a key's versions if %s", async (_title, entries) => {
   vi.spyOn(h.s3, 'listVersions').mockResolvedValueOnce({ entries, prefixes: [], next: undefined });
   const results = undo(at('a'), { count: 2, isRecursive: false, action: undefined, isDryRun: false, signal });
   expect((await results.next()).value).toMatchObject({ error: { code: 'AmbiguousOrder' } });

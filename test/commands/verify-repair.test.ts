@@ -83,7 +83,7 @@ async function proxied(isMts: boolean): Promise<{ readonly client: S3; readonly 
 
 const refused = (remedy: RegExp): object => ({ queued: false, remedy: expect.stringMatching(remedy) as string });
 
-it('replicate verify --repair does not repair a version whose ID is that of another S3 service', async () => {
+it('replicate verify --repair refuses a version whose ID comes from another S3 service, and suggests mirror --versions', async () => {
   const side = { s3, bucket: 'deleted' };
   const plan = s3Repairs({ from: side, to: side, isJoined: false, signal });
   const own = { versionId: '3HL4kqtJlcpXroDTDmJ.rmSpXd3dIbrHY', isDeleteMarker: false };
@@ -101,7 +101,7 @@ it('replicate verify --repair writes nothing to another S3 service', async () =>
   expect(writes).toEqual([]);
 });
 
-it('replicate verify --repair writes versions only once the target keeps them, also behind a reverse proxy', async () => {
+it('replicate verify --repair writes nothing until the target has versioning enabled for the key, also behind a reverse proxy', async () => {
   const { client, writes } = await proxied(true);
   const expectRefusal = async (): Promise<void> => {
     expect(await repair('deleted', 'plain', client)).toMatchObject([refused(/versioning/), refused(/versioning/)]);
@@ -115,7 +115,7 @@ it('replicate verify --repair writes versions only once the target keeps them, a
   expect(await repair('deleted', 'plain', client)).toEqual([]);
 });
 
-it('replicate verify --repair replaces only tags that are known to be the earlier ones', async () => {
+it('replicate verify --repair copies tags only from the side that changed them last, and refuses the other direction', async () => {
   const key = 'a[1]';
   const tag = (bucket: string, tags: string): Promise<void> =>
     updateVersion({ s3, bucket, key, versionId, signal }, { tags });

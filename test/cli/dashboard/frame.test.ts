@@ -60,7 +60,7 @@ describe('the screen of a cluster', () => {
     );
   });
 
-  it('shows the largest shares of the disk space, with their age and coverage', () => {
+  it('shows what uses the most disk space in percent, with the age of the count and the number of drives counted', () => {
     const count = {
       fileSystems: [{ id: '', atMs: 0, bytes: 100, inodes: 9 }],
       uncounted: [{ drive: '/d2', reason: 'offline' }],
@@ -155,7 +155,7 @@ describe('the screen of a cluster', () => {
       expect(text).toMatch(part);
   });
 
-  it('shows nothing that is unknown as zero', () => {
+  it('never displays an unknown figure as 0', () => {
     const unknown = {
       cluster: undefined,
       traffic: undefined,

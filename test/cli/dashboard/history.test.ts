@@ -37,8 +37,11 @@ it.each([
   [[], 'Forecast: 3 of 7 daily samples'],
   [[{ pool: 0, bytesPerDay: 1, daysLeft: 45.5 }], 'Full in about 45 days'],
   [[{ pool: 0, bytesPerDay: 1, daysLeft: 400 }], 'Full in over a year'],
-])('shows the forecast %j in the capacity panel', (pools, expected) => {
-  const cluster = { ...dashboard().value.cluster!, forecast: { samples: 3, pools, buckets: [] } };
-  const capacity = { atMs: 0, usedBytes: 1, freeBytes: 1, history: [] };
-  expect(textOf(dashboard({ value: { cluster, capacity } }))).toContain(expected);
-});
+])(
+  'shows in the capacity panel when the cluster will be full, or how many daily samples the forecast still needs: %j',
+  (pools, expected) => {
+    const cluster = { ...dashboard().value.cluster!, forecast: { samples: 3, pools, buckets: [] } };
+    const capacity = { atMs: 0, usedBytes: 1, freeBytes: 1, history: [] };
+    expect(textOf(dashboard({ value: { cluster, capacity } }))).toContain(expected);
+  },
+);

@@ -209,7 +209,7 @@ describe('a trace', () => {
     expect(textOf(press(state, '/', 'p', 'u', 't', 'o', 'enter').state)).not.toContain('/photos/old');
   });
 
-  it('shows that it ended, until it resumes', () => {
+  it('shows why its connection ended, until requests arrive again', () => {
     const ended = reduce(after(['t']), { kind: 'trace-failed', failure: 'connection reset by peer' }).state;
     expect(textOf(ended)).toContain('The trace ended: connection reset by peer. Retrying.');
     expect(textOf(reduce(ended, { kind: 'trace', lines: [request()] }).state)).not.toContain('The trace ended');

@@ -152,14 +152,14 @@ it('a support bundle omits the credentials and paths of URLs, even of those that
   expect(log).not.toContain('hidden');
 });
 
-it('does not report an idle server if the trace never started', async () => {
+it('the list of top API calls fails, instead of reporting an idle server, if the server refuses the trace', async () => {
   let requests = 0;
   // The client retries a 502, so the final error arrives after the duration.
   const url = await serve((_, response) => response.writeHead(++requests === 1 ? 502 : 403).end());
   await expect(topApis(adminOf(url), 10, signal)).rejects.toMatchObject({ status: 403 });
 });
 
-it('rejects a web page, such as the login page of a proxy', async () => {
+it('admin and diagnostic calls fail if the response is a web page, such as the login page of a proxy', async () => {
   const url = await serve((_, response) => response.writeHead(200, { 'content-type': 'text/html' }).end('<html>'));
   const admin = adminOf(url);
   const diagnostics = new Diagnostics(admin.s3, signal);
@@ -172,7 +172,7 @@ it('rejects a web page, such as the login page of a proxy', async () => {
     await expect(call()).rejects.toThrow('responded with a web page');
 });
 
-it('saves a profile that lacks a node, and reports the node', async () => {
+it('admin profile saves the profile even if a node is offline, names that node, and exits with 1', async () => {
   using folder = temporaryFolder('profile');
   const archive = writeZip([{ name: 'errors.txt', bytes: Buffer.from('node2:9000: offline\n') }]);
   const url = await serve((_, response) => response.end(archive));

@@ -79,14 +79,17 @@ describe('a heal', () => {
     [['ok', 'missing', 'corrupt', 'ok'], 'yellow'],
     [['ok', 'missing', 'missing', 'offline'], 'red'],
     [[], 'grey'],
-  ] as const)('colours an object with 2+2 shards in the drive states %j as %s', (states, colour) => {
-    expect(
-      healColour(
-        item(states, []),
-        states.map((state) => ({ state })),
-      ),
-    ).toBe(colour);
-  });
+  ] as const)(
+    'colours an object with 2+2 shards green if all are intact, yellow if it is degraded, red if it is unreadable and grey if no drive is reported: %j',
+    (states, colour) => {
+      expect(
+        healColour(
+          item(states, []),
+          states.map((state) => ({ state })),
+        ),
+      ).toBe(colour);
+    },
+  );
 
   it('shows the state of each item before and after', () => {
     expect(healItemLine(item(['ok', 'missing', 'ok', 'ok'], OK), paint)).toBe('[Yellow -> Green] photos/cat.jpg');
@@ -183,7 +186,7 @@ describe('a heal', () => {
     ]);
   });
 
-  it('of drives in the background is shown for each drive', () => {
+  it('that rebuilds a drive in the background is shown with its progress, time left and current object', () => {
     const heal_info = {
       started: '2026-05-04T11:59:00Z',
       objects_total_size: 6000,
@@ -260,7 +263,7 @@ describe('a trace', () => {
     ]);
   });
 
-  it('has mc’s members as JSON', () => {
+  it('has the same JSON fields as that of mc', () => {
     expect(traceObject(line, false)).toEqual({
       status: 'success',
       host: 'm1:9000',

@@ -31,7 +31,7 @@ describe('the state of a cluster on a terminal', () => {
     expect(textOf(80, { 0: { state: 'offline' } })[0]).toMatch(/^DEGRADED .* 5 drives online, 1 drive offline, EC:3$/);
   });
 
-  it('says what MinIO does not report, and how to heal it', () => {
+  it('says that MinIO reports no lost versions, missed writes or stored parity, and advises a heal after an outage', () => {
     const text = textOf(400, {}, [2]).join('\n');
     expect(text).toContain('Lost versions, missed writes and stored parity are unknown: MinIO does not report them.');
     expect(text).toMatch(/m2:9000 is offline, with 2 drives\.\n.*After the fix, run `mts admin heal -r prod`/);
@@ -80,7 +80,7 @@ describe('the state of a cluster on a terminal', () => {
     expect(render(state)).toMatch(sentence);
   });
 
-  it('takes the tolerance and the maintenance decision from the stored parity, and names running moves', () => {
+  it('bases the number of drives that may fail on the lowest parity of the stored versions, and shows a running rebalance', () => {
     const { info, ...answers } = cluster();
     const parities = [1, 3].map((parity) => ({ parity, isReduced: false, versions: 2, bytes: 10 }));
     const counted = {

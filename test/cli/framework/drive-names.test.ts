@@ -18,7 +18,7 @@ it('shortened drive names keep the parts that differ at the start and at the end
   ]);
 });
 
-it('distinguishes pools with names of different forms', () => {
+it('shortened drive names stay distinct if the pools have paths of different depths', () => {
   const names = ['/a/d1', '/a/d2', '/b/x/d1', '/b/x/d2'].map((start) => `${start}/object-storage/production`);
   expect(new Set(labels(names)).size).toBe(4);
 });

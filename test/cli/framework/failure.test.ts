@@ -20,10 +20,13 @@ it.each([
   ['mount the drive', 'Mount the drive.'],
   ['mts server --help lists the flags', 'mts server --help lists the flags.'],
   ['format.json is required', 'format.json is required.'],
-])('a hint is a sentence of its own: %s', (hint, sentence) => {
-  const error = new UsageError('/mnt/a does not exist', hint);
-  expect(failureSentence(error)).toBe(`/mnt/a does not exist. ${sentence}`);
-  expect(failureSentence(new Failure('Unable to scan.', error))).toBe(
-    `Unable to scan. /mnt/a does not exist. ${sentence}`,
-  );
-});
+])(
+  'the hint of an error follows its message as a separate sentence, capitalized unless it starts with a command or file name: %s',
+  (hint, sentence) => {
+    const error = new UsageError('/mnt/a does not exist', hint);
+    expect(failureSentence(error)).toBe(`/mnt/a does not exist. ${sentence}`);
+    expect(failureSentence(new Failure('Unable to scan.', error))).toBe(
+      `Unable to scan. /mnt/a does not exist. ${sentence}`,
+    );
+  },
+);

@@ -67,7 +67,7 @@ it('users are shown with the policies of their groups', () => {
   });
 });
 
-it('policies belong to a user or a group, not both', () => {
+it('attaching or detaching a policy requires exactly one of --user and --group', () => {
   expect(policyHolder({ user: 'alice', group: undefined })).toEqual({ user: 'alice', group: undefined });
   expect(() => policyHolder({ user: 'alice', group: 'staff' })).toThrow('Exactly one');
   expect(() => policyHolder({ user: undefined, group: undefined })).toThrow('Exactly one');

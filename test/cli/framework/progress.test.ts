@@ -57,7 +57,7 @@ test('an item that was counted ahead is not counted again when it is planned', a
   expect(totals.expected).toEqual({ itemCount: 3, sizeBytes: 111 });
 });
 
-test('a shell reads the retry command back, without its secrets', () => {
+test('the printed retry command is quoted so that bash parses the original arguments, and its SSE-C key is redacted', () => {
   const args = ['-a', "it's", '$HOME `id` *', 'a\nb\\\u001b1\u0085', '旅 行', '', '~'];
   const flags = [
     { name: 'remove', value: false },

@@ -28,7 +28,7 @@ test.each([
   expect(formatTightSize(bytes)).toBe(text.replace(' ', ''));
 });
 
-test('sizes have the width and decimals of their context', () => {
+test('sizes are padded to a fixed width in listings, and have two decimals in the precise format unless they are in bytes', () => {
   expect(formatListingSize(12)).toBe('   12B');
   expect(formatPreciseSize(20_008_000)).toBe('19.08 MiB');
   expect(formatPreciseSize(12)).toBe('12 B');
@@ -56,7 +56,7 @@ const entry: Listed = {
   versionOrdinal: 1,
 };
 
-test('rows show class and version where there are any', async () => {
+test('a row of ls shows the storage class, and for a version also its ID, its number and whether it is a delete marker', async () => {
   const paint = await loadPalette(false);
   const clock = (): string => 'T';
   expect(listingLine(entry, paint, clock)).toBe('[T]     6B STANDARD o.txt');
@@ -93,7 +93,7 @@ test('a failure reports what failed and why, as text and as an object', () => {
   });
 });
 
-test("a missing bucket that an admin call does not name is reported with the server's message", () => {
+test("an error about a missing bucket shows the server's message if the response has no bucket name", () => {
   const error = new S3Error(404, { ...fields, BucketName: '', Message: 'There is no bucket b.' });
   expect(failureSentence(error)).toBe('There is no bucket b.');
 });
@@ -113,6 +113,6 @@ test('tables are drawn with the same borders as in mc', async () => {
   expect(await renderTable(['A', 'B'], [['1', '22']])).toBe('┌───┬────┐\n│ A │ B  │\n│ 1 │ 22 │\n└───┴────┘');
 });
 
-test('the zero time of a server that does not know a date has a year of four digits', () => {
+test('a time in the year 1, which servers send for an unknown date, is printed with the year 0001', () => {
   expect(formatTime(new Date('0001-01-02T12:00:00Z'))).toMatch(/^0001-01-0\d /);
 });

@@ -68,7 +68,7 @@ it.each([
   expect(text).not.toMatch(/replace/i);
 });
 
-it('cluster status keeps a command of the server on one line, apart from the punctuation', () => {
+it('cluster status prints a command that the server suggests on one line and in backticks, so that it can be copied', () => {
   const reason =
     'cannot read .minio.sys/format.json: EACCES; the file mode denies access; run: chmod -R u+rwX /mnt/disk1';
   const info = withFirstDrive((endpoint) => ({
@@ -162,7 +162,7 @@ describe('the advice to replace a drive', () => {
     expect(text).not.toMatch(/replace/i);
   });
 
-  it('is withheld in the remark on each drive, which the dashboard and doctor show', () => {
+  it('is also omitted from the per-drive remark in the dashboard and doctor if the other drives have missed writes', () => {
     const state = clusterState({ info: withMissedWrites(withFault('failed')), nowMs: NOW_MS });
     expect(state.sets[0]!.drives[0]!.remark).toMatch(/mount the drive$/);
   });
@@ -180,7 +180,7 @@ describe('the advice to replace a drive', () => {
     expect(text).not.toMatch(/replace|delete files/i);
   });
 
-  it('does not include wiping a doubled drive whose data may be needed', () => {
+  it('does not include wiping a drive with a duplicate drive ID if other drives are faulty, so that its data may be needed', () => {
     const remark = 'it has the same drive ID as /mnt/disk2; wipe that drive to use both';
     const text = textOf(withDrives([{ state: 'offline', mts: { condition: 'doubled', remark } }, faulty, faulty]));
     expect(text).toContain(remark.slice(0, 20));

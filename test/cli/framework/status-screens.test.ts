@@ -189,7 +189,7 @@ const CAUSES: Readonly<Record<string, RegExp>> = {
   'read-only': /(is|are) read-only/,
 };
 
-it('random failures of random layouts get the status, causes and tolerance of the model, in both views', () => {
+it('for random failures in random layouts, cluster status and the dashboard show the health, causes and failure tolerance that a reference model computes', () => {
   const property = fc.property(deployments, ({ faults, ...given }) => {
     const deployment = { ...given, fault: (drive: number) => faults[drive] };
     const model = modelOf(deployment);
@@ -236,7 +236,7 @@ describe('admin heal without a bucket', () => {
     ['a rebuild', /^Healing now: .*store-07.example.net:9000\/mnt\/disk5 is being rebuilt: 41%, about 2 hours left/],
     ['a node offline', /^Healing waits until this is fixed: ✖ store-07.* with 8 drives.* Start the node/],
     ['a lost version', /^Not healed automatically: .*invoices\/2026\/1001.pdf.*`mts cluster losses prod`/],
-  ])('names the next step: %s', (name, expected) => {
+  ])('says what is being healed, or what the operator should do next: %s', (name, expected) => {
     expect(textOf(name)).toMatch(expected);
   });
 });
@@ -256,6 +256,9 @@ it.each([
   [{ LANG: 'en_US.UTF-8', LC_ALL: 'C' }, false],
   [{ LC_CTYPE: 'C.utf8', TERM: 'linux' }, false],
   [{}, false],
-])('decides from the environment %j whether to draw with Unicode', (environment, expected) => {
-  expect(hasUnicode(environment)).toBe(expected);
-});
+])(
+  'the status uses Unicode symbols only with a UTF-8 locale and not on the Linux console: %j',
+  (environment, expected) => {
+    expect(hasUnicode(environment)).toBe(expected);
+  },
+);

@@ -234,7 +234,7 @@ it('a file added to an FS drive manually gets the ETag of its content, and is re
 
 for (const name of ['2017-fs', '2021-xl4', 'life-xl4'])
   it(
-    `${name} is copied to mts with the IDs, times and ETags of all versions, and a second run finds them`,
+    `the drives of ${name} are copied to mts with the IDs, times and ETags of all versions, and a second run copies nothing`,
     ofFixture(name),
     async () => {
       const fixture = unpackFixture(name, root);
@@ -321,7 +321,7 @@ it.each(['2025-content', ...(IS_SOAK ? ['2025-sse'] : [])])(
   },
 );
 
-it('metadata in any script is copied, and a failing object is reported without blocking the others', async () => {
+it('convert copies non-ASCII metadata, and reports an object that fails without blocking the others', async () => {
   const drives = join(root, 'source');
   const source = await startServer({ drives: [drives] });
   const from = clientOf(source);

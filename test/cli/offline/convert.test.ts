@@ -156,7 +156,7 @@ it('converts everything with as many drives lost as the parity allows, without N
   expect(warnings).toEqual([]);
 });
 
-it('with drives omitted, reports the original count and how to specify lost drives', async () => {
+it('convert refuses fewer drives than the erasure set had, and accepts a nonexistent path for a lost drive', async () => {
   const fixture = unpackFixture('2025-xl4', join(root, 'left-out'));
   const [first = '', second = '', third = ''] = fixture.drives;
   const target = join(root, 'left-out-new');
@@ -213,7 +213,7 @@ describe('a key with many versions', () => {
 
   const convert = (): ReturnType<typeof run> => run({ layout: [join(root, 'old{1...4}')] }, join(root, 'new{1...4}'));
 
-  it('is read a few times and written in one transaction', async () => {
+  it('is converted with one metadata write for each drive, and without a metadata read for each version', async () => {
     const before = await fill();
     const [stage, read] = [vi.spyOn(LocalDrive.prototype, 'stage'), vi.spyOn(LocalDrive.prototype, 'readXlMeta')];
     onTestFinished(() => void vi.restoreAllMocks());
@@ -273,7 +273,7 @@ describe('users and policies', () => {
   });
 
   it(
-    'that are encrypted with the root credentials are reported without them, and converted by a later run with them',
+    'that are encrypted with the root credentials are reported as not converted until a run is given those credentials',
     { tags: ['long'] },
     async () => {
       const fixture = unpackFixture('2020-fs', root);

@@ -86,7 +86,7 @@ describe('format rebuild from the admin API of a running server', () => {
     ['a URL, and a directory that the server also reports', () => ({ from: [`${machine.drives[0]}/.`, server.url] })],
     ['a URL, with the layout', () => ({ layout: machine.layout })],
     ['a URL, with --host', () => ({ host: '127.0.0.2' })],
-  ])('%s restores the identity of an emptied drive, byte for byte', async (_, changes) => {
+  ])('restores the format.json of an emptied drive byte for byte if the server is given as %s', async (_, changes) => {
     await applyRebuild(confirmed(await prepare(options(changes()))), NOW_MS);
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });

@@ -29,7 +29,7 @@ afterAll(() => {
   rmSync(root, { recursive: true });
 });
 
-test('a slot that may belong to a drive on another machine is not suggested, and gets a warning', async () => {
+test('format rebuild suggests no slot that may belong to a drive on another machine, and warns if --slot names one', async () => {
   const request = { drives: [drives[3]!], from: [drives[0]!] };
   await expect(prepare(request)).rejects.toMatchObject({ hint: expect.not.stringMatching(/--slot \d/) as string });
   expect((await prepare({ ...request, slots: ['1/1/2'] })).warnings).toEqual([
@@ -38,7 +38,7 @@ test('a slot that may belong to a drive on another machine is not suggested, and
   expect((await prepare({ ...request, from: drives, slots: ['1/1/4'] })).warnings).toEqual([]);
 });
 
-test('the valid drives of one node are not reported as a failure to start', async () => {
+test('format verify does not claim that the server would fail to start merely because the drives of other nodes cannot be checked', async () => {
   const urls = drives.map((drive, index) => `http://127.0.0.1:${9000 + index}${drive}`);
   const verify = async (args: readonly string[], port: number): Promise<string> =>
     verifyText(await verifyLayout({ args, address: `127.0.0.1:${port}`, seen: [], environment: {} }), plain, 80);
@@ -68,7 +68,7 @@ test('user@host:PORT:/DIR is an SSH location', async () => {
   });
 });
 
-test('Include in ~/.ssh/config applies in order, within its Host block, and ends in a cycle', () => {
+test('Include in ~/.ssh/config applies files in order and only within its Host block, and an include cycle does not hang', () => {
   mkdirSync(join(root, '.ssh/conf.d'), { recursive: true });
   writeFileSync(join(root, '.ssh/conf.d/a.conf'), 'Include conf.d/*\nHost node\n Port 2222\nHost other\n Port 1\n');
   writeFileSync(join(root, '.ssh/conf.d/b.conf'), 'Host node\n Port 3333\n');

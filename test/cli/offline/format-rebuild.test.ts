@@ -112,7 +112,7 @@ describe('format rebuild from the directories of real drives', () => {
     },
   );
 
-  it('does not mark the drives that the set has to heal from', async () => {
+  it('marks only an emptied drive for healing, not the drives that have lost only their format.json', async () => {
     const { drives } = unpack('2025-xl4');
     for (const drive of drives.slice(1)) rmSync(formatFile(drive));
     emptyDrive(drives[3]!);
@@ -120,7 +120,7 @@ describe('format rebuild from the directories of real drives', () => {
     expect(plan.drives.map(({ hasTracker }) => hasTracker)).toEqual([false, false, true]);
   });
 
-  it('refuses a directory that the server takes for a missing mount, with the same override', async () => {
+  it('refuses a directory that the server would treat as not mounted, unless MINIO_CI_CD is on', async () => {
     const { drives } = unpack('2025-xl4');
     emptyDrive(drives[0]!);
     const MINIO_CONFIG_ENV_FILE = join(root, 'settings');
@@ -158,7 +158,7 @@ function identities(): Fixture {
   return { ...whole, drives };
 }
 
-describe('format rebuild refuses, and writes nothing', () => {
+describe('format rebuild refuses and writes nothing', () => {
   it.each<
     [string, (fixture: Fixture) => Promise<Parameters<typeof prepare>[0]> | Parameters<typeof prepare>[0], RegExp]
   >([
@@ -268,7 +268,7 @@ describe('format rebuild refuses, and writes nothing', () => {
       ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }),
       /directory was specified twice/,
     ],
-  ])('%s', async (_, arrange, message) => {
+  ])('if it is given %s', async (_, arrange, message) => {
     const fixture = _.includes('objects') ? unpack('2025-xl4') : identities();
     const options = await arrange(fixture);
     const before = treeOf(join(fixture.drives[0]!, '..'));
@@ -279,7 +279,7 @@ describe('format rebuild refuses, and writes nothing', () => {
     expect(treeOf(join(fixture.drives[0]!, '..'))).toBe(before);
   });
 
-  it('a drive that changed after it was inspected', async () => {
+  it('if a drive has changed between the plan and its execution', async () => {
     const { drives } = identities();
     const saved = readFileSync(formatFile(drives[0]!));
     emptyDrive(drives[0]!);

@@ -102,7 +102,7 @@ describe('format inspect of real drives', () => {
     );
   });
 
-  it('a range expands to its drives', async () => {
+  it('expands a range such as {1...4} to its drives, and refuses a descending range', async () => {
     const { drives } = unpack('2025-xl4');
     const report = await inspectFormats([drives[0]!.replace(/1$/, '{1...4}')]);
     expect(report).toMatchObject({ isWhole: true });
@@ -112,7 +112,7 @@ describe('format inspect of real drives', () => {
 });
 
 describe('format inspect of synthetic drives', () => {
-  it('the deployment of most drives is the reference', async () => {
+  it('expects the deployment ID that most drives have, and flags a drive with another', async () => {
     const report = await inspectFormats([
       drive(formatOf(1, { deploymentId: OTHER })),
       drive(formatOf(2)),
@@ -144,7 +144,7 @@ describe('format inspect of synthetic drives', () => {
     expect(report.isWhole).toBe(false);
   });
 
-  it('drives of 2017 are compared by their tables, and half-migrated ones named', async () => {
+  it('compares drives of 2017, which have no deployment ID, by their drive lists, and flags one among drives of a newer format', async () => {
     const old = (number: number): string =>
       JSON.stringify({ version: '1', format: 'xl', xl: { version: '1', disk: uuid(number), jbod: SET } });
     const all = await inspectFormats([1, 2, 3, 4].map((number) => drive(old(number))));
@@ -171,7 +171,7 @@ describe('format inspect of synthetic drives', () => {
     expect(report.missing).toHaveLength(4);
   });
 
-  it('a single FS drive is complete', async () => {
+  it('reports one FS drive as a complete deployment, but not two', async () => {
     const fs = JSON.stringify({ version: '1', format: 'fs', fs: { version: '2' } });
     expect(await inspectFormats([drive(fs)])).toMatchObject({
       isWhole: true,
@@ -192,7 +192,7 @@ describe('format inspect of synthetic drives', () => {
     expect(report.summary).toContain('1 cannot be read');
   });
 
-  it('a single directory gets its own summary', async () => {
+  it('summarizes why the given paths are not readable drives, in the singular if there is only one', async () => {
     const path = drive();
     expect((await inspectFormats([path])).summary).toBe(
       `${path} is not a readable drive: .minio.sys/format.json is missing.`,

@@ -67,7 +67,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     });
 
   it.each(['2017-xl4', '2025-xl4'])(
-    '%s: takes a full drive only if the peers have one of its versions',
+    'assigns a slot to a drive that holds objects only if a peer has one of its versions: %s',
     async (name) => {
       const { drives } = unpackFixture(name, join(root, 'full'));
       rmSync(formatFile(drives[3]!));
@@ -109,7 +109,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     ['that is gone', undefined],
     ['that hangs', (socket: Socket) => void socket.resume()],
     ['that hangs up', (socket: Socket) => void socket.destroy()],
-  ])('uses a good key beside an agent %s', async (_, talk) => {
+  ])('logs in with a key file despite an SSH agent %s', async (_, talk) => {
     const path = join(root, 'dead-agent');
     const agent = createServer(talk);
     if (talk !== undefined) await new Promise<void>((resolve) => agent.listen(path, resolve));

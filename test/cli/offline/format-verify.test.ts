@@ -68,7 +68,7 @@ describe('format verify', () => {
     });
   });
 
-  it('reports how the server would handle legacy drives', async () => {
+  it('reports that a server would start on drives of 2017, and that an FS drive would be read-only', async () => {
     expect(await verify(...unpackFixture('2017-fs', root).drives)).toMatchObject({
       wouldStart: true,
       pools: [{ drives: [{ remark: expect.stringContaining('read-only') as string }] }],

@@ -69,7 +69,7 @@ describe('inspect', () => {
     expect((await inspectObject(folderOf('one-byte'))).versions[0]!.object).not.toHaveProperty('kept');
   });
 
-  it('reports the uploaded values of each version', async () => {
+  it('reports the size and ETag that each version was uploaded with, and the delete markers, newest first', async () => {
     for (const { objects, versioning } of Object.values(fixture.manifest.buckets)) {
       for (const [key, wanted] of Object.entries(objects)) {
         const { versions } = await inspectObject(folderOf(key, 1));
@@ -142,7 +142,7 @@ describe('inspect', () => {
     });
   });
 
-  it('looks for the parts of a legacy version in both locations', async () => {
+  it('finds the part files of a legacy version both beside xl.meta and in the legacy/ directory', async () => {
     const folder = join(root, 'legacy-object');
     mkdirSync(join(folder, 'legacy'), { recursive: true });
     writeFileSync(

@@ -64,7 +64,7 @@ describe('encrypted and compressed objects', () => {
     },
   );
 
-  it('are saved from half of the drives, one of which has a bit flipped in every file of a copy beside it', async () => {
+  it('are saved from three of four drives, although one of the three has flipped bits', async () => {
     const fixture = unpackFixture('2025-sse', join(root, 'half'));
     flipBits(fixture.drives[0]!, 3);
     expectSaved(

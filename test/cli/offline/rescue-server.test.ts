@@ -66,7 +66,7 @@ async function copyTo(
 }
 
 it.each(['2018-xl4', '2025-content'])(
-  '%s, with half of its drives and no drive names, is copied with bytes, ETags, metadata and encryption',
+  'rescue cp copies objects to a server with their content, ETags, metadata and encryption from half of the drives, which are renamed: %s',
   async (name) => {
     const fixture = unpackFixture(name, root);
     const target = { s3: await encryptingServer(fixture, join(root, `to-${name}`)), bucket: '', key: '' };

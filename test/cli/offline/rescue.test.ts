@@ -118,7 +118,7 @@ describe('rescue from drives that have neither their original directory names no
     );
 });
 
-it('an object that was rewritten in another pool is intact there, although its earlier copy is lost', async () => {
+it('rescue reports the unreadable old copy of an object as a leftover, not as lost, if the object was rewritten in another pool', async () => {
   const into = join(root, 'again');
   const { drives } = unpackFixture('2025-pools', into);
   const problems: string[] = [];
@@ -257,7 +257,7 @@ describe('a drive of another deployment among the drives', () => {
   });
 });
 
-it('a small object whose metadata changed while a drive was offline is read from that drive too', async () => {
+it('rescue uses the shard of a drive that missed a metadata update of a small object, and saves the new metadata', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(5000);
   await testSet.put('small', bytes);

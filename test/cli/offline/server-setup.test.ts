@@ -10,7 +10,7 @@ import { findServiceFile } from '../../../src/shared/service/index.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-it('distinguishes every flag of the server, and its value, from a drive', () => {
+it('parsing a server command line mistakes neither a flag nor its value for a drive', () => {
   for (const [name, { type, char }] of Object.entries(Server.flags))
     for (const flag of [`--${name}`, ...(char ? [`-${char}`] : [])])
       for (const words of type === 'boolean' ? [[flag]] : [[flag, '/value'], [`${flag}=/value`]])

@@ -95,13 +95,16 @@ test.each([
   ],
   [{ lookup: 'path' }, { path: 'on' }],
   [{ sessionToken: 't' }, { sessionToken: 't', path: 'auto' }],
-])('%j is interpreted as by mc', (stored, expected) => {
-  writeFileSync(
-    join(dir, 'config.json'),
-    JSON.stringify({ version: '9', hosts: { a: { url: 'http://h', ...stored } } }),
-  );
-  expect(new AliasConfig(dir).find('a')).toMatchObject(expected);
-});
+])(
+  'the api, path, lookup and sessionToken fields of a stored alias are read as mc reads them: %j',
+  (stored, expected) => {
+    writeFileSync(
+      join(dir, 'config.json'),
+      JSON.stringify({ version: '9', hosts: { a: { url: 'http://h', ...stored } } }),
+    );
+    expect(new AliasConfig(dir).find('a')).toMatchObject(expected);
+  },
+);
 
 test.each([
   [null, /must be an object/],
@@ -184,7 +187,7 @@ test('MC_CONFIG_ENV_FILE may have comments, exports and CRLF, and variables over
   expect(() => aliases.find('a')).toThrow(/gone, which does not exist/);
 });
 
-test('a token service is not silently ignored', () => {
+test('an alias with an MC_STS_ENDPOINT_ variable is refused, because mts cannot fetch credentials from STS', () => {
   vi.stubEnv('MC_STS_ENDPOINT_mine', 'https://sts');
   expect(() => new AliasConfig(dir).find('mine')).toThrow(/does not support fetching credentials/);
 });

@@ -49,7 +49,7 @@ it('reading a document file refuses an empty, missing or huge file and a directo
   await expect(readPolicyFile(directory)).rejects.toThrow('is a directory');
 });
 
-it('validates lifecycle rules as a whole without mentioning XML', async () => {
+it('the error for a lifecycle file with duplicate rule IDs names the file and the rule, and does not mention XML', async () => {
   const rule = { ID: 'a', Status: 'Enabled', Expiration: { Days: 1 } };
   await expect(readLifecycleFile(saved(JSON.stringify({ Rules: [rule, rule] })))).rejects.toThrow(
     /^Invalid lifecycle configuration in \S+: Rule 2 \(ID "a"\): Rule ID must be unique/,

@@ -29,7 +29,7 @@ test.each([
   expect(readRules({ filter: [rule] })).rejects.toThrow(`Invalid --filter (\`${rule}\`)`),
 );
 
-test('a negated set matches no slash, and stars match line breaks', async () => {
+test('in a filter pattern, [!b] does not match a slash, and ** matches line breaks', async () => {
   const rules = await readRules({ filter: ['- a[!b]c', '- x**y'] });
   expect(['abc', 'a/c', 'axc', 'x\ny'].filter((name) => rules.selects(name))).toEqual(['abc', 'a/c']);
 });
@@ -56,8 +56,10 @@ test.each([
   [Buffer.from('é', 'latin1'), /not UTF-8/],
   ['a\r\n\n- b', /line 3 .*it is a rule/],
   ['a\n'.repeat(10_001), /more than 10,000/],
-])('invalid exclusions are refused (%#)', (content, reason) =>
-  expect(fromFile(content, (files) => readRules({ 'exclude-from': files }))).rejects.toThrow(reason),
+])(
+  'an --exclude-from file is refused if it has a NUL, invalid UTF-8, a filter rule or more than 10,000 lines (case %#)',
+  (content, reason) =>
+    expect(fromFile(content, (files) => readRules({ 'exclude-from': files }))).rejects.toThrow(reason),
 );
 
 test('--exclude-from precedes --filter, which precedes --filter-from', async () => {

@@ -69,9 +69,12 @@ test.each([
   ['', '', true],
   ['*', '', true],
   ['a*b', 'acd', false],
-])('decides whether the pattern %j matches the name %j: %s', (pattern, text, fits) => {
-  expect(matchesWildcard(pattern, text)).toBe(fits);
-});
+])(
+  'in a wildcard pattern, * matches any text, including slashes, and ? matches one character: %j against %j',
+  (pattern, text, fits) => {
+    expect(matchesWildcard(pattern, text)).toBe(fits);
+  },
+);
 
 test('patterns match the same names as their equivalent regular expressions', () => {
   fc.assert(
@@ -112,7 +115,7 @@ test('an output format of find leaves unknown placeholders unchanged', () => {
   expect(expandFormat('{} {"base"} {nope} {', { '': 'loc/b/k', base: 'k' })).toBe('loc/b/k "k" {nope} {');
 });
 
-test('the first lines end at a line break, however the input is chunked', () => {
+test('head returns exactly the first N lines, however the input is split into chunks', () => {
   fc.assert(
     fc.property(
       fc.array(fc.integer({ min: 0, max: 5 }), { minLength: 1, maxLength: 30 }),

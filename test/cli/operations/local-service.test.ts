@@ -38,7 +38,7 @@ it.each([
   });
 });
 
-it("prefers MinIO's file to that of mts until the service of mts is enabled", async () => {
+it('finding the local service prefers /etc/default/minio to /etc/default/mts unless mts.service is enabled', async () => {
   const files = { [MINIO]: PLAIN, '/etc/default/mts': PLAIN };
   expect((await serviceIn(files))?.alias.source).toBe(MINIO);
   const enabled = { ...files, '/etc/systemd/system/multi-user.target.wants/mts.service': '[Unit]' };

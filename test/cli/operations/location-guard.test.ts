@@ -93,17 +93,20 @@ describe('an alias with the name of a local directory', () => {
     writeFileSync(join(folder, 'config.json'), JSON.stringify({ version: '10', aliases }));
 
   // Resolving a path sends no request.
-  test.each(Object.entries(PRESETS))('is ambiguous only if it is the unchanged preset %s', (name, preset) => {
-    store({ [name]: preset });
-    expect(session.location(`${name}/x`, 'target').kind).toBe('remote');
-    mkdirSync(name);
-    for (const use of CHANGES)
-      for (const text of [name, `${name}/x`]) expect(() => session.location(text, use)).toThrow(/is ambiguous/);
-    expect(session.location(`./${name}/x`, 'target').kind).toBe('local');
-    expect(session.location(`${name}/x`, 'look').kind).toBe('remote');
-    store({ [name]: { ...preset, accessKey: 'own' } });
-    const later = new Session({ configDir: folder });
-    onTestFinished(() => later.close());
-    expect(later.location(`${name}/x`, 'target').kind).toBe('remote');
-  });
+  test.each(Object.entries(PRESETS))(
+    'is refused as ambiguous for a change only while it is an unmodified preset alias: %s',
+    (name, preset) => {
+      store({ [name]: preset });
+      expect(session.location(`${name}/x`, 'target').kind).toBe('remote');
+      mkdirSync(name);
+      for (const use of CHANGES)
+        for (const text of [name, `${name}/x`]) expect(() => session.location(text, use)).toThrow(/is ambiguous/);
+      expect(session.location(`./${name}/x`, 'target').kind).toBe('local');
+      expect(session.location(`${name}/x`, 'look').kind).toBe('remote');
+      store({ [name]: { ...preset, accessKey: 'own' } });
+      const later = new Session({ configDir: folder });
+      onTestFinished(() => later.close());
+      expect(later.location(`${name}/x`, 'target').kind).toBe('remote');
+    },
+  );
 });

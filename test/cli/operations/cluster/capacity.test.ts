@@ -19,7 +19,7 @@ function measure(
   return meter.add(clusterState({ ...responses, nowMs: 0 }), responses.info.servers, seconds * 1000);
 }
 
-it('keeps an hour of samples without parity, and takes neither a rebuild nor an outage for a change', () => {
+it('the capacity history covers one hour of used bytes excluding parity, and shows neither a drive rebuild nor an outage as a change', () => {
   const meter = new CapacityMeter();
   const used = (...args: [number, number[], number[]?]): number[] | undefined =>
     measure(meter, ...args)?.history.map(({ usedBytes }) => usedBytes);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { TraceLine } from '../../../../src/shared/client/index.js';
 import { sampleClients } from '../../../../src/cli/operations/cluster/client-load.js';
 
-it('estimates the rates of an endless trace from a sample, for each kind of signature', async () => {
+it('the request and byte rates of each access key are estimated from a sample of the trace, for V4, V2, presigned and anonymous requests', async () => {
   const requests = [
     { headers: { Authorization: ['AWS4-HMAC-SHA256 Credential=four/20260101/us-east-1/s3/aws4_request'] } },
     { headers: { Authorization: ['AWS two:c2ln'] } },

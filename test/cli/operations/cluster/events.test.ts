@@ -10,24 +10,27 @@ it.each([
   ['a change to the bucket', adminEvent({ bucket: 'invoices' }), true],
   ['deletions below another prefix', deletionEvent({ prefix: '2023/' }), false],
   ['the deletion of the single key 20', deletionEvent({ prefix: '20', count: 1 }), false],
-])('decides whether the prefix 2024 is concerned by %s', (_, event, expected) => {
-  expect(mayConcern(event, '2024')).toBe(expected);
-});
+])(
+  'filtering events by the prefix 2024 keeps exactly those that may affect keys below it: %s',
+  (_, event, expected) => {
+    expect(mayConcern(event, '2024')).toBe(expected);
+  },
+);
 
-it("a watch shows a problem's beginning and its end once each, also if a response lacks the end again", () => {
+it('watching events prints the beginning and the end of a problem once each, even if a later poll shows it as open again', () => {
   const shown = new ShownEvents();
   const [open, ended] = [problemEvent(), problemEvent({ endMs: NOW_MS + 1 })];
   const news = [[open], [open], [], [ended], [open], [ended]].flatMap((events) => shown.takeNews(events));
   expect(news).toEqual([open, ended]);
 });
 
-it('a watch counts each deletion once while the sum grows, also if a response lacks a node', () => {
+it('watching events prints only the increase of a growing count of deletions, even if the count drops because a node is missing', () => {
   const shown = new ShownEvents();
   const news = [10, 10, 25, 15, 25, 26].flatMap((count) => shown.takeNews([deletionEvent({ count, markers: count })]));
   expect(news).toMatchObject([10, 15, 1].map((count) => ({ count, markers: count })));
 });
 
-it('a watch forgets old events, but not a problem that lasts', () => {
+it('watching events drops old events from its record of what it has printed, but keeps a problem that is still open', () => {
   const shown = new ShownEvents();
   const events = [problemEvent({ id: 'lasting' }), adminEvent({ id: 'old' })];
   shown.takeNews(events);

@@ -21,7 +21,7 @@ it.each([
   ['ENOSPC', true],
   ['EACCES', false],
 ])(
-  'a watched source decides whether to warn once and poll a directory whose watch fails with %s: %s',
+  'a watched directory falls back to polling, with one warning, if the system is out of watches, but not on other errors: %s',
   async (code, isPolled) => {
     const { changes, warn, source, watch } = watched('s/');
     watch.mockImplementation(() => {
@@ -49,7 +49,7 @@ it('a watched source closes the watches that it replaces', async () => {
   expect(counts()).toEqual([1, 1, 1, 1]);
 });
 
-it('a watched source closes a watch that fails, and reports a shortage once', async () => {
+it('a directory watch that fails with ENOSPC is closed, and the lack of watches is reported once', async () => {
   const { scene, watch } = watched('s/d/');
   const listener = { onChange: () => {}, onShortage: vi.fn() };
   const watching = await FolderWatch.open(scene.path('s'), { skipsDirectory: () => false }, listener);
@@ -67,7 +67,7 @@ it.each([
   [new ConnectionError('reset', 'ECONNRESET', undefined), true],
   [new Error('bug'), false],
 ])(
-  'a watched source decides whether to poll a server whose event subscription has failed with %s: %s',
+  'a watched server is polled if the event subscription fails with an S3 or connection error, and any other error is thrown: %s',
   async (error, isPolled) => {
     const open = vi.spyOn(EventStream, 'open').mockRejectedValue(error);
     onTestFinished(() => open.mockRestore());

@@ -56,7 +56,7 @@ describe('--tags', () => {
   });
 });
 
-it('skips empty attributes, and accepts tags up to each limit', () => {
+it('--attr ignores empty entries, and --tags accepts the longest key, the longest value and ten tags', () => {
   expect(parseAttributes([';a=1;;b=2'])).toEqual(parseAttributes(['a=1;b=2']));
   expect(() => parseAttributes(['=1'])).toThrow('has no value');
   const tags = [`${'k'.repeat(128)}=${'v'.repeat(256)}`, ...Array.from({ length: 9 }, (_, index) => `${index}=1`)];

@@ -24,7 +24,7 @@ it.each<[Partial<LifecycleRule>, { count?: number; hasOlder?: boolean; updatedAt
   [{ deleteMarkerDays: 2 }, {}, true],
   [{ deleteMarkerDays: 3 }, {}, false],
 ])(
-  'decides whether the lifecycle rule %j, with %j, may have removed a version that was current two days ago: %s',
+  'a version that was current two days ago counts as possibly expired only if a lifecycle rule can have removed it by now: rule %j, history %j',
   (own, { updatedAt, ...history }, expected) => {
     const rules = [{ isEnabled: true, filter: { tags: [] }, ...own } as LifecycleRule];
     const found = expiringRule(

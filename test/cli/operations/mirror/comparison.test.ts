@@ -90,7 +90,7 @@ describe('a comparison', () => {
     [131_073, '', 0],
     [131_073, '-2', 1],
   ])(
-    'of two objects of %i bytes with different MD5 ETags (ETag suffix "%s") needs %i downloads',
+    'trusts different MD5 ETags without a download only for single-part objects above 128 KiB: %i bytes, ETag suffix "%s"',
     async (size, suffix, count) => {
       const scene = new Scene();
       scene.x.set('b/k', Buffer.alloc(size), { etag: '0'.repeat(32) });
@@ -164,11 +164,14 @@ describe('a comparison', () => {
     [s3Error(403, 'Denied'), true, /reported `a` cannot be read/],
     [s3Error(503, 'SlowDown'), false, /^!SlowDown/],
     [REFUSED, true, /^!refused/],
-  ])('whose download fails with %s (strict: %s) has the result %s', async (error, isStrict, expected) => {
-    const scene = new Scene('s/a x/b/a=2');
-    vi.spyOn(scene.x, 'get').mockRejectedValue(error);
-    expect(await compare(scene, 's x/b', isStrict ? { isStrict } : {})).toMatch(matching(expected));
-  });
+  ])(
+    'counts an object that it may not read as different, unless it is strict, and fails on other download errors: %s, strict: %s',
+    async (error, isStrict, expected) => {
+      const scene = new Scene('s/a x/b/a=2');
+      vi.spyOn(scene.x, 'get').mockRejectedValue(error);
+      expect(await compare(scene, 's x/b', isStrict ? { isStrict } : {})).toMatch(matching(expected));
+    },
+  );
 
   it('keeps a pair of equal entries in its cache until a complete run no longer sees them', async () => {
     const scene = new Scene();
@@ -224,7 +227,7 @@ it.each([
   ['13', false],
   ['123', false],
 ])(
-  'a comparison decides whether an object with the content %s is a truncated copy of a file with the content 123: %s',
+  'a comparison treats an object as a truncated copy of the file "123" only if it is a shorter prefix of it: "%s"',
   async (content, isPrefix) => {
     const scene = new Scene(`s/k=123 x/b/k=${content}`);
     const [source, target] = [scene.at('s'), scene.at('x/b')];
@@ -247,7 +250,7 @@ it.each([
   ['ab', ''],
   ['cd', '+y/b/a'],
 ])(
-  'a comparison compares the content %s with the ETag of an archived copy, which cannot be read',
+  'mirror compares with the ETag of an archived target object, which cannot be read, and copies only if the source differs: "%s"',
   async (content, expected) => {
     const scene = new Scene('y/b/a=ab');
     scene.x.set('b/a', content, { etag: 'opaque' });

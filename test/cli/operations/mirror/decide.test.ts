@@ -77,9 +77,12 @@ it.each<[Partial<Facts>, Decision]>([
   [{ origin: 'initial', watchesFiles: true, overwrite: 'never', isFragment: true }, 'replace'],
   [{ watchesFiles: true, isFragment: true }, 'replace'],
   [{ isFragment: true }, 'conflict'],
-])('for a pair of entries with the facts %j, mirror decides: %s', (facts, decision) => {
-  expect(decide({ ...LISTED, ...COSTLY, ...facts })).toBe(decision);
-});
+])(
+  'mirror copies, replaces, keeps, removes or ignores an entry as its decision table specifies: %j gives %s',
+  (facts, decision) => {
+    expect(decide({ ...LISTED, ...COSTLY, ...facts })).toBe(decision);
+  },
+);
 
 it.each<[Partial<Facts>, string]>([
   [{ excludedBy: 'filter' }, ''],
@@ -91,7 +94,7 @@ it.each<[Partial<Facts>, string]>([
   [{ ...ALL, origin: 'growing' }, 'isWritable hasSameContent'],
   [{ watchesFiles: true }, 'isWritable hasSameContent isFragment'],
 ])(
-  'for a pair of entries with the facts %j, mirror looks up only these expensive facts: "%s"',
+  'mirror makes an expensive check, such as comparing contents, only if its decision depends on the result: %j',
   async (facts, expected) => {
     const asked: string[] = [];
     await decideWith({ ...LISTED, ...facts }, (fact) => (asked.push(fact), COSTLY[fact]));

@@ -141,12 +141,15 @@ it.each([
   [s3Error(404, 'NoSuchBucket'), false],
   [REFUSED, false],
   [REFUSED, true],
-])('mirror removes nothing after %s (skipping errors: %s)', async (error, isSkippingErrors) => {
-  const scene = new Scene('s/a s/b s/c x/b/z');
-  vi.spyOn(scene.x, 'put').mockRejectedValue(error);
-  const events = await mirror(scene, 's x/b', { ...REMOVE, isSkippingErrors });
-  expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([false, error === REFUSED && !isSkippingErrors]);
-});
+])(
+  'mirror --remove removes nothing after an upload has failed with %s (--skip-errors: %s)',
+  async (error, isSkippingErrors) => {
+    const scene = new Scene('s/a s/b s/c x/b/z');
+    vi.spyOn(scene.x, 'put').mockRejectedValue(error);
+    const events = await mirror(scene, 's x/b', { ...REMOVE, isSkippingErrors });
+    expect([events.includes('-x/b/z'), events.includes('?s')]).toEqual([false, error === REFUSED && !isSkippingErrors]);
+  },
+);
 
 it('mirror keeps a target entry that the source lacks if its backup fails', async () => {
   const scene = new Scene('s/a t/a t/e k');
@@ -180,11 +183,14 @@ it.each([
 it.each([
   ['EACCES', '!t/z(EACCES)'],
   ['ENOENT', ''],
-])('after the removal of a file has failed with %s, reports "%s"', async (code, expected) => {
-  const scene = new Scene('s/a t/a t/z');
-  onBuiltin(vi.spyOn(fs.promises, 'unlink')).mockRejectedValue(Object.assign(new Error(code), { code }));
-  expect(await mirror(scene, 's t', REMOVE)).toBe(expected);
-});
+])(
+  'mirror reports a file that it cannot remove as a failure, unless the file is already gone: %s',
+  async (code, expected) => {
+    const scene = new Scene('s/a t/a t/z');
+    onBuiltin(vi.spyOn(fs.promises, 'unlink')).mockRejectedValue(Object.assign(new Error(code), { code }));
+    expect(await mirror(scene, 's t', REMOVE)).toBe(expected);
+  },
+);
 
 it('mirror removes nothing if a directory of the source cannot be read, and ends its backups if the server is gone', async () => {
   const scene = new Scene('s/a s/d/ x/b/a x/b/y x/b/z x/k/z');
@@ -221,7 +227,7 @@ it.each([
   ['darwin', 'x/b', '+x/b/a +x/b/b'],
   ['linux', 't', '+t/a +t/b'],
 ])(
-  'on %s, mirroring to %s refuses a name that exists there in another letter case only if they would collide: %s',
+  'mirror refuses a name that the target has in another letter case only for a local directory on macOS: %s, target %s',
   async (platform, target, expected) => {
     const scene = new Scene('s/a s/b t/');
     const system = vi.spyOn(process, 'platform', 'get').mockReturnValue(platform as NodeJS.Platform);
@@ -266,7 +272,7 @@ it.each<[string, string, Options, RegExp?]>([
   ['s x/b/t', 'x', {}, /in a bucket/],
   ['s x/b/t', 'x/none', {}, /NoSuchBucket/],
 ])(
-  'a mirror of %s accepts or refuses the backup directory "%s" with the options %j',
+  'mirror accepts a backup directory only if it is on the target\'s storage and overlaps neither the source nor the mirrored names: %s, backup "%s", %j',
   async (route, backup, options, failure) => {
     const scene = new Scene('s/ t/');
     const [source, target] = route.split(' ').map((name) => scene.at(name));
@@ -359,7 +365,7 @@ it('mirror looks up a changed object with HEAD, and skips excluded buckets and t
   expect(await scene.list(listNames(scene.at('x/b'), ['a'], signal, filter), describeEntry)).toMatch(/^!refused/);
 });
 
-it('estimates the copies that remain after a given name by comparing only sizes', async () => {
+it("the estimate of a mirror's remaining copies includes the later names that are missing or differ in size, and compares no contents", async () => {
   const scene = new Scene('s/a s/b s/c=2 s/d=22 t/c t/d t/e');
   const items = estimateCopies({ source: scene.at('s'), target: scene.at('t'), options: optionsOf(scene, BOTH) }, 'a');
   expect(await scene.list(items, ({ name }) => name)).toBe('b d');
@@ -372,16 +378,19 @@ it.each<[string, Error | object | undefined, string]>([
   ['x/b', s3Error(403, 'Denied'), 'a d/e'],
   ['x/b', s3Error(405, ''), 'd/e'],
   ['x/b', s3Error(500, 'Failed'), '!Failed'],
-])('mirror lists each changed name in %s once if HEAD responds with %j', async (side, head, expected) => {
-  const scene = new Scene('s/a s/d/e s/skip/f s/to>d x/b/a x/b/d/e x/b/skip/f');
-  if (head)
-    vi.spyOn(scene.x, 'head').mockImplementation(() =>
-      head instanceof Error ? Promise.reject(head) : Promise.resolve(head as never),
-    );
-  const names = ['d/e', 'd', 'a', 'skip', 'to/1', 'to/2', '../s/a'];
-  const entries = listNames(scene.at(side), names, signal, { skipsDirectory: (name) => name === 'skip/' });
-  expect(await scene.list(entries, ({ name }) => name)).toBe(expected);
-});
+])(
+  'looking up the changed names of a watch yields each existing entry once, and uses a listing if HEAD is denied or incomplete: %s, HEAD %j',
+  async (side, head, expected) => {
+    const scene = new Scene('s/a s/d/e s/skip/f s/to>d x/b/a x/b/d/e x/b/skip/f');
+    if (head)
+      vi.spyOn(scene.x, 'head').mockImplementation(() =>
+        head instanceof Error ? Promise.reject(head) : Promise.resolve(head as never),
+      );
+    const names = ['d/e', 'd', 'a', 'skip', 'to/1', 'to/2', '../s/a'];
+    const entries = listNames(scene.at(side), names, signal, { skipsDirectory: (name) => name === 'skip/' });
+    expect(await scene.list(entries, ({ name }) => name)).toBe(expected);
+  },
+);
 
 it('mirror removes abandoned temporary files of the target, except in a dry run and after a failure', async () => {
   const scene = new Scene('x/b/a');

@@ -421,7 +421,7 @@ describe('watching', () => {
     await watching.catch(() => undefined);
   });
 
-  it('does not follow a new link to a directory, and with --dangerous follows an emptied source', async () => {
+  it('does not follow a new link to a directory, and with --dangerous empties the target once the source is empty', async () => {
     file('src/first', '1');
     file('private/key', '1');
     const [stop, report] = [new AbortController(), emptyReport()];

@@ -91,7 +91,7 @@ describe('filters and removals', () => {
     ['s/d t/d/a t/e/f/g', 's t', SMALL, '+t/d -t/d/ -t/d/a -t/e/ -t/e/f/ -t/e/f/g'],
     ['s/a x/b/a x/b/d/ x/b/d/e/ x/b/d/large=22 x/b/d/small', 's x/b', SMALL, '-x/b/d/e/ -x/b/d/small'],
   ])(
-    'with %s, a size limit keeps only the directories of the files that it excludes',
+    '--remove with a size limit keeps a target directory only if it holds a file that the limit excludes: %s',
     async (entries, route, own, events) => {
       expect(await mirror(new Scene(entries), route, own)).toBe(events);
     },
@@ -119,7 +119,7 @@ describe('filters and removals', () => {
     ['var/ empty/', ['var/'], true],
     ['etc/ etc/a var/ var/log/ var/log/b', [], true],
   ])(
-    'the file list "%s" reports the directories %j as having no listed contents',
+    '--files-from reports a listed, non-empty directory if none of its contents are listed: "%s"',
     async (names, unmatched, hasMatch) => {
       const rules = new NameList();
       for (const name of names.split(' ')) rules.add(name);
@@ -129,7 +129,7 @@ describe('filters and removals', () => {
   );
 });
 
-describe('a target that appears after the listing', () => {
+describe('a target entry that another client creates after the listing', () => {
   it.each<[string, string, Options, RegExp, string]>([
     ['s x/b', 'x/b/b=late', {}, /^[^~!]*$/, 'x/b/b=late'],
     ['s x/b', 'x/b/b=late', { isKeepingExisting: true }, /^[^~!]*$/, 'x/b/b=late'],
@@ -138,7 +138,7 @@ describe('a target that appears after the listing', () => {
     ['s x/b', 'x/b/b=late', OVERWRITE, /^[^~!]*$/, 'x/b/a x/b/b x/c'],
     ['x/c t', 't/b=late', {}, /^[^~!]*$/, 't/b=late'],
   ])(
-    'of the mirror %s, such as %s, is replaced only with --overwrite (options: %j)',
+    'is replaced only with --overwrite: mirror %s, new entry %s, options %j',
     async (route, late, options, events, state) => {
       const scene = new Scene('s/a s/b x/c/a x/c/b');
       beforeCopies(scene, () => scene.add(late));
@@ -177,7 +177,7 @@ describe('--update', () => {
   };
 
   it.each(['t', 'x/b'])(
-    'compares with the time of the file that was copied to %s, not that of the copy',
+    'skips a file only if it is older than the file that was last copied, regardless of when that copy was made: target %s',
     async (target) => {
       const scene = new Scene();
       const events: string[] = [];
@@ -204,7 +204,7 @@ describe('--update', () => {
     [10_200, 10_700, ''],
     [10_700, 10_200, '+y/b/f'],
   ])(
-    'distinguishes objects uploaded at %i ms and %i ms, although HEAD reports only whole seconds',
+    'skips a source object that is older than the target by less than a second, although HEAD reports whole seconds: %i ms and %i ms',
     async (fromMs, toMs, expected) => {
       const scene = new Scene();
       for (const [s3, timeMs] of [
@@ -225,11 +225,14 @@ describe('--update', () => {
   it.each([
     [1, ''],
     [20, '+x/b/f'],
-  ])('compares a file of the time %i s with the upload time of an object that stores none', async (timeS, expected) => {
-    const scene = new Scene('x/b/f=cd');
-    write(scene, 's/f', 'ab', timeS);
-    expect(await mirror(scene, 's x/b', UPDATE)).toBe(expected);
-  });
+  ])(
+    'replaces an object that has no stored file time only if the file is newer than its upload: file time %i s',
+    async (timeS, expected) => {
+      const scene = new Scene('x/b/f=cd');
+      write(scene, 's/f', 'ab', timeS);
+      expect(await mirror(scene, 's x/b', UPDATE)).toBe(expected);
+    },
+  );
 
   it('stores a new mode with --preserve, although the time is unchanged', async () => {
     const [scene, options] = [new Scene('s/f'), { ...UPDATE, transfer: { ...UPDATE.transfer, isPreserving: true } }];
@@ -335,9 +338,12 @@ describe('--rewind', () => {
   it.each<[string | Error, string | RegExp]>([
     [rule(ONE_DAY), /^!t\(The entries.* \+t\/a \?x\/b\/new$/],
     [s3Error(403, 'AccessDenied'), /^!t\(The entries.* \+t\/a \?x\/b\/gone$/],
-  ])('keeps a file whose whole history may have expired (%#)', async (lifecycle, expected) => {
-    expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
-  });
+  ])(
+    'keeps a target file that the source lacks if a lifecycle rule may have expired all its versions, or the rules cannot be read (case %#)',
+    async (lifecycle, expected) => {
+      expect(await mirror(versioned('x/b/a x/b/new t/gone', lifecycle), 'x/b t', AT)).toMatch(expected);
+    },
+  );
 
   it("removes a newer key although the bucket's lifecycle rules were deleted after the rewind time", async () => {
     const headers = { 'x-minio-lifecycleconfig-updatedat': '19700101T000016Z' };
@@ -380,7 +386,7 @@ describe('--rewind', () => {
     expect(await mirror(scene, 'x/b t', AT)).toMatch(/^!t\(.*`d\/hidden` could not be listed.* \?x\/b\/d\/hidden$/);
   });
 
-  it('selects the changes that a rollback undoes by their own age', async () => {
+  it('with an age filter undoes only the writes and deletions whose own time passes the filter', async () => {
     const scene = versioned('x/b/early x/b/late x/b/deleted x/b/early=2 x/b/created x/b/late=2 x/b/new');
     await scene.x.delete('b', 'deleted');
     const options = { ...ROLLBACK, rewindMs: 35_000, afterMs: 55_000 };
@@ -475,7 +481,7 @@ it('mirror keeps each backup of names that have the greatest length and differ o
   expect(readdirSync(scene.path('k')).filter((name) => name.startsWith('ä'))).toHaveLength(4);
 });
 
-it('mirror leaves a file that is moved into a directory which the walk has left to the next run', async () => {
+it('if a file moves into a directory that mirror has already walked, its old copy is removed and the next run copies it', async () => {
   const scene = new Scene('s/a/k s/z/k s/z/f=moved t/a/k t/z/k t/z/f=moved t/z/gone=other');
   beforeEntering('z/', () => renameSync(scene.path('s/z/f'), scene.path('s/a/f')));
   expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/f -t/z/gone');

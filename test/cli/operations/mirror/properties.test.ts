@@ -117,7 +117,7 @@ it.each<[Options, string]>([
   [{ ...BOTH, transfer: COPY }, '700 700'],
   [{ ...BOTH, exclude: ['d/*'] }, '750 700'],
 ])(
-  "--preserve with the options %j leaves the target's root and subdirectory with the modes %s",
+  '--preserve changes the mode of an existing target directory only with --overwrite, and that of the root only with --remove too: %j',
   async (options, expected) => {
     const scene = new Scene('s/a s/d/a t/a t/d/a');
     for (const name of ['s', 's/d']) chmodSync(scene.path(name), 0o750);
@@ -140,7 +140,7 @@ it.each([
   [{}, undefined, '755'],
   [{ rewindMs: 15_000 }, 'deleted', '700'],
 ])(
-  'with the options %j, restores a directory without stored attributes (state: %s) with the mode %s',
+  '--preserve gives a directory without stored attributes the default mode, or mode 700 if it is restored with --rewind: %j',
   async (options, state, mode) => {
     const scene = untagged();
     Object.assign(scene.x, { isVersioned: true, versioningState: () => Promise.resolve({ status: 'Enabled' }) });

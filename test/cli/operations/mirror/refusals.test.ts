@@ -38,14 +38,17 @@ describe('a backup', () => {
   it.each([
     ['EXDEV', '-t/old', 'k/old s/a t/a'],
     ['EIO', /^!t\/old\(.*is unchanged.*EIO/, 's/a t/a t/old'],
-  ])('whose rename fails with %s is copied only to another file system', async (code, events, state) => {
-    const scene = new Scene('s/a t/a t/old');
-    onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(errno(code));
-    expect([await mirror(scene, 's t', { ...BOTH, backup: 'k' }), scene.state]).toEqual([
-      expect.stringMatching(matching(events)),
-      state,
-    ]);
-  });
+  ])(
+    'falls back from a rename to a copy only if the backup directory is on another file system: %s',
+    async (code, events, state) => {
+      const scene = new Scene('s/a t/a t/old');
+      onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(errno(code));
+      expect([await mirror(scene, 's t', { ...BOTH, backup: 'k' }), scene.state]).toEqual([
+        expect.stringMatching(matching(events)),
+        state,
+      ]);
+    },
+  );
 
   it('takes the metadata file along', async () => {
     const scene = new Scene('s/a t/a t/old t/.mts-metadata/old={"version":1,"headers":{},"tags":{"a":"b"}}');
@@ -75,7 +78,7 @@ describe('nothing is removed', () => {
 });
 
 describe('a symbolic link', () => {
-  it('that a run skips keeps its backup', async () => {
+  it('that the run skips does not cause the removal of its earlier copy from the target', async () => {
     expect(await mirror(new Scene('s/a s/l>none x/b/a x/b/l.rclonelink=none'), 's x/b', BOTH)).toBe('?s/l');
   });
 
@@ -123,7 +126,7 @@ it('mirror creates no bucket if those of the target cannot be listed', async () 
   expect([...scene.y.buckets]).toEqual(['b']);
 });
 
-it('excludes a mount point, and in a rollback a folder object', () => {
+it('mirror excludes a mount point in the target, and excludes a folder object only when it rolls back a bucket', () => {
   const scene = new Scene();
   const excludedBy = (isRollback: boolean, obstacle?: Error): string =>
     new MirrorFilter({
@@ -164,7 +167,7 @@ it('mirror does not overwrite a file that it cannot examine', async () => {
   expect([await mirror(scene, 's t', OVERWRITE), scene.state]).toEqual(['!t/a(EIO)', 's/a=22 t/a']);
 });
 
-it('mirror ends at an abort reason that is not an Error, as after an interruption', async () => {
+it('mirror stops as if interrupted if a request rejects with a value that is not an Error', async () => {
   const scene = new Scene('x/b/a y/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue({ message: 'stopped' });
   expect(await mirror(scene, 'x/b y/b', { ...OVERWRITE, transfer: { ...COPY, isPreserving: true } })).toBe('(stopped)');

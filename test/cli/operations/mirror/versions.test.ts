@@ -95,7 +95,7 @@ describe('mirror --versions', () => {
     ]);
   });
 
-  it('reports a later version of the target, and adds the current one again with --overwrite', async () => {
+  it("reports a conflict if the target has a later version, and with --overwrite copies the source's current version on top of it", async () => {
     await buckets('a=1 same=1', 'a=2 own=1 same=1');
     expect(await run()).toBe('+a +same ~a:content 2/0/1');
     expect([await run(OVERWRITE), await run(OVERWRITE), await diff()]).toEqual([
@@ -141,7 +141,7 @@ describe('mirror --versions', () => {
     expect([await run(), await diff()]).toEqual(['?a 0/0/1', 'a:2']);
   });
 
-  it('refuses the keys that the target excludes from versioning, by their whole name there', async () => {
+  it('refuses a key whose full name in the target falls under a prefix that is excluded from versioning', async () => {
     await buckets('', '', false);
     for (const side of ['from', 'into'])
       await s3.setVersioning(bucketOf(side), 'Enabled', { excludedPrefixes: ['p/x'] });
@@ -204,7 +204,7 @@ describe('mirror --versions', () => {
   it.each([
     ['HEAD', false],
     ['the listing', true],
-  ])('repeats a delete marker until %s of the target shows it', async (_, isDenied) => {
+  ])('sends a delete marker again until the target is seen to have it, checked by %s', async (_, isDenied) => {
     await buckets('a=1 a-');
     const [request, head] = [s3.request.bind(s3), s3.head.bind(s3)];
     let sentCount = 0;

@@ -53,7 +53,7 @@ describe('a watch of a server', () => {
     return { first: await after(0), after, change, stream };
   }
 
-  it('compares changed names soon, and everything periodically and after a gap', async () => {
+  it('copies a changed object soon after its event, and compares everything every 30 seconds and after the event stream breaks', async () => {
     const scene = new Scene('x/b/p/a x/b/p/c y/b/c=2');
     const { first, after, change, stream } = await watch(scene, 'x/b/p y/b');
     scene.add('x/b/p/silent');
@@ -73,7 +73,7 @@ describe('a watch of a server', () => {
     expect([await after(4999), await after(1)]).toEqual(['', '*']);
   });
 
-  it('compares everything for the first change in a bucket', async () => {
+  it('of all buckets runs a complete comparison for the first event in a bucket, and then copies single changes', async () => {
     const { change, after } = await watch(new Scene('x/b/a'), 'x y');
     expect([await change('b/c', '1'), await after(700), await change('b/d', '1')]).toEqual(['', '*+y/b/c', '+y/b/d']);
   });
@@ -87,7 +87,7 @@ describe('a watch of a server', () => {
     expect(await change('b/c')).toBe('-y/b/c');
   });
 
-  it('reports a dry run and a refused name once', async () => {
+  it('does not repeat the predictions of a dry run in later comparisons', async () => {
     const { first, after } = await watch(new Scene('x/b/a y/b/z'), 'x/b y/b', {
       ...REMOVE,
       isDryRun: true,
@@ -107,10 +107,13 @@ describe('a watch of a server', () => {
   it.each([
     [false, /is empty/],
     [true, /^-y\/b\/a$/],
-  ])('follows a source that is emptied only with --dangerous (%s)', async (allowsEmptySource, expected) => {
-    const { change } = await watch(new Scene('x/b/a'), 'x/b y/b', { ...REMOVE, allowsEmptySource });
-    expect(await change('b/a')).toMatch(expected);
-  });
+  ])(
+    'removes the last target object after the source becomes empty only with --dangerous (given: %s)',
+    async (allowsEmptySource, expected) => {
+      const { change } = await watch(new Scene('x/b/a'), 'x/b y/b', { ...REMOVE, allowsEmptySource });
+      expect(await change('b/a')).toMatch(expected);
+    },
+  );
 
   it.each([
     ['copy', (scene: Scene) => vi.spyOn(scene.y, 'put').mockRejectedValueOnce(s3Error(403, 'Denied')), '1', '*+y/b/c'],
@@ -235,7 +238,7 @@ describe('a watch of a directory', () => {
     ]);
   });
 
-  it('keeps each saved state of a file in the backup directory, but no fragment', async () => {
+  it('backs up each replaced content of a file, except content that is only the beginning of the new content', async () => {
     const scene = new Scene('s/f=original x/k/z');
     const { change } = await watch(scene, { isOverwriting: true, backup: 'x/k' });
     for (const content of ['half', 'half-done', 'again']) await change('f', content);
@@ -247,7 +250,7 @@ describe('a watch of a directory', () => {
     ]);
   });
 
-  it('completes a file that outgrows the size limit', async () => {
+  it('keeps copying a file that grows beyond the size limit after its first copy, but skips a new file of that size', async () => {
     const scene = new Scene('s/');
     const { change } = await watch(scene, { sizes: { min: 0, max: 1 } });
     expect([await change('f', '1'), await change('f', '12'), await change('g', '12')]).toEqual([
@@ -294,7 +297,7 @@ describe('a watch of a directory', () => {
     [true, '+x/b/silent'],
     [false, ''],
   ])(
-    'polls only if it follows symbolic links (%s), and reports and counts a skipped entry once',
+    'also polls the directory only if it follows symbolic links, and reports a broken link once (follows links: %s)',
     async (followsLinks, expected) => {
       const scene = new Scene('s/broken>none');
       const { first, after, totals } = await watch(scene, { followsLinks });

@@ -75,7 +75,7 @@ it('the count of folder sizes marks a folder size as exact only if it is correct
   }
 });
 
-it('the count of folder sizes counts 60,000 folders with one listing, and shows the first', async () => {
+it('the count of folder sizes needs one listing for 60,000 folders, and returns the first 50,000 with the complete total', async () => {
   const keys = Array.from({ length: 60_000 }, (_, index) => `${100_000 + index}/a/b`);
   const prefixes = new Set<string>();
   const { entries, total, isTruncated } = await counted(

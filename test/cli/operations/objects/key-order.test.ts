@@ -40,13 +40,13 @@ it.each<[string, string[], number?]>([
     [...numbered('a', 1500), ...numbered('d/site/', 2500), 'd/site-2/a', 'z'],
   ],
   ['keys in descending order, in short pages', ['c', 'b', 'a'], 1],
-])('sorts a listing with %s', async (_, keys, pageSize) => {
+])("a listing from a server that uses another key order is sorted into S3's order: %s", async (_, keys, pageSize) => {
   const { listing } = serverOf(keys, pageSize);
   expect(await keysOf(objectsInOrder(listing))).toEqual(keys.toSorted());
   expect(await keysOf(historiesInOrder(listing))).toEqual(keys.toSorted());
 });
 
-it('sorting a listing passes on a sorted listing as it arrives, and looks at the siblings of a directory once', async () => {
+it("a listing that is already sorted is streamed without being buffered, at the cost of one extra request for a directory's siblings", async () => {
   const keys = ['site.tar', ...numbered('site/', 5500)];
   const { listing, list } = serverOf(keys);
   const entries = objectsInOrder(listing);

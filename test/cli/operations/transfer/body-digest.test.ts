@@ -28,7 +28,7 @@ it.each([
   },
 );
 
-it('the digest of a body ends a range of unknown length with its last byte', async () => {
+it('the digest of an empty body of unknown length is that of an empty range', async () => {
   const md5 = new BodyDigest('md5', [{ first: 0, last: Infinity }]);
   expect(await md5.finish()).toEqual([{ first: 0, last: -1, name: 'md5', hex: hash('md5', '') }]);
 });

@@ -27,7 +27,7 @@ it('an upload of a stream accepts 10,000 parts and refuses more', async () => {
   await expect(cut(['x'.repeat(10_001)], 1)).rejects.toThrow('limit of 10,000 parts');
 });
 
-it('an upload of a stream keeps parts equal for 78 GiB, and still reaches the largest object', () => {
+it('an upload of a stream uses the default part size for 78 GiB, and then larger parts so that the maximum object size fits', () => {
   const sizes = Array.from({ length: 10_000 }, (_, index) => bufferedPartSize(index + 1, PART_SIZE_DEFAULT, true));
   expect(new Set(sizes.slice(0, 5_000))).toEqual(new Set([PART_SIZE_DEFAULT]));
   expect(Math.max(...sizes)).toBe(5 * 1024 ** 3);

@@ -85,13 +85,16 @@ describe('the snapshot of a file', () => {
     ['grows', (path) => appendFileSync(path, 'd'), true, 'ok'],
     ['grows with another end', (path) => writeFileSync(path, 'abxd'), true, 'SourceChanged'],
     ['shrinks', (path) => truncateSync(path, 2), false, 'SourceChanged'],
-  ])('that %s is checked for changes before the copy is committed (case %#)', async (_, change, mayGrow, expected) => {
-    const { path, source } = await opened('abc', mayGrow);
-    change(path);
-    expect(await outcomeOf(source.confirm([{ first: 0, last: 1, name: 'md5', hex: hash('md5', 'ab') }]))).toBe(
-      expected,
-    );
-  });
+  ])(
+    'passes the check before the commit only if the content is unchanged, or was only appended to where that is allowed: the file %s (case %#)',
+    async (_, change, mayGrow, expected) => {
+      const { path, source } = await opened('abc', mayGrow);
+      change(path);
+      expect(await outcomeOf(source.confirm([{ first: 0, last: 1, name: 'md5', hex: hash('md5', 'ab') }]))).toBe(
+        expected,
+      );
+    },
+  );
 
   it('fails to be read if the file was truncated, if the snapshot was closed, or if a long file has grown', async () => {
     const [short, closed, long] = [await opened('abc'), await opened('abc'), await opened('a'.repeat(MIB))];
@@ -109,7 +112,7 @@ describe('the snapshot of a file', () => {
     await expect(FileSource.open('/dev/null')).rejects.toThrow('not a regular file');
   });
 
-  it('is settled after a tick of the file system, or two seconds if its times are whole seconds', () => {
+  it("trusts the file's timestamp only after one clock tick has passed, or two seconds if the file system stores whole seconds", () => {
     const now = vi.spyOn(Date, 'now');
     onTestFinished(() => now.mockRestore());
     const settledAt = (nowMs: number, changedMs: number): boolean => (
@@ -166,7 +169,7 @@ describe('temporary files', () => {
     unknown: '000000000000-1-00000000-1',
   };
 
-  it('have owners that are running, have ended or are unknown, and belong to one target', () => {
+  it('have names that identify their target and whether the process that wrote them is running, has ended or is unknown', () => {
     const released = newTag();
     releaseTag(released);
     expect([...Object.values(TAGS), released].map(ownerState)).toEqual([...Object.keys(TAGS), 'ended']);
@@ -195,7 +198,7 @@ describe('temporary files', () => {
     ['running', '', 600, ''],
     ['running', '', 2 * 3600, 'mirror other own'],
   ])(
-    'whose process is %s%s and that were idle for %i s are removed by these kinds of run: %s',
+    'are removed once their process has ended or they are long idle, and resumable ones are kept longer: process %s, mark "%s", idle for %i s',
     async (owner, mark, idleSeconds, expected) => {
       const scene = new Scene('mirror/ other/ own/ new/');
       const paths = ['mirror', 'other', 'own', 'new'].map((directory) => {
@@ -214,7 +217,7 @@ describe('temporary files', () => {
     },
   );
 
-  it('reject a second spelling of a name, also after the first is renamed', () => {
+  it('are not renamed to a name that differs only in letter case from one just written on a case-insensitive volume', () => {
     const scene = new Scene('one ONE two TWO');
     refuseCaseCollision(scene.path('one'), scene.path('Name'));
     renameSync(scene.path('one'), scene.path('Name'));
@@ -269,7 +272,7 @@ it('a transfer writes aligned and other blocks at their positions, and reports a
   await expect(new BlockWriter(2 ** 30).sync()).rejects.toMatchObject({ code: 'EBADF' });
 });
 
-it('hands on at most three blocks at a time, reuses their memory, and reports a failure', async () => {
+it('a download has at most three block writes in flight, reuses their buffers, and reports a failed write', async () => {
   const [waiting, blocks]: [(() => void)[], Uint8Array[]] = [[], []];
   const filling = new Blocks((block) => new Promise<void>((resume) => void [waiting.push(resume), blocks.push(block)]));
   const adding = filling.add(Buffer.alloc(5 * MIB + 1)).then(() => filling.finish());
@@ -359,7 +362,7 @@ describe('a reader of a range', () => {
     expect(await reader.segments()).toMatchObject([{ hex: await digestOfBytes('crc32', Buffer.from('abcd')) }]);
   });
 
-  it('verifies a read once, and is not fast with a rate limit', async () => {
+  it('runs its verification once, has no digest before the end, and does not use the fast path with a rate limit', async () => {
     const beforeEnd = vi.fn(() => Promise.resolve());
     const { reader } = readerOf(twoChunks, { beforeEnd, limit: parseRateLimit('1GiB/s', '') });
     await expect(reader.md5()).rejects.toThrow('before it had received all');
@@ -375,7 +378,7 @@ describe('a reader of a range', () => {
     await expect(readerOf(ending, { signal: stop.signal }).reader.blocks(vi.fn())).rejects.toThrow('aborted');
   });
 
-  it('withholds the last chunk if the verification fails, and keeps the reason from the request', async () => {
+  it('withholds the last chunk if the verification fails, and records the cause separately from the error of the stream', async () => {
     const beforeEnd = vi.fn(() => Promise.reject(new Error('mismatch')));
     const { reader } = readerOf(twoChunks, { beforeEnd });
     const chunks = reader.chunks();
@@ -399,20 +402,23 @@ describe('a stored digest', () => {
     [{ 'x-amz-checksum-crc32': 'AAAAAA==', 'x-amz-checksum-type': 'FULL_OBJECT' }, 'crc32 undefined, md5 2'],
     [{ 'x-amz-checksum-crc64nvme': 'AAAAAAAAAAA=' }, 'crc64nvme undefined, md5 2'],
     [{ 'x-amz-checksum-sha1': 'AAAA', 'x-amz-server-side-encryption': 'aws:kms' }, ''],
-  ])('of a multipart object with the headers %j has these algorithms and part counts: %s', (headers, expected) => {
-    expect(
-      storedDigests(`${MD5}-2`, headers)
-        .map(({ name, partCount }) => `${name} ${partCount}`)
-        .join(', '),
-    ).toBe(expected);
-  });
+  ])(
+    'of a multipart object is taken from its checksum headers and ETag, except for malformed checksums and SSE-KMS ETags: %j',
+    (headers, expected) => {
+      expect(
+        storedDigests(`${MD5}-2`, headers)
+          .map(({ name, partCount }) => `${name} ${partCount}`)
+          .join(', '),
+      ).toBe(expected);
+    },
+  );
 
-  it('is described as the server states it', () => {
+  it('is shown in messages in the server\'s notation, such as "CRC32 checksum AAAAAQ==-2"', () => {
     const digests = [...storedDigests(`${MD5}-2`, { 'x-amz-checksum-crc32': 'AAAAAQ==' }), ...storedDigests(MD5, {})];
     expect(digests.map(describeDigest)).toEqual(['CRC32 checksum AAAAAQ==-2', `ETag ${MD5}-2`, `ETag ${MD5}`]);
   });
 
-  it('of parts follows only from the same parts', () => {
+  it('of a multipart object can be recomputed only from ranges that match its parts', () => {
     const rangesAt = (...firsts: number[]) => firsts.map((first) => ({ number: 1, first, last: first }));
     const source = { digests: storedDigests(`${MD5}-2`, {}) } as unknown as Source;
     const verification = new Verification(source, rangesAt(0, 2), false);
@@ -428,7 +434,7 @@ describe('a stored digest', () => {
     [{ name: 'md5', hex: '00' }, 'abxd', 'Mismatch'],
     [{ name: 'crc32', hex: '00', partCount: 2 }, 'abcd', 'ok'],
   ])(
-    '%j is verified against a download whose second read returns %s, with the result %s',
+    'verifies a download if it matches, and a mismatching ETag or composite checksum is settled by a second read: %j, second read "%s"',
     async (digest, second, expected) => {
       const halves = [0, 2].map((first, index) => ({
         number: index + 1,
@@ -477,7 +483,7 @@ describe('the target of a transfer (sink)', () => {
     [5 * 2 ** 30, true, undefined],
     [5 * 2 ** 40, false, undefined],
   ])(
-    'accepts or refuses a source of %s bytes (multipart disabled: %s, reason: %s)',
+    'refuses at the start a source above 5 TiB, or one of unknown size if multipart is disabled: %s bytes, multipart disabled: %s',
     async (sizeBytes, isMultipartDisabled, reason) => {
       const scene = new Scene();
       const sink = new ObjectSink(scene.x.at('b/k'), { headers: {} }, scene.context({ isMultipartDisabled }));
@@ -547,7 +553,7 @@ it.each([
   ['sha256', 8 * MIB, true, true],
   ['crc32', 8 * MIB, false, false],
 ] as const)(
-  'a transfer decides whether to compute the %s of %i bytes (read in blocks: %s) in a separate thread: %s',
+  'a transfer computes MD5 and SHA-256 in a separate thread only for large bodies, and CRC32 never: %s of %i bytes, read in blocks: %s',
   (name, size, takesBlocks, isThreaded) => {
     const ranges = [{ first: 0, last: size - 1 }];
     const digest = takesBlocks ? new BodyDigest(name, ranges, true) : new BodyDigest(name, ranges);
@@ -580,7 +586,7 @@ it('a comparison checks that neither source has changed, using the digests of th
   expect([a.confirm.mock.calls, b.confirm.mock.calls]).toEqual([[[segments]], [[segments]]]);
 });
 
-it('digests adjacent ranges that end inside a chunk', async () => {
+it('the digest of a body hashes each range separately even if a range ends inside a chunk', async () => {
   const digest = new BodyDigest('md5', [
     { first: 0, last: 0 },
     { first: 1, last: 2 },

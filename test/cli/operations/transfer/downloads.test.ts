@@ -51,30 +51,39 @@ describe('a download', () => {
       /stated length/,
       '- 1 - 1 - 1',
     ],
-  ])('that %s', async (name, change, expected, offsets) => {
-    const scene = new Scene();
-    scene.x.set('b/k', LARGE, name.includes('without an ETag') ? { etag: '' } : {});
-    const get = alterGets(scene.x, change);
-    let bytes = 0;
-    expect(await run(scene, 'x/b/k', 'g', { onBytes: (count) => (bytes += count) })).toMatch(matching(expected));
-    expect(get.mock.calls.map(([, , options]) => options?.range?.first ?? '-').join(' ')).toBe(offsets);
-    expect([stateOf(scene), bytes]).toEqual(
-      expected === 'copied' ? ['g=LARGE x/b/k=LARGE', LARGE.length] : ['x/b/k=LARGE', 0],
-    );
-  });
+  ])(
+    'whose response breaks off resumes at the missing byte if that is safe, and otherwise starts again or fails: the response %s',
+    async (name, change, expected, offsets) => {
+      const scene = new Scene();
+      scene.x.set('b/k', LARGE, name.includes('without an ETag') ? { etag: '' } : {});
+      const get = alterGets(scene.x, change);
+      let bytes = 0;
+      expect(await run(scene, 'x/b/k', 'g', { onBytes: (count) => (bytes += count) })).toMatch(matching(expected));
+      expect(get.mock.calls.map(([, , options]) => options?.range?.first ?? '-').join(' ')).toBe(offsets);
+      expect([stateOf(scene), bytes]).toEqual(
+        expected === 'copied' ? ['g=LARGE x/b/k=LARGE', LARGE.length] : ['x/b/k=LARGE', 0],
+      );
+    },
+  );
 
   it.each([
     [bodyOf('1', RESET), 'copied'],
     [bodyOf('1'), 'copied'],
     [bodyOf(new Error('broken')), 'broken'],
-  ])('of a small object is repeated if it is cut or short (%#)', async (body, expected) => {
-    const scene = new Scene('x/b/k=12');
-    const get = alterGets(scene.x, (_, count) => count === 1 && body);
-    expect([await run(scene, 'x/b/k', 'g'), get.mock.calls.length]).toEqual([expected, expected === 'copied' ? 2 : 1]);
-  });
+  ])(
+    'of a small object is repeated after a reset or a short body, but not after another error (case %#)',
+    async (body, expected) => {
+      const scene = new Scene('x/b/k=12');
+      const get = alterGets(scene.x, (_, count) => count === 1 && body);
+      expect([await run(scene, 'x/b/k', 'g'), get.mock.calls.length]).toEqual([
+        expected,
+        expected === 'copied' ? 2 : 1,
+      ]);
+    },
+  );
 
   it.each([true, false])(
-    'whose object is replaced continues with its version, if there is one: %s',
+    'whose object is replaced midway finishes the old version in a versioned bucket, and otherwise starts again with the new object (versioned: %s)',
     async (isVersioned) => {
       const scene = new Scene();
       scene.x.isVersioned = isVersioned;
@@ -88,18 +97,21 @@ describe('a download', () => {
   it.each([
     [s3Error(404, 'NoSuchVersion'), 'g=new'],
     [s3Error(503, 'Busy'), ''],
-  ])('of a replaced object, whose old version then fails with %s, leaves the files "%s"', async (error, expected) => {
-    const scene = new Scene();
-    scene.x.isVersioned = true;
-    scene.x.set('b/k', LARGE);
-    const { get } = scene.x;
-    vi.spyOn(scene.x, 'get').mockImplementation((bucket, key, options) => {
-      if (options?.range?.first === PART) scene.x.set('b/k', 'new');
-      return options?.versionId === undefined ? get(bucket, key, options) : Promise.reject(error);
-    });
-    expect(await run(scene, 'x/b/k', 'g', {}, RANGES)).toBe(expected === '' ? 'Busy' : 'copied');
-    expect(scene.state.replace(/\S+part\.mts\S+ | ?x\/b\/k=new/g, '')).toBe(expected);
-  });
+  ])(
+    'of an object that is replaced midway starts again with the new object if the old version is gone, and fails on other errors: %s',
+    async (error, expected) => {
+      const scene = new Scene();
+      scene.x.isVersioned = true;
+      scene.x.set('b/k', LARGE);
+      const { get } = scene.x;
+      vi.spyOn(scene.x, 'get').mockImplementation((bucket, key, options) => {
+        if (options?.range?.first === PART) scene.x.set('b/k', 'new');
+        return options?.versionId === undefined ? get(bucket, key, options) : Promise.reject(error);
+      });
+      expect(await run(scene, 'x/b/k', 'g', {}, RANGES)).toBe(expected === '' ? 'Busy' : 'copied');
+      expect(scene.state.replace(/\S+part\.mts\S+ | ?x\/b\/k=new/g, '')).toBe(expected);
+    },
+  );
 
   it('of a range stops reading a whole object at the end of that range', async () => {
     const scene = new Scene('x/b/k=12345');
@@ -131,7 +143,7 @@ describe('a download', () => {
     [RESET, true, [0, PART, 2 * PART]],
     [s3Error(403, 'Denied'), false, [0, PART, 2 * PART]],
   ])(
-    'that is repeated after the error %s (object replaced: %s) requests the ranges at the offsets %j',
+    'that is run again fetches only the missing range after a connection error, and everything after a denial or a replacement: %s, replaced: %s',
     async (error, isReplaced, offsets) => {
       const scene = new Scene(`x/b/k=${LARGE}`);
       const choices = { planned: await currentState(scene.x.at('b/k'), scene.context().signal) };
@@ -173,7 +185,7 @@ describe('a download', () => {
   });
 
   it.each([{ sizeBytes: 1 }, { etag: hash('md5', '1') }])(
-    "uses the object's current state if the listing gave only %j",
+    'needs one GET and ignores the listed state if that lacks the size or the ETag: %j',
     async (planned) => {
       const scene = new Scene('x/b/k=22');
       const get = vi.spyOn(scene.x, 'get');
@@ -190,12 +202,15 @@ describe('a download', () => {
   it.each([
     [s3Error(400, 'InvalidArgument'), 'copied'],
     [s3Error(503, 'Busy'), 'Busy'],
-  ])('of a multipart object whose parts cannot be read (%s) is %s', async (error, expected) => {
-    const scene = new Scene();
-    scene.x.set('b/k', '12345', { parts: [3, 2], etag: 'opaque-2' });
-    vi.spyOn(scene.x, 'head').mockRejectedValue(error);
-    expect(await run(scene, 'x/b/k', 'g')).toBe(expected);
-  });
+  ])(
+    'of a multipart object succeeds if the server does not support HEAD of a part, and fails if that HEAD has a server error: %s',
+    async (error, expected) => {
+      const scene = new Scene();
+      scene.x.set('b/k', '12345', { parts: [3, 2], etag: 'opaque-2' });
+      vi.spyOn(scene.x, 'head').mockRejectedValue(error);
+      expect(await run(scene, 'x/b/k', 'g')).toBe(expected);
+    },
+  );
 
   it('to a pipe is not split, and is written once after an attempt that had no output', async () => {
     const scene = new Scene('x/b/k=12345');
@@ -224,11 +239,14 @@ describe('a download', () => {
   it.each([
     [10_999, 'copied'],
     [11_000, 'skipped'],
-  ])('of an object that was selected by age, and whose time is now %i ms, is %s', async (nowMs, expected) => {
-    const scene = new Scene();
-    scene.x.set('b/k', '1', { modifiedAt: new Date(nowMs) });
-    expect(await run(scene, 'x/b/k', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(
-      expected,
-    );
-  });
+  ])(
+    'of an object that was selected by age is skipped if the object has become newer by a whole second since the listing: %i ms',
+    async (nowMs, expected) => {
+      const scene = new Scene();
+      scene.x.set('b/k', '1', { modifiedAt: new Date(nowMs) });
+      expect(await run(scene, 'x/b/k', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(
+        expected,
+      );
+    },
+  );
 });

@@ -65,11 +65,14 @@ describe('a move', () => {
       true,
     ],
     ['may not be deleted', (x) => vi.spyOn(x, 'delete').mockRejectedValueOnce(s3Error(403, 'Denied')), 'Denied', true],
-  ])('of an object that %s after the copy ends with %s', async (_, change, expected, isKept) => {
-    const scene = new Scene('x/b/k');
-    expect(await run(scene, 'x/b/k', 'g', { ...MOVE, onBytes: () => change(scene.x) })).toMatch(matching(expected));
-    expect(scene.x.contents).toHaveLength(Number(isKept));
-  });
+  ])(
+    'deletes the source object only if it is unchanged since the copy, and reports why it stays: the object %s',
+    async (_, change, expected, isKept) => {
+      const scene = new Scene('x/b/k');
+      expect(await run(scene, 'x/b/k', 'g', { ...MOVE, onBytes: () => change(scene.x) })).toMatch(matching(expected));
+      expect(scene.x.contents).toHaveLength(Number(isKept));
+    },
+  );
 
   it('keeps a file that has changed after the copy, and a source whose copy went to a pipe', async () => {
     const scene = new Scene('f');
@@ -131,13 +134,16 @@ describe('a move', () => {
     ['https', true, 1],
     ['http', false, 1],
     ['http', true, 2],
-  ])('a copy over %s (move: %s) reads an object that has no checksum %i times', async (scheme, isMove, count) => {
-    const scene = new Scene();
-    Object.assign(scene.x.alias, { url: `${scheme}://x.invalid` });
-    scene.x.set('b/k', '1', { etag: 'opaque' });
-    const get = vi.spyOn(scene.x, 'get');
-    expect([await run(scene, 'x/b/k', 'g', { isMove }), get.mock.calls.length]).toEqual(['copied', count]);
-  });
+  ])(
+    'an object without a checksum is read a second time for verification only by a move over plain HTTP: %s, move: %s',
+    async (scheme, isMove, count) => {
+      const scene = new Scene();
+      Object.assign(scene.x.alias, { url: `${scheme}://x.invalid` });
+      scene.x.set('b/k', '1', { etag: 'opaque' });
+      const get = vi.spyOn(scene.x, 'get');
+      expect([await run(scene, 'x/b/k', 'g', { isMove }), get.mock.calls.length]).toEqual(['copied', count]);
+    },
+  );
 });
 
 describe('metadata', () => {
@@ -158,14 +164,17 @@ describe('metadata', () => {
     ['x/b/l', {}, {}],
     ['x/b/k', {}, { ...kept, ...REPLACE }],
     ['x/b/l', CHANGES, { ...changed, ...REPLACE, 'x-amz-tagging-directive': 'REPLACE' }],
-  ])('is sent with the expected headers in a copy to %s with the options %j', async (target, changes, expected) => {
-    const scene = new Scene();
-    Object.assign(scene.x, { product: 'amazon' }).set('b/k', '1', { headers });
-    await run(scene, 'x/b/k', target, changes);
-    const [stored] = scene[target[0] as 'x' | 'y'].objects.get(target.slice(2))!;
-    const others = Object.entries(stored!.headers).filter(([name]) => !/md5|if-match/.test(name));
-    expect(Object.fromEntries(others)).toStrictEqual(expected);
-  });
+  ])(
+    'is carried over by a copy with the requested changes, and a server-side copy sends it only to replace it: to %s with %j',
+    async (target, changes, expected) => {
+      const scene = new Scene();
+      Object.assign(scene.x, { product: 'amazon' }).set('b/k', '1', { headers });
+      await run(scene, 'x/b/k', target, changes);
+      const [stored] = scene[target[0] as 'x' | 'y'].objects.get(target.slice(2))!;
+      const others = Object.entries(stored!.headers).filter(([name]) => !/md5|if-match/.test(name));
+      expect(Object.fromEntries(others)).toStrictEqual(expected);
+    },
+  );
 
   it('of a file is preserved only on request', async () => {
     const scene = new Scene('f x/b/plain');
@@ -240,16 +249,19 @@ it.each<[object, object | Error, number]>([
   [{ etag: '' }, { sizeBytes: 7, key: 'kk' }, 1],
   [{ etag: '' }, { sizeBytes: 7, etag: '' }, 1],
   [{ etag: '' }, s3Error(403, 'Denied'), 1],
-])('fills gaps in the HEAD response %j from the listing entry %j', async (head, listed, sizeBytes) => {
-  const scene = new Scene('x/b/k');
-  const [own, { entries }] = [await scene.x.head('b', 'k'), await scene.x.listObjects('b')];
-  vi.spyOn(scene.x, 'head').mockResolvedValue({ ...own, ...head });
-  const page = { entries: [{ ...entries[0], ...listed }] } as never;
-  vi.spyOn(scene.x, 'listObjects').mockImplementation(() =>
-    listed instanceof Error ? Promise.reject(listed) : Promise.resolve(page),
-  );
-  expect((await currentState(scene.x.at('b/k'), scene.context().signal)).sizeBytes).toBe(sizeBytes);
-});
+])(
+  'an incomplete or compressed HEAD response is replaced by the listing entry, if that is complete and for the same key: HEAD %j, listing %j',
+  async (head, listed, sizeBytes) => {
+    const scene = new Scene('x/b/k');
+    const [own, { entries }] = [await scene.x.head('b', 'k'), await scene.x.listObjects('b')];
+    vi.spyOn(scene.x, 'head').mockResolvedValue({ ...own, ...head });
+    const page = { entries: [{ ...entries[0], ...listed }] } as never;
+    vi.spyOn(scene.x, 'listObjects').mockImplementation(() =>
+      listed instanceof Error ? Promise.reject(listed) : Promise.resolve(page),
+    );
+    expect((await currentState(scene.x.at('b/k'), scene.context().signal)).sizeBytes).toBe(sizeBytes);
+  },
+);
 
 it.each<[number, (number | undefined)[], string | undefined, number]>([
   [9, [9], '8', 0],
@@ -266,7 +278,7 @@ it.each<[number, (number | undefined)[], string | undefined, number]>([
   [0, [0], undefined, 0],
   [9, [], undefined, 0],
 ])(
-  'in an object of %i bytes with the part sizes %j, finds the part ends %s with %i requests',
+  'the part boundaries of an object are found with few requests, or are unknown if the part sizes do not add up: %i bytes, parts %j',
   async (size, sizes, ends, count) => {
     const sizeOf = vi.fn((number: number) => Promise.resolve(sizes[number - 1]));
     const parts = await findParts(size, sizes.length, sizeOf);
@@ -291,19 +303,22 @@ it.each<[string, ReadChoice, string | RegExp]>([
   ['null', { offset: 0 }, ''],
   ['null', { offset: 1 }, /--offset requires the size/],
   ['null', { tail: 1 }, /--tail requires the size/],
-])('a copy writes the chosen range of %s to a stream, or refuses it: %j', async (name, choice, expected) => {
-  const scene = new Scene('f=12345 d/ null>/dev/null');
-  scene.x.set('b/k', '12345', { parts: [2, 3] });
-  let text = '';
-  const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void (text += Buffer.from(chunk).toString()));
-  await copyToStream(scene.at(name), choice, write, scene.context()).catch((error: Error) => (text = error.message));
-  expect(text).toMatch(matching(expected));
-});
+])(
+  'cat prints the range that --offset or --tail selects, and refuses an impossible range or a source that is no file or object: %s with %j',
+  async (name, choice, expected) => {
+    const scene = new Scene('f=12345 d/ null>/dev/null');
+    scene.x.set('b/k', '12345', { parts: [2, 3] });
+    let text = '';
+    const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void (text += Buffer.from(chunk).toString()));
+    await copyToStream(scene.at(name), choice, write, scene.context()).catch((error: Error) => (text = error.message));
+    expect(text).toMatch(matching(expected));
+  },
+);
 
 it.each<[ReadChoice, string | RegExp]>([
   [{ offset: 2 }, '345'],
   [{ tail: 2 }, /--tail requires the size/],
-])('streams an object of unknown size with %j', async (choice, expected) => {
+])('cat of an object of unknown size accepts --offset and refuses --tail: %j', async (choice, expected) => {
   const scene = new Scene('x/b/k=12345');
   vi.spyOn(scene.x, 'head').mockResolvedValue({ ...(await scene.x.head('b', 'k')), sizeBytes: undefined });
   vi.spyOn(scene.x, 'listObjects').mockRejectedValue(s3Error(403, 'Denied'));
@@ -360,7 +375,7 @@ it('a copy stores an empty directory as an empty object, and writes through a da
   ]);
 });
 
-it('a copy reads an object again as it is listed if a proxy has compressed the first response', async () => {
+it('a download is repeated with the size and ETag from a listing if a proxy has compressed the first response', async () => {
   const scene = new Scene('x/b/k=12');
   const get = alterGets(
     scene.x,
@@ -383,7 +398,7 @@ it.each([
   ['x/b/parts g', {}, 'get head'],
   ['x/b/parts y/b/k', {}, 'head head get'],
 ])(
-  'a copy of an already listed object (%s, options: %j) needs only the requests: %s',
+  'a copy of a listed object sends HEAD only if it needs the part layout or the encryption: %s with %j',
   async (route, context, expected) => {
     const scene = new Scene('x/b/k=12345');
     scene.x.set('b/parts', '12345', { parts: [3, 2], etag: 'opaque-2' });
@@ -421,29 +436,35 @@ it("a copy does not mistake another failure for a server's refusal to return che
 it.each([
   [0, 'copied'],
   [1, 'skipped'],
-])('a file that was selected by age and is now %i s newer is %s', async (seconds, expected) => {
-  const scene = new Scene('f');
-  utimesSync(scene.path('f'), 1, 10 + seconds);
-  expect(await run(scene, 'f', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(expected);
-});
+])(
+  'a file that was selected by age is skipped if it has been modified since the listing: %i s newer',
+  async (seconds, expected) => {
+    const scene = new Scene('f');
+    utimesSync(scene.path('f'), 1, 10 + seconds);
+    expect(await run(scene, 'f', 'g', { planned: { modifiedMs: 10_000, ages: { beforeMs: 10_001 } } })).toBe(expected);
+  },
+);
 
 it.each([
   ['f g', RANGES, 1, 'crc32'],
   ['x/b/parts g', {}, 2, 'md5'],
   ['x/b/parts g', { partSizeBytes: 2 ** 20 }, 2, 'md5'],
-])('a copy "%s" with the options %j is verified in %i segments with %s', async (route, context, count, name) => {
-  const scene = new Scene(`f=${LARGE}`);
-  const parts = [Buffer.alloc(2 ** 20 + 1), Buffer.alloc(1)];
-  const etag = compositeEtag(parts.map((part) => hash('md5', part)));
-  scene.x.set('b/parts', Buffer.concat(parts), { etag, parts: parts.map(({ length }) => length) });
-  const [from = '', to = ''] = route.split(' ');
-  const get = vi.spyOn(scene.x, 'get');
-  const evidence = await copy(scene.at(from), scene.at(to), scene.context(context));
-  expect(evidence?.segments.map((each) => each.name)).toEqual(Array(count).fill(name));
-  expect(get.mock.calls.flatMap(([, , options]) => options?.range?.first ?? [])).toEqual(
-    from !== 'f' && 'partSizeBytes' in context ? [0, 2 ** 20 + 1] : [],
-  );
-});
+])(
+  'a local copy is verified with one CRC32, and a multipart download with the MD5 of each part: %s with %j',
+  async (route, context, count, name) => {
+    const scene = new Scene(`f=${LARGE}`);
+    const parts = [Buffer.alloc(2 ** 20 + 1), Buffer.alloc(1)];
+    const etag = compositeEtag(parts.map((part) => hash('md5', part)));
+    scene.x.set('b/parts', Buffer.concat(parts), { etag, parts: parts.map(({ length }) => length) });
+    const [from = '', to = ''] = route.split(' ');
+    const get = vi.spyOn(scene.x, 'get');
+    const evidence = await copy(scene.at(from), scene.at(to), scene.context(context));
+    expect(evidence?.segments.map((each) => each.name)).toEqual(Array(count).fill(name));
+    expect(get.mock.calls.flatMap(([, , options]) => options?.range?.first ?? [])).toEqual(
+      from !== 'f' && 'partSizeBytes' in context ? [0, 2 ** 20 + 1] : [],
+    );
+  },
+);
 
 it('a copy starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {
   const scene = new Scene(`f=${LARGE}`);

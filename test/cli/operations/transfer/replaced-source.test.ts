@@ -110,14 +110,17 @@ async function runRoute([command, sizeBytes, target]: Route, replacedAt?: number
   return { requests, firstRefused: refused[0], letters: ['a', 'b'].filter((letter) => data.includes(letter)) };
 }
 
-it.each(ROUTES)('%s of %i bytes to %s starts again if the source is replaced before any %s', async (...route) => {
-  const [, , , request, count] = route;
-  expect(await runRoute(route)).toEqual({ requests: Array<string>(count).fill(request), letters: ['a'] });
-  for (let number = 1; number <= count; number++)
-    expect(await runRoute(route, number)).toMatchObject({ firstRefused: number, letters: ['b'] });
-});
+it.each(ROUTES)(
+  'a copy starts again if its source is replaced before any of its data requests: %s of %i bytes to %s, by %s',
+  async (...route) => {
+    const [, , , request, count] = route;
+    expect(await runRoute(route)).toEqual({ requests: Array<string>(count).fill(request), letters: ['a'] });
+    for (let number = 1; number <= count; number++)
+      expect(await runRoute(route, number)).toMatchObject({ firstRefused: number, letters: ['b'] });
+  },
+);
 
-it('covers every module that starts a copy', () => {
+it('the list of modules that start a copy is unchanged, so this file tests every route', () => {
   expect(sourcesMatching('src/cli', /s3\.(?:copy|uploadPartCopy)\(|(?<!function )\b(?:copyItem|transfer)\(/)).toEqual([
     'operations/mirror/backup.ts',
     'operations/mirror/same-properties.ts',

@@ -48,7 +48,7 @@ it.each<[number, Partial<RunOptions>, number]>([
   [SMALL_BYTES_MAX + 1, KEEP, 10],
   [SMALL_BYTES_MAX + 1, { itemParallel: 20, ...KEEP }, 16],
 ])(
-  'for items of %i bytes with the options %j, a run starts %i copies at once',
+  'a run starts more concurrent copies for small items than for large ones, and a plain dry run one at a time: %i bytes with %j',
   async (sizeBytes, options, expected) => {
     expect(Math.max(...(await inFlight(new Scene(), sizeBytes, options)).slice(0, 40))).toBe(expected);
   },
@@ -63,7 +63,7 @@ it.each(['x', 'y'] as const)(
   },
 );
 
-it('a run of copies lists a second time only for a real run whose plan is far ahead', async () => {
+it('a run of copies does not list its source a second time for the totals if the plan is short', async () => {
   const [scene, totals] = [new Scene('f'), Object.assign(new TransferTotals(true), { isCounted: true })];
   const planAfter = vi.fn();
   const seen: boolean[] = [];
@@ -81,7 +81,7 @@ it('a run of copies lists a second time only for a real run whose plan is far ah
   expect([seen, totals.isCounted, planAfter.mock.calls]).toEqual([[false], true, []]);
 });
 
-it('a run of copies counts the items beyond those that it has planned, from all sources', async () => {
+it('the progress totals of a run include the items of all sources, even those beyond the 10,000 that are planned ahead', async () => {
   const [scene, totals, stop] = [new Scene('x/c/a=22 x/c/b'), new TransferTotals(true), new AbortController()];
   scene.x.set('b/k', '1');
   const [entry] = (await scene.x.listObjects('b')).entries;

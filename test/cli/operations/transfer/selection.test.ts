@@ -73,16 +73,19 @@ describe('rm', () => {
     ...[{ isIncomplete: true }, { isNonCurrent: true }, { versionId: '1' }, { rewindMs: 1 }].map(
       (flag): [string, object, RegExp] => ['f', flag, /^!.*do not apply/],
     ),
-  ])('of %s with the options %j removes %s, and nothing in a dry run', async (name, options, expected) => {
-    const scene = new Scene(`d/a d/broken>none d/e/b f ${OBJECTS}`);
-    const before = scene.state;
-    expect(await remove(scene, name, { ...options, isDryRun: true })).toMatch(matching(expected));
-    expect(scene.state).toBe(before);
-    const removed = await remove(scene, name, options);
-    expect(removed).toMatch(matching(expected));
-    expect(scene.state.split(' ')).toEqual(before.split(' ').filter((each) => !removed.split(' ').includes(each)));
-    expect(existsSync(scene.path('d'))).toBe(!removed.startsWith('d/a'));
-  });
+  ])(
+    'removes exactly what its path, filters and flags select, and nothing in a dry run: %s with %j',
+    async (name, options, expected) => {
+      const scene = new Scene(`d/a d/broken>none d/e/b f ${OBJECTS}`);
+      const before = scene.state;
+      expect(await remove(scene, name, { ...options, isDryRun: true })).toMatch(matching(expected));
+      expect(scene.state).toBe(before);
+      const removed = await remove(scene, name, options);
+      expect(removed).toMatch(matching(expected));
+      expect(scene.state.split(' ')).toEqual(before.split(' ').filter((each) => !removed.split(' ').includes(each)));
+      expect(existsSync(scene.path('d'))).toBe(!removed.startsWith('d/a'));
+    },
+  );
 
   it.each<[string, Partial<RemovalOptions>, string | RegExp]>([
     ['a', {}, 'x/b/a@v6+'],
@@ -95,25 +98,31 @@ describe('rm', () => {
     ['', { ...ALL, rewindMs: 50_000 }, 'x/b/a@v2 x/b/ab@v3'],
     ['', { ...ALL, isVersions: true, isNonCurrent: true }, 'x/b/a@v1 x/b/gone@v4 x/b/gone@v5'],
     ['go', { isVersions: true }, ''],
-  ])('of the versioned key "%s" with %j removes %s', async (key, options, expected) => {
-    const scene = new Scene();
-    scene.x.isVersioned = true;
-    scene.add('x/b/a x/b/a x/b/ab x/b/gone');
-    await scene.x.delete('b', 'gone');
-    expect(await remove(scene, `x/b/${key}`, options)).toMatch(matching(expected));
-  });
+  ])(
+    'in a versioned bucket adds a delete marker, or removes exactly the versions that its flags select: key "%s" with %j',
+    async (key, options, expected) => {
+      const scene = new Scene();
+      scene.x.isVersioned = true;
+      scene.add('x/b/a x/b/a x/b/ab x/b/gone');
+      await scene.x.delete('b', 'gone');
+      expect(await remove(scene, `x/b/${key}`, options)).toMatch(matching(expected));
+    },
+  );
 
   it.each<[string, Partial<RemovalOptions>, string]>([
     ['x/b/a', {}, 'x/b/a'],
     ['x/b/a', { ...ALL, ...excluding('c') }, 'x/b/a x/b/a/d'],
     ['x/b/a', { afterMs: 6 }, ''],
-  ])('of the uploads of %s with %j aborts "%s"', async (name, options, expected) => {
-    const scene = new Scene(OBJECTS);
-    for (const key of ['a', 'a/c', 'a/d', 'ab']) await scene.x.createUpload('b', key);
-    for (const isDryRun of [true, false])
-      expect(await remove(scene, name, { ...options, isIncomplete: true, isDryRun })).toBe(expected);
-    expect(scene.x.uploads.size).toBe(4 - expected.split(' ').filter(Boolean).length);
-  });
+  ])(
+    '--incomplete aborts exactly the multipart uploads that its path and filters select: %s with %j',
+    async (name, options, expected) => {
+      const scene = new Scene(OBJECTS);
+      for (const key of ['a', 'a/c', 'a/d', 'ab']) await scene.x.createUpload('b', key);
+      for (const isDryRun of [true, false])
+        expect(await remove(scene, name, { ...options, isIncomplete: true, isDryRun })).toBe(expected);
+      expect(scene.x.uploads.size).toBe(4 - expected.split(' ').filter(Boolean).length);
+    },
+  );
 
   it.each(['x/b/a', 'f'])('reports the size of %s', async (name) => {
     const scene = new Scene(`${name}=123`);
@@ -121,7 +130,7 @@ describe('rm', () => {
     expect(await scene.list(results, ({ sizeBytes }) => String(sizeBytes))).toBe('3');
   });
 
-  it('removes an SSE-C object, whose HEAD fails, unless a version is named', async () => {
+  it('removes an SSE-C object although its HEAD fails, but fails for a named version of it', async () => {
     const scene = new Scene(OBJECTS);
     vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(400, 'BadRequest'));
     expect([await remove(scene, 'x/b/a', { versionId: 'v1' }), await remove(scene, 'x/b/a')]).toEqual([
@@ -164,7 +173,7 @@ describe('rm', () => {
     },
   );
 
-  it('lists each page once more before it removes it', async () => {
+  it('with an age filter lists each page of 1,000 keys again just before it deletes them', async () => {
     const scene = new Scene(Array.from({ length: 2001 }, (_, index) => `x/b/${1000 + index}`).join(' '));
     const [list, deleteMany] = [vi.spyOn(scene.x, 'listObjects'), vi.spyOn(scene.x, 'deleteMany')];
     await remove(scene, 'x/b', { ...ALL, afterMs: 1 });
@@ -172,7 +181,7 @@ describe('rm', () => {
     expect(list.mock.calls.map(([, options]) => options?.startAfter ?? '').join()).toBe(',,,,1999,2999');
   });
 
-  it('reads at most two pages again, and none if it needs no comparison', async () => {
+  it('lists at most two pages to check that an object is unchanged, and none if no filter depends on its state', async () => {
     const scene = new Scene('x/b/a');
     const [seen] = (await scene.x.listObjects('b')).entries;
     const page = { entries: Array<unknown>(1000).fill({ key: 'other' }), next: {} } as never;
@@ -238,7 +247,7 @@ it.each<[string, string, Partial<CopyPlanOptions>, string | RegExp]>([
   ['x', 'y', { ...ALL, ...excluding('b/*') }, 'x/c/e>y/c/e'],
   ['x/c', 'g', { ...ALL, versionId: '1' }, /^!A version ID/],
 ])(
-  'a copy of %s to %s with the options %j is planned as the source>target pairs %s',
+  'cp maps each source to its target name, or refuses an impossible combination: %s to %s with %j',
   async (sources, target, options, expected) => {
     const scene = new Scene(`${FILES} y/k/e/ y/m/e/ n/e= o/e= l/to>../d/e ${OBJECTS} y/b/p/.. y/b/k y/b/kk`);
     const plan = planCopies(
@@ -261,9 +270,12 @@ it.each([
   ['a//b', 1, 'empty path element'],
   ['a/./b', 1, 'element "."'],
   ['a\0', 1, 'element "a'],
-])('decides whether the key %j of %i bytes can become a file (reason for a refusal: %s)', (key, size, reason) => {
-  expect(refusalOf(key, size)?.message).toEqual(reason && expect.stringContaining(reason));
-});
+])(
+  'a key cannot become a file if it has an empty, "." or NUL element, or ends with a slash and has content: %j of %i bytes',
+  (key, size, reason) => {
+    expect(refusalOf(key, size)?.message).toEqual(reason && expect.stringContaining(reason));
+  },
+);
 
 it.each([
   ['', '', 'b/d/e'],
@@ -275,7 +287,7 @@ it.each([
   ['b', '', '/e', '/e'],
   ['b', 'd', 'de', 'de'],
 ])(
-  'with the bucket "%s" and the key "%s" as the argument, filters are matched against the name %s',
+  'filters are matched against the part of a key below the argument: bucket "%s", prefix "%s" gives %s',
   (bucket, key, expected, found = 'd/e') => {
     expect(relativeName({ bucket, key }, 'b', found)).toBe(expected);
   },
@@ -399,16 +411,19 @@ describe('a run of cp or mv', () => {
     ['f', ['f'], undefined],
     ['f x/b/a/', ['f', 'x/b/a/'], undefined],
     ['x/b/none', ['x/b/none'], undefined],
-  ])('of %s that fails suggests a retry of the sources %j with the names %j', async (sources, left, names) => {
-    expect(await run(new Scene(`d/a d/e/b f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
-  });
+  ])(
+    'that fails suggests a retry of the sources that are left, with the remaining names if there is one directory or prefix: %s',
+    async (sources, left, names) => {
+      expect(await run(new Scene(`d/a d/e/b f ${OBJECTS}`), sources, 'y/none')).toMatchObject({ left, names });
+    },
+  );
 
   it.each([
     ['f', false, false],
     ['f d/a', false, true],
     ['x/b/a', false, false],
   ])(
-    'of %s that fails lists no remaining names (recursive: %s, several items: %s)',
+    'without --recursive that fails lists no remaining names, and counts as a bulk run only with several sources: %s',
     async (sources, isRecursive, isBulk) => {
       const scene = new Scene(`d/a f ${OBJECTS}`);
       const copies = new CopyRun(
@@ -479,14 +494,17 @@ describe('a run of cp or mv', () => {
     ['f', 'taken', /is a directory and/],
     ['f', '', /same file/],
     ['x/b/ab', 'x/b', /same object/],
-  ])('with --dry-run predicts the move of %s to %s: %s', async (sources, target, failure) => {
-    const scene = new Scene(`d/a f taken/f/ ${OBJECTS}`);
-    const before = scene.state;
-    const dry = await run(scene, sources, target, { isMove: true, dryRun: new DryRun(signal) });
-    expect([scene.state, dry.failures]).toEqual([before, failure ? [expect.stringMatching(failure)] : []]);
-    const { doneCount, movedBytes, failedCount } = await run(scene, sources, target, { isMove: true });
-    expect(dry).toMatchObject({ doneCount, movedBytes, failedCount });
-  });
+  ])(
+    'with --dry-run changes nothing, and predicts the totals and failures of the real move: %s to "%s"',
+    async (sources, target, failure) => {
+      const scene = new Scene(`d/a f taken/f/ ${OBJECTS}`);
+      const before = scene.state;
+      const dry = await run(scene, sources, target, { isMove: true, dryRun: new DryRun(signal) });
+      expect([scene.state, dry.failures]).toEqual([before, failure ? [expect.stringMatching(failure)] : []]);
+      const { doneCount, movedBytes, failedCount } = await run(scene, sources, target, { isMove: true });
+      expect(dry).toMatchObject({ doneCount, movedBytes, failedCount });
+    },
+  );
 
   it('with --dry-run remembers the removals and the buckets that it has simulated', async () => {
     const [scene, dryRun] = [new Scene('d/a'), new DryRun(signal)];
@@ -539,14 +557,17 @@ it.each([
   ['d/other/', 'EACCES', 'Error'],
   ['d/other/', 'ENOENT', ''],
   ['d/other/', 'ENOTDIR', ''],
-])('a walk reports the directory %s that fails with %s as: %s', async (name, code, expected) => {
-  const scene = new Scene(name);
-  const links = { enter: () => Promise.reject(Object.assign(new Error(code), { code })) } as unknown as LinkTrail;
-  const entries = walkTree(scene.path('d'), signal, { skipsDirectory: () => false, links });
-  expect(await scene.list(entries, (entry) => (entry.kind === 'obstacle' ? entry.reason.name : entry.kind))).toBe(
-    expected,
-  );
-});
+])(
+  'a walk reports an unreadable directory as an error, except one that has vanished and a lost+found without permission: %s with %s',
+  async (name, code, expected) => {
+    const scene = new Scene(name);
+    const links = { enter: () => Promise.reject(Object.assign(new Error(code), { code })) } as unknown as LinkTrail;
+    const entries = walkTree(scene.path('d'), signal, { skipsDirectory: () => false, links });
+    expect(await scene.list(entries, (entry) => (entry.kind === 'obstacle' ? entry.reason.name : entry.kind))).toBe(
+      expected,
+    );
+  },
+);
 
 it('walks in key order, past temporary files and names that are not UTF-8, and stops at the signal', async () => {
   const scene = new Scene('d/a/b d/a.c d/\uFFFD');

@@ -13,7 +13,7 @@ const copied = answer(200, '<CopyObjectResult><ETag>"copy"</ETag></CopyObjectRes
 test.each([
   ['is repeated if the source is unchanged', [refused, head('a-2'), copied, head('a-2')], 'copy'],
   ['fails if the source changes meanwhile', [refused, head('a-2'), copied, head('b')], 'SourceChanged'],
-])('a copy whose condition is refused %s', async (_title, replies, expected) => {
+])('a server-side copy whose If-Match condition is refused %s', async (_title, replies, expected) => {
   using config = temporaryFolder('server-copy');
   await withServer(replies, async (s3, asked) => {
     const context = contextIn(String(config));

@@ -58,7 +58,7 @@ describe('a transfer session', () => {
     expect(takeOver('two')).toEqual(['upload-1']);
   });
 
-  it('of another container is resumed, but not given up while it may be in use', () => {
+  it('that a process in another PID namespace owns is resumed for the same source, but not discarded for a changed one', () => {
     setOwner(process.pid, '0'.repeat(12));
     expect([takeOver('two'), takeOver('one')]).toEqual([[], [part]]);
   });
@@ -70,7 +70,7 @@ describe('a transfer session', () => {
     expect(store.takeOver('other', 'one').resumable?.handle).toBe('upload-2');
   });
 
-  it('is optional if the directory cannot be written', () => {
+  it('is not saved, and causes no error, if its directory cannot be written', () => {
     const head = { stamp: '', handle: 'upload-2' };
     expect(new SessionStore(join(onlyFile(), 'below-a-file')).create(TARGET, head)).toBeUndefined();
     const session = new SessionStore(folder).create(TARGET, head)!;

@@ -86,7 +86,7 @@ it.each([
   ['EPERM', 'old', 'skipped', 'f=2 old'],
   ['EEXIST', 'g', 'skipped', 'f=2 old'],
 ])(
-  'a transfer never replaces an existing file with --no-overwrite, even if link() fails with %s: the target %s is %s',
+  '--no-overwrite creates a missing file and skips an existing one, even without hard links: link() error %s, target %s',
   async (code, target, expected, state) => {
     const scene = new Scene('f=2 old');
     if (code !== undefined)
@@ -114,14 +114,17 @@ it('a transfer restores the other attributes of a file if its owner may not be c
 it.each([
   ['EXDEV', 'k/a'],
   ['EIO', 't/a'],
-])('after a rename to the backup directory has failed with %s, leaves %s with its time', async (code, expected) => {
-  const scene = new Scene('t/a');
-  fs.utimesSync(scene.path('t/a'), 5, 5);
-  onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(failure(code));
-  const backup = new Backup(scene.at('t'), scene.at('k'), scene.context(), undefined, () => {});
-  await backup.keep('a', 'move').catch(() => {});
-  expect([scene.state, fs.statSync(scene.path(expected)).mtimeMs]).toEqual([expected, 5000]);
-});
+])(
+  'a backup keeps its modification time if it is copied to another file system, and the file stays if the rename fails otherwise: %s',
+  async (code, expected) => {
+    const scene = new Scene('t/a');
+    fs.utimesSync(scene.path('t/a'), 5, 5);
+    onBuiltin(vi.spyOn(fs.promises, 'rename')).mockRejectedValueOnce(failure(code));
+    const backup = new Backup(scene.at('t'), scene.at('k'), scene.context(), undefined, () => {});
+    await backup.keep('a', 'move').catch(() => {});
+    expect([scene.state, fs.statSync(scene.path(expected)).mtimeMs]).toEqual([expected, 5000]);
+  },
+);
 
 it('a transfer waits for the reader of a pipe until it is interrupted, and not for a device that is missing', async () => {
   const [scene, stop] = [new Scene('f'), new AbortController()];
@@ -149,7 +152,7 @@ it('a transfer writes to its own standard error without opening it again', async
   expect([String(write.mock.calls[0]?.[0]), open.mock.calls]).toEqual(['text', []]);
 });
 
-it('a transfer closes what is not a regular file, and reads a settled file again only if its state has changed', async () => {
+it('a file source refuses a directory, and is read again before the commit only if its timestamp is too recent to trust or has changed', async () => {
   const scene = new Scene('f');
   await expect(FileSource.open(scene.root)).rejects.toThrow('not a regular file');
   const now = vi.spyOn(Date, 'now');
@@ -183,12 +186,15 @@ it.each([
   ['f', false, []],
   ['f', true, ['d: d/g f x/b/k']],
   ['x/b/k', true, ['d: d/g f x/b/k']],
-])('copying %s (move: %s) syncs the directories %j before the source is removed', async (from, isMove, expected) => {
-  const scene = new Scene('f x/b/k');
-  const syncs = recordSyncs(scene);
-  await copy(scene.at(from), scene.at('d/g'), scene.context(), { isMove });
-  expect(syncs).toEqual(expected);
-});
+])(
+  "a move syncs the target's directory before it removes the source, and a copy does not sync it: %s, move: %s",
+  async (from, isMove, expected) => {
+    const scene = new Scene('f x/b/k');
+    const syncs = recordSyncs(scene);
+    await copy(scene.at(from), scene.at('d/g'), scene.context(), { isMove });
+    expect(syncs).toEqual(expected);
+  },
+);
 
 it('syncs the backup of a file that will be overwritten, and leaves other links to an earlier backup alone', async () => {
   const scene = new Scene('t/a=2 t/b other k/');
@@ -210,25 +216,28 @@ it.each([
   ['x/b/k', 't/a', true, 't'],
   ['s/a', 'x/b/l', true, 's'],
   ['s/a', 'pipe', false, ''],
-])('a dry run from %s to %s (move: %s) checks for write permission in "%s"', async (from, to, isMove, expected) => {
-  const scene = new Scene('s/a t/a x/b/k');
-  scene.pipe('pipe');
-  const access = onBuiltin(vi.spyOn(fs, 'accessSync'));
-  const item = { source: scene.at(from), target: scene.at(to), etag: '', sizeBytes: 1, modifiedMs: 1 };
-  await new DryRun(signal).checkCopy(item, isMove);
-  const paths = (): string =>
-    scene.short(
-      access.mock.calls
-        .splice(0)
-        .flatMap(([path, mode]) => (mode === fs.constants.W_OK ? path : []))
-        .join(' '),
-    );
-  expect(paths()).toBe(expected);
-  new DryRun(signal).remove(scene.at('s/a'));
-  expect(paths()).toBe('s');
-});
+])(
+  'a dry run checks write permission on the local directories that the real run would change: %s to %s, move: %s',
+  async (from, to, isMove, expected) => {
+    const scene = new Scene('s/a t/a x/b/k');
+    scene.pipe('pipe');
+    const access = onBuiltin(vi.spyOn(fs, 'accessSync'));
+    const item = { source: scene.at(from), target: scene.at(to), etag: '', sizeBytes: 1, modifiedMs: 1 };
+    await new DryRun(signal).checkCopy(item, isMove);
+    const paths = (): string =>
+      scene.short(
+        access.mock.calls
+          .splice(0)
+          .flatMap(([path, mode]) => (mode === fs.constants.W_OK ? path : []))
+          .join(' '),
+      );
+    expect(paths()).toBe(expected);
+    new DryRun(signal).remove(scene.at('s/a'));
+    expect(paths()).toBe('s');
+  },
+);
 
-it('resolves the links above a directory that does not exist yet, and reports other failures', async () => {
+it('the real path of a directory that does not exist yet resolves the links above it, and a link loop is an error', async () => {
   const scene = new Scene('d/ link>d loop>loop');
   expect(await realDirectory(scene.path('link/a/b'))).toBe(`${fs.realpathSync(scene.path('d'))}/a/b/`);
   await expect(realDirectory(scene.path('loop/a'))).rejects.toMatchObject({ code: 'ELOOP' });
@@ -240,49 +249,55 @@ it.runIf(process.platform === 'linux').each([
   [0xef53, 2 * MIB - 1, false],
   [0xef53, 64 * MIB + 1, false],
   [0x6969, 2 * MIB, false],
-])('on a file system of type %i, a file of %i bytes bypasses the page cache: %s', async (type, size, isWanted) => {
-  const path = new Scene('f').path('f');
-  const isSupported = await fs.promises.open(path, fs.constants.O_DIRECT).then(
-    (file) => file.close().then(() => true),
-    () => false,
-  );
-  onBuiltin(vi.spyOn(fs, 'statfsSync')).mockReturnValue({ type } as never);
-  await using file = await fs.promises.open(path, 'w');
-  const writer = new BlockWriter(file.fd);
-  await writer.openDirect(path, size);
-  expect(writer.isDirect).toBe(isWanted && isSupported);
-  const aligned = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1, shared: true }).buffer).fill(97);
-  const direct: boolean[] = [];
-  let code: string | undefined;
-  spyOnCall('writeBuffer', (fd) => {
-    direct.push(fd !== file.fd);
-    if (fd !== file.fd && code !== undefined) throw failure(code);
-  });
-  await writer.write(aligned, 0);
-  await writer.write(aligned, 1);
-  await writer.write(Buffer.from('end'), aligned.length);
-  expect(direct.splice(0)).toEqual([isWanted && isSupported, false, false]);
-  if (writer.isDirect) {
-    code = 'ENOSPC';
-    await expect(writer.write(aligned, 0)).rejects.toThrow(code);
-    code = 'EINVAL';
-    for (let count = 0; count < 2; count++) await writer.write(aligned, 0);
-    expect([direct, writer.isDirect]).toEqual([[true, true, false, false], false]);
-  }
-  await writer.close();
-  expect(fs.readFileSync(path, 'utf8')).toBe(`${'a'.repeat(aligned.length)}end`);
-});
+])(
+  'a download uses direct I/O only on ext4 or XFS and for files of 2 to 64 MiB: file system type %i, %i bytes',
+  async (type, size, isWanted) => {
+    const path = new Scene('f').path('f');
+    const isSupported = await fs.promises.open(path, fs.constants.O_DIRECT).then(
+      (file) => file.close().then(() => true),
+      () => false,
+    );
+    onBuiltin(vi.spyOn(fs, 'statfsSync')).mockReturnValue({ type } as never);
+    await using file = await fs.promises.open(path, 'w');
+    const writer = new BlockWriter(file.fd);
+    await writer.openDirect(path, size);
+    expect(writer.isDirect).toBe(isWanted && isSupported);
+    const aligned = new Uint8Array(new WebAssembly.Memory({ initial: 1, maximum: 1, shared: true }).buffer).fill(97);
+    const direct: boolean[] = [];
+    let code: string | undefined;
+    spyOnCall('writeBuffer', (fd) => {
+      direct.push(fd !== file.fd);
+      if (fd !== file.fd && code !== undefined) throw failure(code);
+    });
+    await writer.write(aligned, 0);
+    await writer.write(aligned, 1);
+    await writer.write(Buffer.from('end'), aligned.length);
+    expect(direct.splice(0)).toEqual([isWanted && isSupported, false, false]);
+    if (writer.isDirect) {
+      code = 'ENOSPC';
+      await expect(writer.write(aligned, 0)).rejects.toThrow(code);
+      code = 'EINVAL';
+      for (let count = 0; count < 2; count++) await writer.write(aligned, 0);
+      expect([direct, writer.isDirect]).toEqual([[true, true, false, false], false]);
+    }
+    await writer.close();
+    expect(fs.readFileSync(path, 'utf8')).toBe(`${'a'.repeat(aligned.length)}end`);
+  },
+);
 
 it.each([
   [{}, 1],
   [{ partSizeBytes: 150_000 }, 0],
-])('considers direct I/O only for a download in one request (%j), and closes its writer', async (context, count) => {
-  const scene = new Scene(`x/b/k=${'a'.repeat(200_000)}`);
-  const spies = [vi.spyOn(BlockWriter.prototype, 'openDirect'), vi.spyOn(BlockWriter.prototype, 'close')];
-  onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
-  await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context));
-  expect(spies.map(({ mock }) => mock.calls.length)).toEqual([count, 1]);
-});
+])(
+  'a download tries direct I/O only if it is a single request, and always closes its writer: %j',
+  async (context, count) => {
+    const scene = new Scene(`x/b/k=${'a'.repeat(200_000)}`);
+    const spies = [vi.spyOn(BlockWriter.prototype, 'openDirect'), vi.spyOn(BlockWriter.prototype, 'close')];
+    onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
+    await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context));
+    expect(spies.map(({ mock }) => mock.calls.length)).toEqual([count, 1]);
+  },
+);
 
 it('a transfer does not publish a second spelling on a case-insensitive volume', async () => {
   const scene = new Scene('one ONE two TWO');
@@ -308,14 +323,17 @@ it.each([
   ['pipe', 'x/b/k', 'x/b/k=piped'],
   ['block device', 'f', 'f=opened'],
   ['directory', 'f', 'f=opened'],
-] as const)('a transfer stores standard input that is a %s as %s', async (kind, target, expected) => {
-  const scene = new Scene();
-  stubInput(kind);
-  const sizeBytes = await copyFromInput(scene.at(target), { headers: {} }, scene.context());
-  expect([scene.state, sizeBytes]).toEqual([expected, expected.split('=')[1]!.length]);
-});
+] as const)(
+  'standard input is stored completely, whether it is a pipe or can be read only through its descriptor: %s to %s',
+  async (kind, target, expected) => {
+    const scene = new Scene();
+    stubInput(kind);
+    const sizeBytes = await copyFromInput(scene.at(target), { headers: {} }, scene.context());
+    expect([scene.state, sizeBytes]).toEqual([expected, expected.split('=')[1]!.length]);
+  },
+);
 
-it('a transfer passes standard input on, whatever range was chosen', async () => {
+it('cat prints all of standard input even with --tail', async () => {
   const chunks: string[] = [];
   stubInput('pipe');
   const write = (chunk: Uint8Array): Promise<void> => Promise.resolve(void chunks.push(String(chunk)));

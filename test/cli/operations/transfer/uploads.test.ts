@@ -32,18 +32,21 @@ describe('an upload', () => {
     ],
     ['the source was replaced', ({ x }) => x.set('b/k', LARGE, { etag: 'other' }), [1, 2, 3]],
     ['the source is small now', ({ x }) => x.set('b/k', '2'), []],
-  ])('that was interrupted continues if %s', async (_, change, numbers) => {
-    const scene = new Scene();
-    scene.x.set('b/k', LARGE, { etag: 'opaque' });
-    const failing = failPart({ x: scene.y } as Scene, 3);
-    expect(await run(scene, 'x/b/k', 'y/b/k', {}, RANGES)).toContain('reset');
-    failing.mockRestore();
-    change(scene);
-    const sent = vi.spyOn(scene.y, 'uploadPart');
-    await run(scene, 'x/b/k', 'y/b/k', {}, RANGES);
-    expect(sent.mock.calls.map((call) => call[3])).toEqual(numbers);
-    expect([scene.y.contents, scene.y.uploads.size, sessionsOf(scene)]).toEqual([scene.x.contents, 0, []]);
-  });
+  ])(
+    'that was interrupted reuses only the parts that are still valid in the next run, and completes: %s',
+    async (_, change, numbers) => {
+      const scene = new Scene();
+      scene.x.set('b/k', LARGE, { etag: 'opaque' });
+      const failing = failPart({ x: scene.y } as Scene, 3);
+      expect(await run(scene, 'x/b/k', 'y/b/k', {}, RANGES)).toContain('reset');
+      failing.mockRestore();
+      change(scene);
+      const sent = vi.spyOn(scene.y, 'uploadPart');
+      await run(scene, 'x/b/k', 'y/b/k', {}, RANGES);
+      expect(sent.mock.calls.map((call) => call[3])).toEqual(numbers);
+      expect([scene.y.contents, scene.y.uploads.size, sessionsOf(scene)]).toEqual([scene.x.contents, 0, []]);
+    },
+  );
 
   it.each([
     [1, RESET],
@@ -66,24 +69,27 @@ describe('an upload', () => {
     [{ sizeBytes: 1 }, /has 1 bytes instead/],
     [s3Error(403, 'Denied'), 'copied'],
     [s3Error(404, 'Gone'), 'Gone'],
-  ])('without usable ETags takes them from a listing, and checks the size: %j', async (head, expected) => {
-    const scene = new Scene(`f=${LARGE}`);
-    const { uploadPart, completeUpload } = scene.x;
-    vi.spyOn(scene.x, 'uploadPart').mockImplementation(async (...call) => ({
-      ...(await uploadPart(...call)),
-      ...(call[3] === 2 && { etag: '' }),
-    }));
-    vi.spyOn(scene.x, 'completeUpload').mockImplementation(async (...call) => ({
-      ...(await completeUpload(...call)),
-      etag: 'opaque',
-    }));
-    vi.spyOn(scene.x, 'head').mockImplementation(() =>
-      head instanceof Error ? Promise.reject(head) : Promise.resolve(head as never),
-    );
-    expect(await run(scene, 'f', 'x/b/k', {}, RANGES)).toMatch(matching(expected));
-  });
+  ])(
+    'takes missing part ETags from ListParts, and verifies the object by its size if HEAD is allowed: HEAD gives %j',
+    async (head, expected) => {
+      const scene = new Scene(`f=${LARGE}`);
+      const { uploadPart, completeUpload } = scene.x;
+      vi.spyOn(scene.x, 'uploadPart').mockImplementation(async (...call) => ({
+        ...(await uploadPart(...call)),
+        ...(call[3] === 2 && { etag: '' }),
+      }));
+      vi.spyOn(scene.x, 'completeUpload').mockImplementation(async (...call) => ({
+        ...(await completeUpload(...call)),
+        etag: 'opaque',
+      }));
+      vi.spyOn(scene.x, 'head').mockImplementation(() =>
+        head instanceof Error ? Promise.reject(head) : Promise.resolve(head as never),
+      );
+      expect(await run(scene, 'f', 'x/b/k', {}, RANGES)).toMatch(matching(expected));
+    },
+  );
 
-  it('repairs an object with another ETag, and then sends Content-MD5 first', async () => {
+  it('is repeated with Content-MD5 if the returned ETag is not its MD5, and later uploads send Content-MD5 at once', async () => {
     const scene = new Scene(`f=${LARGE}`);
     const { put } = scene.x;
     const sent = vi
@@ -96,20 +102,23 @@ describe('an upload', () => {
   it.each([
     ['in one request', 'f', { isMultipartDisabled: true }],
     ['on the server', 'x/b/other', {}],
-  ])('%s aborts the upload that an earlier run has left', async (_, from, context) => {
-    const scene = new Scene(`f=${LARGE} x/b/other`);
-    failPart(scene, 3);
-    await run(scene, 'f', 'x/b/k', {}, RANGES);
-    expect(scene.x.uploads.size).toBe(1);
-    expect([await run(scene, from, 'x/b/k', {}, context), scene.x.uploads.size]).toEqual(['copied', 0]);
-  });
+  ])(
+    'aborts the multipart upload that an earlier run has left, even if the new copy is made %s',
+    async (_, from, context) => {
+      const scene = new Scene(`f=${LARGE} x/b/other`);
+      failPart(scene, 3);
+      await run(scene, 'f', 'x/b/k', {}, RANGES);
+      expect(scene.x.uploads.size).toBe(1);
+      expect([await run(scene, from, 'x/b/k', {}, context), scene.x.uploads.size]).toEqual(['copied', 0]);
+    },
+  );
 
   it.each([
     [false, false, 'md5'],
     [true, false, 'crc32'],
     [false, true, 'crc32'],
   ])(
-    '(chunks verified by the server: %s, buffered parts: %s) computes the digest %s',
+    'computes MD5 only for a single request whose chunks the server does not verify, and otherwise CRC32: verified chunks: %s, buffered parts: %s',
     async (hasVerifiedChunks, isBuffered, name) => {
       const scene = new Scene(`f=${LARGE}`);
       scene.y.hasVerifiedChunks = hasVerifiedChunks;
@@ -171,23 +180,26 @@ describe('an upload', () => {
     [undefined, 'x.invalid', true, 5002],
     [undefined, 'a.r2.cloudflarestorage.com', false, 5002],
     [5002, 'x.invalid', false, 5002],
-  ])('of %s bytes to %s (fixed parts: %s) has %i parts', async (sizeBytes, host, hasFixedParts, count) => {
-    const scene = new Scene();
-    const context = scene.context({ partSizeBytes: 1 });
-    const numbers: number[] = [];
-    Object.assign(scene.x, {
-      alias: { url: `https://${host}` },
-      uploadPart: (...call: unknown[]) =>
-        Promise.resolve({ etag: hash('md5', String(numbers.push(call[3] as number))) }),
-      completeUpload: () => Promise.reject(s3Error(403, 'Denied')),
-    });
-    const source = { ...streamSource('s', Readable.from([Buffer.alloc(5002)])), sizeBytes };
-    const sink = new ObjectSink(scene.x.at('b/k'), { headers: {}, hasFixedParts }, context);
-    await expect(transfer(source, sink, { ...context, uploadLimit: parseRateLimit('1GiB/s', '') })).rejects.toThrow(
-      'Denied',
-    );
-    expect(numbers.at(-1)).toBe(count);
-  });
+  ])(
+    'uses larger parts after the 5,000th only for a stream of unknown size, unless the part size is fixed or the host is R2: %s bytes to %s, fixed: %s',
+    async (sizeBytes, host, hasFixedParts, count) => {
+      const scene = new Scene();
+      const context = scene.context({ partSizeBytes: 1 });
+      const numbers: number[] = [];
+      Object.assign(scene.x, {
+        alias: { url: `https://${host}` },
+        uploadPart: (...call: unknown[]) =>
+          Promise.resolve({ etag: hash('md5', String(numbers.push(call[3] as number))) }),
+        completeUpload: () => Promise.reject(s3Error(403, 'Denied')),
+      });
+      const source = { ...streamSource('s', Readable.from([Buffer.alloc(5002)])), sizeBytes };
+      const sink = new ObjectSink(scene.x.at('b/k'), { headers: {}, hasFixedParts }, context);
+      await expect(transfer(source, sink, { ...context, uploadLimit: parseRateLimit('1GiB/s', '') })).rejects.toThrow(
+        'Denied',
+      );
+      expect(numbers.at(-1)).toBe(count);
+    },
+  );
 
   it('of a source that must be read in order is sent in buffered parts', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
