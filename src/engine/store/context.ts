@@ -85,9 +85,14 @@ export interface StoreContext {
   readonly leavingPools: () => Promise<LeavingPools>;
   /** See `inUse`. Undefined if no pool can have been decommissioned. */
   readonly inUse?: (() => Deployment) | undefined;
-  /** Registers a read of several pools, for `PoolStates.refresh` to wait for. */
+  /**
+   * Registers a running read of several pools. After the state of the pools has changed, `PoolStates.refresh` waits for
+   * these reads, so that no object is moved while a read still relies on the earlier state.
+   */
   readonly tracked?: (<T>(read: Promise<T>) => Promise<T>) | undefined;
-  /** Replaces `Drive.info` where an overwrite checks its pool, so that overwrites share one measurement. */
+  /**
+   * Like `Drive.info`, but briefly cached, so that not every overwrite measures the free space of its pool's drives.
+   */
   readonly recentInfo?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
@@ -264,7 +269,7 @@ async function newestInPools(
     if (newest === undefined || isLater(result.value.version, newest.version)) newest = result.value;
   }
   const failures = results.filter((result) => result.status === 'rejected');
-  // A new pool may not have the bucket's directory yet.
+  // Ignore bucket-not-found unless the lookup failed in every pool: a new pool may not have the bucket's directory yet.
   const failure =
     failures.find(({ reason }) => !isStorageError(reason, 'bucket-not-found')) ??
     (failures.length === results.length ? failures[0] : undefined);
@@ -383,7 +388,7 @@ async function chooseSet(
   );
   const leaving = await context.leavingPools();
   const holder = found !== undefined && !isClosedPool(leaving, found.set.poolIndex) ? found.set : undefined;
-  // Servers look for their own objects in the first pool first.
+  // Keep system objects in the first pool that takes new objects, because servers look for them there first.
   const first = pools.find((pool) => !leaving.has(pool.index)) ?? only;
   if (bucket !== SYSTEM_VOLUME || first === undefined) {
     if (found === undefined || holder === undefined) return setWithSpace(context, ref, size);
@@ -391,8 +396,8 @@ async function chooseSet(
   }
   const usual = holder ?? setFor(first, path);
   if (leaving.has(usual.poolIndex)) return usual;
-  // System objects leave a full pool for one with space. If there is none, they may still fit into the drives' spare
-  // files.
+  // A system object goes to another pool if its usual pool is full. If no pool has space, try the usual pool anyway:
+  // full drives keep preallocated spare files for small writes.
   return setWithSpace(context, ref, size ?? 0, { preferred: [usual.poolIndex] }).catch((error: unknown) => {
     if (!isStorageError(error, 'storage-full', 'write-quorum')) throw error;
     return usual;

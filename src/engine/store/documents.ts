@@ -73,7 +73,7 @@ export class Documents {
     return orUndefined(reading, ...MISSING);
   }
 
-  /** Undefined if the document or its key is missing. */
+  /** The decrypted bytes. Undefined if the document does not exist, or if the KMS key that encrypted it is missing. */
   async read(path: string, onFound?: (modTimeNs: bigint) => void): Promise<Uint8Array | undefined> {
     const stored = await this.find(path);
     if (stored !== undefined) onFound?.(stored.modTimeNs);

@@ -48,7 +48,7 @@ export async function openObject(
   const startedMs = performance.now();
   let found = known ?? (await requireLocated(context, ref, { inline: true }));
   const lookupMs = performance.now() - startedMs;
-  // Only each drive's own record has the hash of its legacy part file.
+  // In the legacy format, each drive's record has only the hash of that drive's part file, so query all drives.
   if (isLegacy(found)) found = await requireLocated(context, ref, { inline: true, queryAll: true });
   for (let tries = 1; ; tries++) {
     const info = objectInfo(ref, found);
@@ -63,7 +63,7 @@ export async function openObject(
     if (next === undefined) throw notFoundError(ref);
     const isSame = identityOf(next.entry) === identityOf(found.entry);
     if ((isSame && tries > 1) || tries === OPEN_TRIES_MAX) {
-      // The restored copy is lost, but the tier still has the data.
+      // The shards cannot be read. If they are only a copy that was restored from a tier, read from the tier instead.
       if (tierOf(info) !== undefined) return openOnTier(context, found.set, ref, info, options.signal);
       throw unreadable(ref, info);
     }

@@ -67,7 +67,7 @@ export function rejectIfLocked(
   });
 }
 
-/** Like refuseLocked, for the version that a write with this ID would replace. */
+/** Like `rejectIfLocked`, for the version that a write with this ID would replace. */
 export async function rejectIfReplacingLocked(context: StoreContext, ref: ObjectRef, versionId: string): Promise<void> {
   rejectIfLocked(context, ref, await locate(context, { ...ref, versionId }, { inline: false }));
 }

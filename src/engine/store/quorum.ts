@@ -54,7 +54,8 @@ export function requireWriteQuorum(
     cause: new AggregateError(failed),
   };
   const isBecauseOf = (...codes: StorageErrorCode[]): boolean => outcomes.length - count(...codes) < quorum;
-  // A bucket that half of the drives have exists. The others get it when they are healed, so the client should retry.
+  // If the write succeeded on half of the drives, the bucket exists, and healing will create it on the others. Report
+  // bucket-not-found only below that; otherwise the client gets an error that it can retry.
   if (isBecauseOf('volume-not-found') && succeeded < halfOf(outcomes.length))
     throw new StorageError('bucket-not-found', `The bucket ${named.bucket} does not exist`, details);
   if (isBecauseOf('file-name-invalid')) {
@@ -142,14 +143,16 @@ export function decideVersion(all: readonly DriveVersions[], versionId: string |
       const agreed = agreeOnRecord(group.holders, needs.read, size);
       if (agreed !== undefined) return { kind: 'found', agreed };
     }
-    // A version whose deletion awaits replication is gone for clients, however few drives have it. MinIO never heals it.
+    // Skip a version whose deletion awaits replication: it is gone for clients, however few drives have its record.
+    // MinIO never heals such a record, so waiting for its quorum would block reads of the key.
     if (group.holders.some(({ entry }) => isHidden(entry))) {
       for (const { entry } of group.holders) (deleted ??= new Set()).add(entry);
       continue;
     }
     largest = Math.max(largest, count);
     if (needs === undefined) continue;
-    // A parity upgrade splits the drives of an acknowledged version between two layouts.
+    // During a parity upgrade, one acknowledged version has the old layout on some drives and the new one on the
+    // others. Count both groups together, so that the version is not ignored as dangling.
     const others = previous !== undefined && compareNewestFirst(previous.entry, group.entry) === 0 ? previous.count : 0;
     previous = { entry: group.entry, count: count + others };
     if (count + others + unknown >= (others > 0 ? majorityOf(size) : needs.write)) {

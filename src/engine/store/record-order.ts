@@ -54,9 +54,11 @@ export function latestRecord(entries: readonly XlVersionEntry[], setSize: number
     .sort((a, b) => b.count - a.count || b.revision.number - a.revision.number);
   const [most] = open;
   if (most === undefined) return undefined;
-  // Signatures also differ if an old release wrote the version, and xl.json has no checksum.
+  // The records may have the same content although their signatures differ, for example if an old release wrote them.
+  // So compare the digests of their content.
   const isMatching = open.every(({ revision }) => revision.digest === most.revision.digest);
-  // Two different records have the same revision number only if one of the changes failed.
+  // If all records are numbered, they have the same number, so at most one of their changes succeeded and the most
+  // frequent record is taken. Unnumbered records have no known order, so their object locks are compared below.
   if (isMatching || open.every(({ revision }) => revision.isNumbered))
     return { entry: most.entry, version: most.version };
   const isOnMajority = most.count >= majorityOf(setSize);

@@ -10,7 +10,10 @@ export function identityOf({ header }: XlVersionEntry): string {
   return `${header.versionId} ${header.type} ${header.modTimeNs} ${header.dataShards} ${header.parityShards}`;
 }
 
-/** True if two drives hold the same state of a version. Signatures of legacy versions cover per-drive fields. */
+/**
+ * True if two drives hold the same state of a version. The header of a legacy version differs between drives, because
+ * its signature covers per-drive fields, so such versions are compared by time and `entryIdentity`.
+ */
 export function sameHeader(a: XlVersionEntry, b: XlVersionEntry): boolean {
   return (
     sameBytes(a.headerBytes, b.headerBytes) ||

@@ -337,7 +337,10 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
   };
 }
 
-/** True if keys may have only delete markers, or only the free versions of transitioned objects. */
+/**
+ * True if the bucket may have keys that a listing of objects hides: keys with only delete markers, or only the free
+ * versions that transitioned objects have left.
+ */
 function mayHideKeys({ versioning, documents }: BucketSettings): boolean {
   return versioning !== 'unversioned' || Buffer.from(documents.get('LifecycleConfigXML') ?? []).includes('Transition>');
 }

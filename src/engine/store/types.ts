@@ -57,7 +57,10 @@ export interface SpooledBody {
   discard(): Promise<void>;
 }
 
-/** Called after the last byte and before anything becomes visible; throwing aborts the write. */
+/**
+ * The result of `finalize`, which is called after the last byte and before anything becomes visible. If `finalize`
+ * throws, the write is aborted.
+ */
 export interface BodyMetadata {
   /** The etag to store (hex MD5). */
   readonly etag: string;
@@ -125,7 +128,10 @@ export interface Tiers {
 }
 
 export interface TierObject extends Omit<TierLocation, 'tier'> {
-  /** The size of an upload that may be unfinished. */
+  /**
+   * Set if the upload of this object may have been interrupted: its size. For a large object, `remove` then also aborts
+   * unfinished multipart uploads.
+   */
   readonly uploadSize?: number | undefined;
 }
 

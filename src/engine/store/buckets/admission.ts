@@ -35,7 +35,7 @@ export class Admission {
     this.#prepared = new RecentlyChecked((bucket) => prepareRebuildingDrives(context, bucket), context.clock);
   }
 
-  /** Runs a change of a key so that it is marked and reported for replication. */
+  /** Runs a change of a key with a recorder, which marks the change for replication and reports it afterwards. */
   async #recording<T>(bucket: string, key: string, change: (recorder: ChangeRecorder) => Promise<T>): Promise<T> {
     const { settings, onRecorded } = this;
     await this.#prepared.check(bucket);

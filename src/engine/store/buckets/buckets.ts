@@ -111,7 +111,8 @@ export class Buckets {
       const absent = without.filter((drive) => !set.isHealing(drive)).length;
       isUncertain ||= having.length > 0 && set.size - absent >= halfOf(set.size);
     }
-    // New, slow or offline drives do not report the bucket. Its settings prove that it exists, and must not be lost.
+    // Too few drives reported the bucket, but new, slow or offline drives may explain that. The bucket then counts as
+    // existing if it has settings, so that a creation does not replace them.
     return isUncertain && this.options.settings.exists(bucket);
   }
 
@@ -136,8 +137,9 @@ export class Buckets {
   }
 
   /**
-   * Buckets by name; a directory that only a few drives have is a leftover. One bucket whose state needs offline drives
-   * does not fail the listing: it is listed, with the time of its directory. Throws read-quorum.
+   * The buckets, sorted by name. A directory that only a few drives have is a leftover and is not listed. If a bucket's
+   * settings have no read quorum, the bucket is still listed, with the creation time of its directory. Throws
+   * read-quorum.
    */
   async list({ skipsSettings = false } = {}): Promise<BucketInfo[]> {
     const { settings } = this.options;
@@ -229,7 +231,8 @@ export class Buckets {
       try {
         await lock.check();
       } catch (error) {
-        // The bucket must stay writable in all sets, unless another node has deleted it.
+        // The lock was lost. Create the bucket's directories again in the sets that have already deleted them, so that
+        // the bucket stays writable. `check` throws first if another node has deleted the whole bucket meanwhile.
         await this.check(bucket);
         await restoreFirst(index);
         throw error;

@@ -22,11 +22,14 @@ export class RecentlyChecked {
     this.#remember(bucket, nowMs);
   }
 
-  /** Runs a listing and counts it as the check of each bucket, because its callers go on to read their settings. */
+  /**
+   * Lists the buckets and records each as checked. The callers go on to read every bucket's settings, which would
+   * otherwise cause one existence check per bucket.
+   */
   async checkAll<Bucket extends { readonly name: string }>(list: () => Promise<Bucket[]>): Promise<Bucket[]> {
     const [nowMs, invalidations] = [this.clock.monotonicMs(), this.#invalidations];
     const buckets = await list();
-    // A bucket that was deleted during the listing may still be in its result.
+    // Record nothing if a bucket was invalidated during the listing: a deleted bucket may still be in the result.
     if (invalidations === this.#invalidations) for (const { name } of buckets) this.#remember(name, nowMs);
     return buckets;
   }

@@ -57,7 +57,10 @@ async function removeIfOwn(
   return undefined;
 }
 
-/** Reads the upload's record from any single drive. Without a read quorum now, it could reappear when drives return. */
+/**
+ * Reads the upload's record from any drive that has it. An upload without a read quorum must be removed too, because it
+ * would reappear when offline drives return.
+ */
 async function recordOnAnyDrive(set: ErasureSet, directory: string): Promise<ObjectVersion | undefined> {
   const reads = await onEachDrive(set, async (drive) =>
     parseXlMeta(await drive.readXlMeta(SYSTEM_VOLUME, directory, { inline: false })).versions.map(decodeVersion),

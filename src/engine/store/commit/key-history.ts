@@ -24,8 +24,9 @@ export class KeyHistory {
   }
 
   /**
-   * `unclear` if the version needs the full lookup of `locate`: its drives disagree or too few have responded, or a move
-   * between pools has copied or marked it.
+   * Looks up one version. Returns `unclear` if the caller must use the full lookup of `locate` instead: the drives
+   * disagree, too few have responded, several pools have the version, or it is marked as possibly superseded by a
+   * version in another pool.
    */
   find(versionId: string): FoundVersion | 'absent' | 'unclear' {
     let found: FoundVersion | undefined;

@@ -108,8 +108,8 @@ export async function changeOnAll(
   try {
     return await runTransaction(context.driveQueues, request, context.log);
   } catch (error) {
-    // Deleting a key that does not exist must succeed on full drives too. They cannot even stage the marker that would
-    // then be dropped, so look the key up instead.
+    // Deleting a key that does not exist must succeed on full drives too. Normally the delete marker is staged, and
+    // `isNeeded` drops it if the drives report no such key. Full drives cannot stage it, so look the key up instead.
     if (!isStorageError(error, 'storage-full') || more.isNeeded === undefined) throw error;
     const found = await locate(context, { ...ref, versionId: undefined }, { inline: false });
     if (found !== undefined || more.isNeeded([{ changed: true }])) throw error;

@@ -17,7 +17,8 @@ export interface RevisionStep<T extends Version> extends Pick<Revision, 'number'
 
 /**
  * The records to write, in order; each must reach a write quorum before the next. If all drives are up to date, that is
- * only `next`. Otherwise `current` is first written again under the numbers that some drives may lack or hide.
+ * only `next`. Otherwise the unchanged record `current` is written first: with the highest number that was seen, if no
+ * majority has that number, and with the number after it, if a drive did not respond and may hold that number.
  *
  * @param found from a lookup on all drives, under the object's lock
  */

@@ -33,7 +33,8 @@ export interface TransactionRequest extends Named {
   /** The object's lock, rechecked before anything becomes visible. */
   readonly lock: Guard;
   /**
-   * True if the change keeps the version's mod time. A late drive then cannot tell whether a later change has followed.
+   * True if the change keeps the version's mod time, as a change of tags does. A drive that stages it only after the
+   * transaction has ended must not commit it, because mod times cannot show whether a later change has followed.
    */
   readonly isInPlace?: boolean;
   /** Slots that take the change but lack some of its data. They are journaled as having missed it. */
@@ -267,10 +268,12 @@ function enter(
     if (!commit.ok && drive.state === 'online' && !request.lock.signal.aborted)
       commit = await outcomeOf(drive.commit(id, options));
     committed.resolve(commit);
-    // Recovery decides on a failed commit, and on a change that reached no quorum.
+    // If the commit failed on this drive or reached no quorum, leave the transaction's files in place. Crash recovery
+    // needs them to complete or drop the change.
     const ending = await signals.finished.promise;
     if (ending.kind === 'leave' || !commit.ok) return;
-    // Until it is settled, the transaction records the change for recovery; afterwards the heal journal does.
+    // Write the heal journal entries before `settle` removes the transaction's files. After a crash in between, the
+    // files or the journal then still show that some drives missed the change.
     if (ending.missed.length > 0) await outcomeOf(drive.noteMissed(ending.missed, { volume, path }));
     await outcomeOf(drive.settle(id));
   });

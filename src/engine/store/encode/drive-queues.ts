@@ -10,7 +10,7 @@ import type { Outcome } from '../quorum.js';
 
 /** The most changes queued for a lagging drive; it misses any further ones. */
 const PENDING_MAX = 512;
-/** The limit of `settled`. It is generous, because the cleanup after object deletions takes only milliseconds. */
+/** The longest wait in `settled`. It is generous: the cleanup after object deletions takes only milliseconds. */
 const SETTLED_WAIT_MS = 5000;
 
 /** One drive's unfinished changes. For each object, only the last change in its chain is kept. */
@@ -60,9 +60,9 @@ export class DriveQueues {
   }
 
   /**
-   * The outcomes of one step of a change, by slot; undefined for a late drive. All drives get a grace period, because
-   * data on only a quorum may be lost with the next node failure. A late drive is not waited for again until it
-   * responds.
+   * The outcomes of one step of a change, by slot; undefined for a late drive. After a quorum has responded, the other
+   * drives get a grace period, because data on only a quorum may be lost with the next node failure. A drive that
+   * exceeds the grace period is not waited for in later changes until it has responded.
    */
   async outcomes<T>(
     drives: readonly (Drive | undefined)[],

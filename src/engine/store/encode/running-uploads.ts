@@ -1,4 +1,7 @@
-/** The uploads whose bodies are arriving. A drive that one of them lacks cannot join it later, even if it is back online. */
+/**
+ * Tracks the uploads whose bodies are arriving, so that the health report can name the drives that they skip. A drive
+ * that an upload has dropped cannot join that upload later, even if the drive is back online.
+ */
 import type { ErasureSet } from '../../cluster/index.js';
 import type { ShardWriters } from './shard-writers.js';
 
@@ -9,12 +12,14 @@ export class RunningUploads {
     this.#sets.set(writers, set);
   }
 
-  /** Call it after the commit, which records the missed writes, or after the failure. */
+  /**
+   * Call this after the upload has failed or committed. From the commit on, the heal journal lists the skipped drives.
+   */
   delete(writers: ShardWriters): void {
     this.#sets.delete(writers);
   }
 
-  /** The endpoints of the drives that any of them is written without. */
+  /** The endpoints of the drives that at least one running upload does not write to. */
   skippedDrives(): string[] {
     const endpoints = [...this.#sets].flatMap(([{ failures }, { drives }]) =>
       drives.flatMap((drive, slot) => (failures[slot] === undefined ? [] : (drive?.endpoint ?? []))),

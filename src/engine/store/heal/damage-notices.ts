@@ -22,7 +22,10 @@ export class DamageNotices implements HealNotices {
   readonly #waiting = new Map<string, DamagedObject>();
   #onNew: ((object: DamagedObject) => Promise<void>) | undefined;
 
-  /** Set while healing runs. The scanner finds the copies that are replaced at other times. */
+  /**
+   * Receives the old copies that an overwrite in another pool has replaced, in order to remove them. It is set only
+   * while background healing runs; the scanner finds the copies that are not reported.
+   */
   replaced: HealNotices['replaced'];
 
   /** The number of queued objects. */

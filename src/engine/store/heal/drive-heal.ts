@@ -73,7 +73,8 @@ const OLD_UPLOAD = 'MinIO began this multipart upload before 2023; complete or a
 interface Sources {
   readonly drives: readonly Drive[];
   /**
-   * Set if too few drives are complete. The first object that cannot be healed then ends the rebuild with this error.
+   * Set if fewer than half of the set's drives are complete. The first object that cannot be healed then ends the
+   * rebuild with this error.
    */
   readonly shortage?: StorageError;
 }
@@ -298,8 +299,9 @@ export class DriveHeal {
       'read-quorum',
       `only ${complete.length} of the ${set.size} drives in the set can be listed`,
     );
-    // Drives that are marked for healing can be complete, for example after MinIO healed them. With all drives online,
-    // the heal continues from all of them for as long as every object can be healed.
+    // Fewer than half of the drives are known to be complete. But a drive that is marked for healing can be complete
+    // too, for example after MinIO healed it. So if all drives are online, list all of them, and stop with `shortage`
+    // at the first object that cannot be healed.
     if (online.length < set.size || complete.length === 0) throw shortage;
     return { drives: online, shortage };
   }
@@ -326,7 +328,7 @@ export class DriveHeal {
       return { bucket: name.volume, object, versionId: '', reason: error.message };
     });
     if (drive.state !== 'online') throw new StorageError('drive-not-found', `the drive is ${drive.state}`);
-    // No later object would fit either. The rebuild is retried when there is free space.
+    // Stop if the drive is full, because no later object would fit either. The rebuild is retried later.
     if (!('reason' in items)) this.#stopIfBlocked(items);
     const hasFailed = ({ outcome, isLost }: HealItem): boolean => outcome === 'failed' && isLost !== true;
     if (shortage !== undefined && ('reason' in items || items.some(hasFailed))) throw shortage;
@@ -346,8 +348,8 @@ export class DriveHeal {
   }
 
   /**
-   * True if every drive of the set has an unfinished tracker, so that there is nothing to heal from. An unresponsive
-   * drive counts as healing, but may still hold what this one lacks.
+   * True if every drive of the set has an unfinished tracker, so that there is nothing to heal from. The trackers are
+   * read because `set.isHealing` is also true for an unresponsive drive, which may hold what this drive lacks.
    */
   async #areAllNew(): Promise<boolean> {
     const trackers = await Promise.all(

@@ -87,8 +87,9 @@ export class DriveHeals {
         if (read.value === undefined) this.#trackers.delete(drive);
         else this.#trackers.set(drive, read.value);
         const isUnfinished = read.value?.isFinished === false;
-        // A remote drive's own server heals it; this one learns of completion here. Another server may have requested
-        // the heal of a local drive.
+        // A remote drive is rebuilt by its own node, so its tracker decides both the start and the end of its healing
+        // state. A local drive is only marked as healing here, in case another node requested the rebuild; the rebuild
+        // clears the mark.
         if (!drive.isLocal || isUnfinished) set.setHealing(drive, isUnfinished);
       }),
     );

@@ -76,7 +76,8 @@ export class Generations {
     if (set.isHealingUnknown(drive)) throw new StorageError('read-quorum', 'its healing tracker could not be read');
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
     const { highest: recorded, isConclusive } = await this.#recordedByOthers(set, slot, drive);
-    // A node that starts before the others checks its drives again when they are there.
+    // The drives that did not respond may have recorded a higher number, for example while their nodes are starting.
+    // Fail the check, so that the next round repeats it.
     if (own >= recorded && !isConclusive) throw new StorageError('read-quorum', 'too few drives of the set responded');
     // A drive without any number is either an old copy, or was replaced and healed under MinIO. Rebuild it to be safe,
     // but only if a majority of the set has numbers and can serve the data meanwhile.

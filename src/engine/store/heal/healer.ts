@@ -176,18 +176,21 @@ export class Healer {
 async function missedRemoval(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
   const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
   const noted = new Set(notes.flatMap(({ value }) => value ?? []));
-  // A deletion is acknowledged once a majority of drives has applied it.
+  // An acknowledged deletion has reached a majority of the drives, so only a minority can have missed it.
   const isMinority = holders.length > 0 && holders.length < halfOf(set.size);
   return isMinority && noted.size === holders.length && holders.every((slot) => noted.has(slot));
 }
 
-/** True if a drive without the version records that its own rebuild failed for the object: it may have lost it. */
+/**
+ * True if a drive without the version may have lost it: the drive's own heal journal lists the drive itself, which
+ * records that its rebuild failed for this object.
+ */
 async function mayBeLost(set: ErasureSet, name: ChangedName, holders: readonly number[]): Promise<boolean> {
   const notes = await onEachDrive(set, (drive) => drive.missedBy(name));
   return notes.some(({ value }, slot) => !holders.includes(slot) && value?.includes(slot) === true);
 }
 
-/** What a heal would do about a version whose removal some drives missed. */
+/** For a dry run: reports a dangling version as healable if its holders only missed its deletion. */
 async function withRemoval(set: ErasureSet, name: ChangedName, item: HealItem): Promise<HealItem> {
   const holders = item.drives.filter(({ before }) => before === 'ok').map(({ slot }) => slot);
   if (item.outcome !== 'dangling' || item.isLost === true || !(await missedRemoval(set, name, holders))) return item;

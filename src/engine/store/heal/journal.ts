@@ -228,7 +228,8 @@ export class Journal {
           );
         else
           await this.options.heal(missed, async (items, silent) => {
-            // Absence from all drives counts only if enough of them are online.
+            // No items means that no online drive has the object. Keep the journal entry unless a majority is online,
+            // because the offline drives may have the object.
             if (
               items.length === 0 &&
               set.drives.filter((drive) => drive?.state === 'online').length < majorityOf(set.size)
@@ -280,7 +281,9 @@ async function healBucketChange(
     ({ error, drive }) => isStorageError(error, 'volume-not-found') && drive !== undefined && !set.isHealing(drive),
   ).length;
   if (!exists && absent < halfOf(set.size)) {
-    // The drives that had the bucket were lost. Its objects are listed as lost, and no drive can add anything.
+    // The other drives show neither a creation nor a deletion. If all drives respond, none is being rebuilt and fewer
+    // than half have the bucket, waiting cannot help: the drives that had it were lost. Complete the entries of the
+    // drives without the bucket then. Otherwise keep all entries for a later round.
     const hasAll = looks.every(
       ({ drive, error }) =>
         drive !== undefined &&
@@ -295,7 +298,7 @@ async function healBucketChange(
     const drive = set.drives[slot];
     if (drive?.state !== 'online') continue;
     await lock.check();
-    // Nothing in a deleted bucket is readable any more: its objects were deleted with it.
+    // Force the removal: the bucket's objects were deleted with it, so whatever this drive still has in it is stale.
     const outcome = await outcomeOf(
       exists ? lock.on(drive).makeVolume(bucket) : lock.on(drive).deleteVolume(bucket, { force: true }),
     );

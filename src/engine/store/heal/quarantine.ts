@@ -103,7 +103,10 @@ export class DriveQuarantine implements Quarantine {
     return this.#moveAll(dangling, id, info, (drive) => this.#move(dangling, drive, entry.header.versionId, id, info));
   }
 
-  /** Quarantines a deletion's remnant. The caller holds the object's lock. */
+  /**
+   * Quarantines a remnant: an unreadable xl.meta of an object that all other drives lack. The caller holds the object's
+   * lock.
+   */
   async putRemnant(remnant: Remnant): Promise<DanglingResult> {
     const {
       subject: { volume, path },
@@ -128,7 +131,8 @@ export class DriveQuarantine implements Quarantine {
     info: EntryInfo,
     move: (drive: Drive) => Promise<void>,
   ): Promise<DanglingResult> {
-    // A retry continues the entry that has its ID.
+    // An interrupted attempt may have created this entry, which is then continued. If its about.json cannot be decoded,
+    // fail instead of overwriting it.
     const earlier = await readEntryInfo(
       holders.flatMap((slot) => subject.set.drives[slot] ?? []),
       id,
@@ -285,7 +289,8 @@ export class DriveQuarantine implements Quarantine {
         ? !records.some((record) => isSameVersion(record, holder.entry))
         : await mayBeTakenElsewhere(records, info, hooks);
       const versionId = isTaken ? newId : info.versionId;
-      // An earlier attempt may have moved the version to another pool, and its entry then has no data.
+      // An interrupted restore may already have put the version back and moved it to another pool. The quarantine entry
+      // then has no data left, so restore on these drives only if the version is not in another pool.
       const { poolIndex } = (isTaken ? await find(versionId) : holder)?.set ?? set;
       if (poolIndex === set.poolIndex)
         for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
@@ -339,8 +344,9 @@ const isSameVersion = (one: XlVersionEntry, other: XlVersionEntry): boolean =>
   one.header.modTimeNs === other.header.modTimeNs && contentOf(one) === contentOf(other);
 
 /**
- * True for a null version, because another site's null version may still arrive, and one of the two would then replace
- * the other. Versions in the format before 2020 can have no other ID, so they keep it, or wait for the catch-up.
+ * True if another site may still send a version with this ID, which would replace the restored one or be replaced by
+ * it. That can only happen to a null version. A version in the format before 2020 cannot get another ID, so the result
+ * is false for it; while the bucket is catching up with the other sites, precondition-failed is thrown.
  */
 async function mayBeTakenElsewhere(
   records: readonly XlVersionEntry[],
@@ -437,7 +443,8 @@ async function rejectIfExists(
       );
     const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === info.versionId) : undefined;
     if (entry === undefined) continue;
-    // An earlier restore may have reached only some of the drives.
+    // Accept the quarantined version itself on a drive that has no entry left: an interrupted restore put it there. Any
+    // other version with this ID was written later, and must not be replaced.
     const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
     if (!isRestored) {
       throw new StorageError(

@@ -119,7 +119,8 @@ async function walkPage(
   accept: (step: ListStep) => boolean,
 ): Promise<boolean> {
   const { prefix, delimiter, limit, isBrief, latestOnly = false } = options;
-  // Drives roll up at `/` themselves without descending, unless a prefix may hold only delete markers.
+  // With the delimiter `/`, drives can report a directory as a common prefix without descending into it. They must
+  // descend (`mustDescend`) if a directory may hold only delete markers, because such a prefix is not listed.
   const recursive = delimiter !== '/' || options.mustDescend;
   const { readFirst = [] } = options;
   const open = (pools: Deployment['pools'], from: string): Listing =>
@@ -190,7 +191,7 @@ function skipRolledUp(from: string, prefix: string, delimiter: string): string {
   return end < 0 ? from : keyAfterPrefix(from.slice(0, end + delimiter.length));
 }
 
-/** The entry that a key stands for; free versions do not count. */
+/** The key's latest version. Free versions are skipped; a record in brief form is always an ordinary object. */
 function latestOf(entry: SetEntry): XlVersionEntry | undefined {
   const [first] = entry.versions;
   if (first !== undefined && isBrief(first.record)) return first;

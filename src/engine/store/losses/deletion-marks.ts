@@ -1,4 +1,8 @@
-/** Finds out whether a lost version was deleted, by the marks that drive/lost-mark.ts describes. */
+/**
+ * Finds out whether a client has deleted a lost version. Its absence does not show that, because it may be in the
+ * quarantine. So each drive gets a mark file for the version, and renames the file when it stages a deletion
+ * (drive/lost-mark.ts).
+ */
 import { encodeObjectPath, NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { lostMarkOf, type Drive } from '../../drive/index.js';
 import { setsOf, type StoreContext } from '../context.js';

@@ -106,8 +106,8 @@ export class LossList implements Losses {
       const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
       const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
-      // Write no mark for a user or policy that MinIO may simply have deleted. A mark makes its reads fail, which would
-      // lock out all other users too.
+      // A loss mark makes reads of a system document fail. Write none for a user or policy that MinIO may simply have
+      // deleted, because the failing read would lock out all other users too.
       if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
       await onEachDrive(subject.set, (drive) =>
         state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
@@ -247,7 +247,10 @@ export class LossList implements Losses {
     }
   }
 
-  /** Removes the closed records that no remains need any more. Throws read-quorum. */
+  /**
+   * Removes the closed records of versions that have no remains on the drives any more. Until then, such a record keeps
+   * the remains from being listed as a loss again. Throws read-quorum.
+   */
   async prune(signal: AbortSignal): Promise<void> {
     for await (const id of this.#records.ids('closed')) {
       if (signal.aborted) return;

@@ -173,7 +173,8 @@ export class LostDocuments {
       }));
       return (await Promise.all(subjects.map((subject) => this.#lossesIn(subject)))).flat();
     };
-    // Without a lock quorum, no change can be in progress.
+    // Look under the document's lock, so that a change in progress is not taken for a loss. If the lock has no quorum,
+    // no change can be in progress either, so look without the lock.
     const found =
       (await orUndefined(withLock(context, `${SYSTEM_VOLUME}/${path}`, look), 'write-quorum')) ?? (await look());
     return worstOf(found);

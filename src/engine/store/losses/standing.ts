@@ -64,10 +64,12 @@ export async function standingOf(
       responses.filter(lacksBucket).length >= majorityOf(responses.length),
   );
   if (isBucketGone && !(await mayHaveSettings({ context, volume }))) return { standing: 'replaced', hasRemains };
-  // The mark alone is not proof: a deletion that failed also sets it, but leaves the version on a quorum of drives.
+  // A drive's mark shows that a client has deleted the version. Trust it only if no quorum has the version any more,
+  // because a deletion that failed sets the mark too.
   if (!same.some(({ state }) => state.kind === 'agreed') && (await isMarkedDeleted(context, record)))
     return { standing: 'replaced', hasRemains };
-  // The drives hold the whole record of a tiered version, so its absence is a deletion.
+  // Only the data on the tier was lost, and the record on the drives was intact. If the record is gone now, the version
+  // was deleted.
   if (record.isOnTier === true && !hasRemains) return { standing: 'replaced', hasRemains };
   if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };
   const needsTier = record.isOnTier === true && same.some((one) => tierLocationOf(one) !== undefined);
@@ -80,7 +82,10 @@ export async function standingOf(
   return { standing: later.length > 0 ? 'noncurrent' : isUnknown ? 'unknown' : 'current', hasRemains };
 }
 
-/** Release 0.5 stored probable deletions as losses. Their remains are on the drives or in the quarantine. */
+/**
+ * True if release 0.5 recorded this version as lost although MinIO probably deleted it. That release did not tell the
+ * two apart, so this checks the version's remains, on the drives or in the quarantine.
+ */
 export async function isMisfiledDeletion(context: StoreContext, record: LossRecord): Promise<boolean> {
   if (record.isProbablyDeleted !== undefined || !record.reason.endsWith(DOUBT)) return false;
   const { bucket, key, id } = record;

@@ -67,7 +67,8 @@ export async function checkTiers(
       checks.push({ entry, data: 'present', reason: '' });
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      // A deletion or a recall changes the drives before it removes the remote data.
+      // The read also fails if the version was deleted or recalled meanwhile, which is no loss. Both change the record
+      // before they remove the remote data, so report the failure only if the record still names this remote object.
       const [now] = (await survey(subject, 'normal', one.state.versionId)).versions;
       if (now === undefined || tierLocationOf(now)?.object !== location.object) continue;
       checks.push({

@@ -13,8 +13,8 @@ export async function abortUpload(context: StoreContext, bucket: string, key: st
 }
 
 /**
- * Removes an upload. If it is from before 2021, its successor (see resume.ts) goes first. Throws read-quorum,
- * write-quorum.
+ * Removes an upload. An upload from before 2021 may have a successor, an upload in the current format that receives its
+ * new parts (resume.ts), which is removed first. Throws read-quorum, write-quorum.
  */
 export async function removeWithSuccessor(context: StoreContext, upload: Upload, lock: Held): Promise<void> {
   const successor = isOldUpload(upload) ? await findSuccessor(context, upload) : undefined;

@@ -106,14 +106,18 @@ async function complete(
     commit(context, upload, chosen, bodyMetadata, options, both),
   );
   const isReplaced = await cleanUp(context, upload, chosen, lock);
-  // A drive that was replaced or cut off during the upload may not have been healed yet, although it is online.
+  // Heal the object before responding if a drive had an outdated part, or if an online drive lacks parts, for example
+  // because it was replaced or unreachable during the upload.
   const { set, ref, version } = upload;
   if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
     await restoreRedundancy(context, { set, ref, erasure: version.erasure, lacking });
   return info;
 }
 
-/** Rewrites the requested parts of a pre-2021 upload into its successor (see resume.ts), and returns that successor. */
+/**
+ * Rewrites the requested parts of a pre-2021 upload into its successor, an upload in the current format (resume.ts).
+ * Returns that successor.
+ */
 async function successorWith(
   context: StoreContext,
   old: Upload,
@@ -121,7 +125,7 @@ async function successorWith(
   options: CompleteOptions,
 ): Promise<Upload> {
   const chosen = selectParts(old, parts, await withClientEtags(old, await partsOf(context, old), options));
-  // Any rejection of the upload must come before anything is written.
+  // Call `finalize` only to validate the request, so that a rejected completion rewrites no part.
   await options.finalize(
     chosen.map(({ info }) => info),
     old.info,

@@ -16,7 +16,7 @@ export async function createUpload(
 ): Promise<UploadInfo> {
   const ref = objectRef(bucket, key);
   const set = await setForNewVersion(context, ref, undefined, options.origin);
-  // One UUID for both, so that the object's data directory identifies its upload.
+  // The upload's name and its data directory share one UUID, so that the completed object identifies its upload.
   const dataDir = context.random.uuid();
   const name = uploadName(dataDir, context.clock.nextModTimeNs());
   const directory = `${uploadsFolder(bucket, ref.path)}/${name}`;
@@ -26,7 +26,7 @@ export async function createUpload(
     options,
     unshared('no other request knows the new upload ID'),
   );
-  // A decommission began meanwhile, and may have moved the pool's uploads already.
+  // If a decommission of the pool began meanwhile, it may be past the uploads already, so move this one now.
   if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, directory });
   return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);
 }

@@ -95,7 +95,7 @@ async function listedInfo(
   const key = version && keyOf(directory, version, bucket, prefix);
   if (version === undefined || key?.startsWith(prefix) !== true) return undefined;
   if (await isOfEarlierBucket(context, bucket, version)) return undefined;
-  // An ID from before 2022 is returned as its client knows it.
+  // Uploads from before 2022 have no start time in their name. List them under the plain ID that the client was given.
   const isOld = uploadStartNs(name) === undefined;
   const legacyUploadId = isSuccessorName(name) ? uploadUuid(name) : undefined;
   return uploadInfoOf(key, isOld ? name : (legacyUploadId ?? encodeUploadId(context.deployment.id, name)), version);

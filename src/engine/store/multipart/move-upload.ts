@@ -37,7 +37,8 @@ export function moveUpload(
     const isOpen = async (): Promise<boolean> => (await findUploadIn(context, source)) !== undefined;
     try {
       if (!(await locked(async (lock) => (await isOpen()) && prepare(context, source, target, lock)))) return undefined;
-      // Under the lock, a second round copies what arrived meanwhile and reports the errors that persist.
+      // Copy the parts without the upload's lock first, and ignore errors. The second round, under the lock, copies
+      // what failed or arrived meanwhile, and throws the errors that persist.
       await outcomeOf(copyParts(context, { source, target, copied }, moveLock, signal));
       return await locked(async (lock) => {
         if (!(await isOpen())) return undefined;
@@ -67,7 +68,8 @@ async function findSource(context: StoreContext, set: ErasureSet, directory: str
 
 async function chooseTarget(context: StoreContext, source: Upload): Promise<Upload> {
   const { version } = source;
-  // MinIO does not record the key of an upload, and the key determines the set.
+  // The key determines the target set, but MinIO does not record the key of an upload. Use a made-up key of the same
+  // source set then; `determinesSet` below checks that the real key must lead to the same target set.
   const ref = source.ref.bucket === '' ? { ...source.ref, path: equivalentKey(context, source) } : source.ref;
   const size = [...(await readParts(context, source)).values()].reduce((sum, { meta }) => sum + meta.size, 0);
   const set = await setWithSpace(context, ref, size, { preferred: [], except: source.set.poolIndex });
@@ -80,7 +82,7 @@ async function chooseTarget(context: StoreContext, source: Upload): Promise<Uplo
   return { ...source, set, version: record };
 }
 
-/** Names that hash to the same set as every key of this set. */
+/** Made-up sample keys that hash to this set. */
 function* keysOf({ deployment }: StoreContext, { poolIndex, setIndex }: ErasureSet): Generator<string, void> {
   const pool = deployment.pools[poolIndex];
   for (let i = 0, found = 0; pool !== undefined && found < SAMPLE_KEYS; i++) {

@@ -76,7 +76,8 @@ export function readParts(
 }
 
 /**
- * Describes the parts that enough drives have, but from different uploads of the part: a replacement may be running.
+ * Describes the parts that enough drives have, but from different uploads of the part; undefined if there is none. A
+ * client may be replacing such a part right now, so `acrossCommits` reads again and compares these descriptions.
  */
 function splitOfParts(
   { version }: Upload,

@@ -133,7 +133,7 @@ export async function healParts(
 ): Promise<void> {
   const present = await readParts(context, successor);
   const wanted = numbers.filter((number) => !present.has(number));
-  // Only each drive's own metadata says how to verify its part files.
+  // Query all drives, because each drive's metadata has only the hashes of that drive's part files.
   const found = await findDirectory(context, old, old.directory, true);
   if (found?.version.kind !== 'object') return;
   const whole: ObjectVersion = { ...found.version, size: found.version.parts.reduce((sum, { size }) => sum + size, 0) };
@@ -172,7 +172,7 @@ async function migratePart(
           throw new StorageError('checksum-mismatch', 'the data read does not match the ETag');
         return { etag };
       },
-      // A part uploaded in the meantime is newer.
+      // Discard the copy if the client has uploaded this part again meanwhile, because that upload is newer.
       isWanted: async () => !(await readParts(context, successor)).has(part.number),
     });
   } catch (error) {

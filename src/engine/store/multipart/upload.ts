@@ -159,7 +159,7 @@ async function findInPools(
   uploadId: string,
 ): Promise<Upload | undefined> {
   const leaving = await context.leavingPools();
-  // An object that is completed in a decommissioned pool would be lost with its drives.
+  // Skip decommissioned pools: an object that is completed there would be lost when their drives are removed.
   const sets = setsOf(context, ref).filter(({ poolIndex }) => leaving.get(poolIndex) !== 'emptied');
   for (let isRepeated = false; ; isRepeated = true) {
     const failures: unknown[] = [];

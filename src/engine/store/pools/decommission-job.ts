@@ -92,7 +92,7 @@ export function decommissionJob(context: MoveContext): JobKind<DecommissionParam
       if (!checked.ok && isTransient(checked.error)) throw checked.error;
       await recordEnd(context, params, checked.ok ? status : { ...status, state: 'failed' });
       if (!checked.ok) throw checked.error;
-      // The status shows the new layout's tolerance only after a count.
+      // Start a scan now, because the status shows the new layout's fault tolerance only after its objects are counted.
       if (isResizing(context.deployment) && status.state === 'completed') await context.rescan();
     },
   };
@@ -205,7 +205,10 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
   }
 }
 
-/** Lists unreadable versions as lost. One that the operator has given up stays in the pool, and is no failure. */
+/**
+ * Returns the failures that still count, and has a heal list the unreadable versions as lost. A version whose loss the
+ * operator has acknowledged stays in the pool and does not count.
+ */
 async function unsettled(context: MoveContext, set: ErasureSet, failures: readonly Failure[]): Promise<Failure[]> {
   const left = failures.filter(({ error }) => !isUnreadable(error));
   const unreadable = failures.filter(({ error }) => isUnreadable(error));

@@ -87,7 +87,8 @@ export async function readNewestPoolList(context: StoreContext): Promise<PoolSta
   const isUnknown = reads.every((read) => !read.ok && !isStorageError(read.error, 'metadata-corrupt'));
   if (first?.ok === false && isUnknown) throw first.error;
   const copies = reads.map((read) => (read.ok ? read.value : undefined));
-  // MinIO can serve the new layout of a resize only by itself, so its list says nothing about where the objects are.
+  // Ignore a copy that MinIO wrote in the new layout of a resize. MinIO can be started on that layout only without the
+  // old one, so its copy says nothing about which layout has the objects.
   const usable = copies.filter((copy, index) => context.deployment.pools[index]?.isAdded !== true || !isMinios(copy));
   const failure = reads.find((read) => !read.ok);
   if (usable.length < copies.length && failure !== undefined) throw failure.error;

@@ -92,7 +92,8 @@ function namesOf(context: MoveContext, indexes: readonly number[]): string[] {
 
 async function poolStatuses(context: MoveContext): Promise<PoolStatus[]> {
   const { jobs, deployment } = context;
-  // Read before pool.bin: a job adds its counters to the record just before it ends.
+  // Read the jobs before pool.bin. A job adds its counters to pool.bin just before it ends, so the other order could
+  // pair an ended job with a record that lacks its counters.
   const listed = await jobs.list({ kind: 'decommission' });
   const [states, capacities] = await Promise.all([
     readNewestPoolList(context),
@@ -121,7 +122,7 @@ function decommissionRequest(
     description: names.join(', '),
     sets: pools.flatMap(({ sets }) => sets),
     exclusive: 'pools',
-    // Without a count, the plan has the drives' usage, which includes other data on their file systems.
+    // Set no total unless the objects were counted: the drives' usage includes other data on their file systems.
     total: plan.counted && { objects: plan.counted.versions, bytes: plan.bytes },
   };
 }

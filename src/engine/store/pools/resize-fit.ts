@@ -68,7 +68,7 @@ export function summarizeLayout(sets: readonly PlannedSet[], nodeOf: NodeOf): La
   const nodeCount = (some: readonly PlannedDrive[]): number =>
     new Set(some.map(({ endpoint }) => nodeOf(endpoint))).size;
   const nodes = tolerated(({ endpoint }) => nodeOf(endpoint));
-  // The nodes of each set of the first pool also vote on locks.
+  // Locks need a quorum of the nodes of a set in the first pool, which also limits how many nodes may fail.
   const voters = least((pools[0] ?? []).map((set) => nodeCount(set.drives)));
   return {
     nodes: nodeCount(drives),

@@ -43,7 +43,7 @@ async function statesOf(context: MoveContext, pools: readonly Pool[]): Promise<P
 function stageOf(sources: readonly PoolState[], job: JobStatus | undefined): ResizePlan['stage'] {
   const left = sources.filter((pool) => !isEmptied(pool));
   if (!left.every(isDecommissioning)) return 'ready';
-  // Until the job has ended, some copies of the pool list can lack its outcome.
+  // Report `moving` until the job has ended, because until then some copies of the pool list can lack its outcome.
   if (job?.state === 'running' || left.some(isRunning)) return 'moving';
   return left.length === 0 ? 'moved' : 'failed';
 }

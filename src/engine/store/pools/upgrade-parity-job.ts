@@ -37,7 +37,8 @@ export function upgradeParityJob(context: MoveContext): JobKind<Required<ParityS
     stateSchema: (v) => v.number(),
     async run(task, { params: { bucket, prefix } }) {
       const { set } = task;
-      // Safety copies (see transfer/upgrade-parity.ts) that cannot be removed now are reported by `finish`.
+      // First finish the interrupted rewrites, each of which has left a safety copy of its version
+      // (transfer/upgrade-parity.ts). Failures are ignored here, because `finish` tries again and reports them.
       await settleSafetyCopies(context, set);
       if (task.state !== set.defaultParity) task.position = undefined;
       task.state = set.defaultParity;

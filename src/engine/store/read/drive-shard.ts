@@ -113,7 +113,8 @@ function ownVersion(held: XlVersionEntry, entry: XlVersionEntry, version: Object
   if (layoutOf(own) !== layoutOf(version)) return undefined;
   if (own.dataDir === LEGACY_DATA_DIR && version.dataDir === LEGACY_DATA_DIR) return isSameTime ? own : undefined;
   if (partsOf(own) !== partsOf(version)) return undefined;
-  // Every write has its own data directory. A copy in place keeps it and changes only the record and its time.
+  // Every write gets a new data directory, so the same directory means the same bytes, even if a copy in place has
+  // changed the mod time. With different directories, the time, compression and encryption must all be equal.
   return own.dataDir === version.dataDir || (isSameTime && encodingOf(own) === encodingOf(version)) ? own : undefined;
 }
 
@@ -134,7 +135,10 @@ function encodingOf({ metaSys }: ObjectVersion): string {
     .join();
 }
 
-/** The inline flag alone proves nothing: MinIO copies it from a small source object to a copy that has part files. */
+/**
+ * The drive's shard, if it is stored in xl.meta. The record's inline flag alone does not show that: MinIO copies the
+ * flag from a small source object to a copy that has part files.
+ */
 function inlineStream(meta: XlMeta | undefined, record: XlVersionEntry, own: ObjectVersion): Uint8Array | undefined {
   // Releases of early 2021 stored the stream under the data directory's name, and did not set the flag.
   const stream = meta?.inline.get(own.versionId) ?? meta?.inline.get(own.dataDir);

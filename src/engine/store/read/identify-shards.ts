@@ -39,7 +39,8 @@ export function storedVersionOf(
 export async function identifyShards(stored: StoredVersion): Promise<IdentifiedVersion> {
   const { version, shards } = stored;
   if (shards.every((shard) => namesOwnShard(shard, version))) return { ...stored, unidentified: [] };
-  // With one data shard, all shards are the same bytes.
+  // The slots decide without a read if there is no data, if all shards are equal (one data shard), or if all records
+  // name their slot.
   if (version.size === 0 || version.erasure.dataShards === 1 || areNumberedBySlot(shards, version)) {
     const placed = shards.map((shard) => ({ ...shard, index: indexOfSlot(version, shard.slot) ?? shard.index }));
     return { ...stored, shards: placed, unidentified: [] };
@@ -80,7 +81,9 @@ export function possibleAssignments({ shards, version }: StoredVersion): Assignm
   if (!shards.some((shard) => namesSlot(shard) && !isOwn(shard)))
     return shards.some(isOwn) ? [asRecorded] : [asRecorded, byFormerSlot];
   const bySlot = assign((shard) => (isOwn(shard) || namesSlot(shard) ? indexOfSlot(version, shard.slot) : undefined));
-  // If two drives name the same shard, the data confirms that only if one directory is a copy of the other.
+  // Try the recorded indexes first if a directory seems to have been moved or copied: a record names neither its slot
+  // nor its slot's shard, or two records name the same shard. This is safe for duplicates, because `isConsistent`
+  // rejects the assignment unless both drives hold the same bytes.
   const isMoved = bySlot.length < shards.length || distinctShards(asRecorded).length < shards.length;
   return isMoved ? [asRecorded, bySlot, byFormerSlot] : [bySlot, asRecorded, byFormerSlot];
 }

@@ -76,7 +76,8 @@ export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Prom
   if (known.length === set.size) return 'dropped';
   const agreed = known.find((one) => known.filter((other) => sameVersions(one, other)).length >= majorityOf(set.size));
   if (agreed === undefined) return 'open';
-  // A version with little parity needs more drives than a majority.
+  // Keep the transaction open if a version that it would replace has no read quorum now. With little parity, that
+  // quorum is more than the majority that was checked above.
   const responses = looks.map((current) => current ?? 'unknown');
   const isAtRisk = (entry: XlVersionEntry): boolean =>
     !contains(target, entry) && decideVersion(responses, entry.header.versionId).kind === 'unknown';

@@ -46,7 +46,8 @@ export class PartCheck {
       const usable = sources.filter(({ failure }) => failure === undefined);
       if (await samplesAgree(stored, usable, block)) return sources;
       this.onMismatch();
-      // Samples are not verified, so bitrot can cause a mismatch too.
+      // Samples are read without their bitrot hashes, so bitrot can cause a mismatch too. Compare one verified stripe
+      // before reading the whole object in `compareShards`.
       if (await stripeAgrees(stored, block)) return sources;
     }
     const { trusted, certainty } = await (this.#comparison ??= compareShards(stored));

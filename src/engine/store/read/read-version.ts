@@ -155,7 +155,8 @@ class VersionLookup {
       !reports.every((report) => typeof report === 'object' && sameVersions(report, first))
     )
       return 'undecided';
-    // Decided for the whole set: a version that these drives lack, or that needs more drives, requires querying all.
+    // `#decide` applies the quorums of the whole set. If these drives lack the version, or are too few for its read
+    // quorum, all drives must be queried.
     const decision = this.#decide();
     if (decision.kind !== 'found') return 'undecided';
     if (this.query.versionId === undefined && !this.#isAboveHorizons(decision)) return 'undecided';
@@ -252,7 +253,8 @@ class VersionLookup {
     if (selection === undefined) return undefined;
     const withAllRecords = selection.allRecords === true ? undefined : { ...selection, allRecords: true };
     if (query.versionId !== undefined) {
-      // An excerpt has every entry with the ID. Only `isLatest` depends on other versions.
+      // Each drive's excerpt has every entry with the requested ID, so the decision stands. All records are needed only
+      // if the excerpts cannot show whether that version is the latest.
       const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
       const isExact = decision.kind !== 'found' || this.#isAboveHorizons(decideVersion(reports, undefined));
       return isExact ? undefined : withAllRecords;
@@ -277,7 +279,9 @@ class VersionLookup {
     if (hasNewer) this.query.onDamage?.(reports.flatMap((report, slot) => (typeof report === 'string' ? [] : slot)));
     const decision = verified.kind === 'unknown' ? verified : decided;
     const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
-    // A change holds the key's lock, so no commit is in progress. One may have been interrupted.
+    // With a `split`, the lookup is repeated, because a commit may be under way. A lookup for a change holds the key's
+    // lock, so no other commit is running. It is repeated only if it has no result, which lets `acrossCommits` complete
+    // a commit that a crash interrupted.
     const split = (isForChange === true ? decision.kind === 'unknown' : isOpen)
       ? splitOf(reports, versionId)
       : undefined;

@@ -108,7 +108,7 @@ export class ShardSource implements RaceParticipant {
 
   /** A corrupted piece or a missing part does not rule out the others; any other failure disables the source. */
   #note(error: unknown, partNumber: number): void {
-    // Reads that start after the close fail as if the file were missing.
+    // A read that starts after `close` fails with file-not-found. That is no damage, so do not report it.
     if (this.#isClosed && isStorageError(error, 'file-not-found')) return;
     if (isStorageError(error, 'frame-corrupt')) this.isSlow = true;
     else if (isStorageError(error, 'file-not-found')) (this.#lacks ??= new Set()).add(partNumber);

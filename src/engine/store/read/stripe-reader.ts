@@ -133,7 +133,8 @@ export class StripeReader {
       stripes = await this.#readChecked(first, placed);
     } catch (error) {
       if (placed.length === 1 || !isStorageError(error, 'read-quorum')) throw error;
-      // Drives can be corrupted in different blocks, so each block may still have enough shards.
+      // Read the blocks one by one. Different drives can be corrupted in different blocks, so each block may have
+      // enough intact shards although too few drives have the whole run intact.
       const slices: Uint8Array[][] = [];
       for (const one of placed) {
         one.memory = one.memory.renew();

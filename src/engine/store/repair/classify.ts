@@ -23,7 +23,8 @@ export function classifyVersion(version: SurveyedVersion, look: Survey, size: nu
   if (state.kind === 'dangling')
     return danglingOr(version, danglingReason(state.metas.filter((meta) => meta === 'ok').length, size));
   if (isHealthy(version, look)) return { outcome: 'ok', reason: '' };
-  // The shards contradict each other. A rebuild could overwrite a correct shard with one derived from a wrong shard.
+  // Do not heal shards that contradict each other: a rebuild could overwrite a correct shard with one that is derived
+  // from a wrong shard.
   if (version.isContradictory === true)
     return {
       outcome: 'failed',

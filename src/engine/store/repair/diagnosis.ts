@@ -115,7 +115,8 @@ async function diagnoseWith(subject: HealSubject, look: Survey, evidence: Eviden
   const copies = await intactInOtherPools(subject);
   const withoutQuorum = (entry: XlVersionEntry | undefined): Diagnosis | [] => {
     const diagnosis = diagnoseRemains(subject, look.responses, entry, evidence);
-    // A power cut during a move can leave the source on some drives, without a record of its removal.
+    // The remains are no loss if another pool has the version intact. A power cut during a move can leave the source
+    // copy on some drives, without a record of its removal.
     const hasMoved =
       entry &&
       entriesWithId(copies, entry.header.versionId).some(({ header }) => header.modTimeNs >= entry.header.modTimeNs);
@@ -162,7 +163,8 @@ function diagnoseRemains(
   const lacking = slotsWhere(
     ({ kind }, slot) => (kind === 'meta' || kind === 'absent') && !holders.includes(slot) && !blank.has(slot),
   );
-  // Count the drives that lack the version but missed no change. They show a deletion, or damage from outside.
+  // A witness is a drive that lacks the version although the heal journal lists no missed change for it. So the version
+  // was either deleted, or removed from that drive by something other than this server.
   const witnesses = lacking.filter((slot) => !behind.has(slot)).length;
   const shape = entry && storedAs(entry);
   const quorum = shape === undefined ? deleteQuorum(set.size) : writeQuorum(shape.dataShards, shape.parityShards);
@@ -177,14 +179,15 @@ function diagnoseRemains(
 
   const needed = shape === undefined || shape.size === 0 ? halfOf(set.size) : shape.dataShards;
   if (silent > 0 && holders.length + silent >= needed) return undefined;
-  // No deletion is needed as an explanation if the version may have had its write quorum on drives that have since been
-  // replaced or damaged.
+  // Assume a deletion by MinIO only if the drives other than the witnesses are too few for a write quorum. Otherwise
+  // the version may have been written to drives that have since been replaced or damaged, which is a real loss.
   const isProbablyDeleted =
     holders.length < halfOf(set.size) && set.size - witnesses < quorum && isDeletableByMinio(volume, path, entry);
   if (entry === undefined)
     return { entry, isLost: true, isProbablyDeleted, reason: 'no drive has readable metadata for it' };
   const count = held.filter((own) => own !== undefined && identityOf(own) === identityOf(entry)).length;
-  // An interrupted parity upgrade leaves two layouts of one version, and its job restores it from a safety copy.
+  // Leave the version undecided if half of the drives have it, but with different parities. A parity upgrade was
+  // interrupted then, and its job restores the version from a safety copy.
   const inAnyLayout = held.filter((own) => own?.header.modTimeNs === entry.header.modTimeNs).length;
   if (inAnyLayout > count && inAnyLayout >= halfOf(set.size)) return undefined;
   const mayBeDeleted = witnesses > 0 && holders.length < halfOf(set.size);
@@ -228,7 +231,10 @@ async function evidenceOf(
   };
 }
 
-/** MinIO records no missed deletions, so it leaves remains of short-lived documents and of deleted buckets' settings. */
+/**
+ * True for a system document whose remains are no loss: it belongs to a deleted bucket, or is neither lasting
+ * configuration nor an open loss record. MinIO leaves such remains because it records no missed deletions.
+ */
 async function isObsoleteDocument(set: ErasureSet, path: string): Promise<boolean> {
   const [, bucket] = /^buckets\/([^/]+)\//.exec(path) ?? [];
   if (bucket === undefined) return !/^(?:config\/(?!iam\/sts\/|history\/)|mts\/losses\/open\/)/.test(path);

@@ -29,7 +29,7 @@ export async function changeVersions(
   let staged = await stage();
   const lacksBucket = !staged.ok && isStorageError(staged.error, 'volume-not-found') && volume !== SYSTEM_VOLUME;
   if (lacksBucket && changes.some(({ kind }) => kind === 'put')) {
-    // The object has a quorum, so its bucket exists.
+    // Create the bucket's directory on this drive. The bucket must exist, because a quorum of drives has the object.
     await outcomeOf(createMissingDirectory(set, set.drives.indexOf(drive), volume, onLostBucket, lock));
     staged = await stage();
   }

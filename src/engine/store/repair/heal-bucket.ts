@@ -32,7 +32,8 @@ export async function healBucket(
   );
   if (options.isDryRun || (look.outcome !== 'healable' && look.outcome !== 'dangling')) return look;
   try {
-    // A bucket that is being created or deleted is on only some drives, and a heal must not complete it.
+    // Check again under the bucket's lock. A bucket that is being created or deleted is on only some drives too, and a
+    // heal must not interfere with that.
     return await withLock(context, bucketLock(bucket), (lock) => checkBucket(context, bucket, options, lock));
   } catch (error) {
     if (!(error instanceof StorageError)) throw error;

@@ -101,7 +101,8 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
   const isBare =
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
   if (isBare && now.responses.some(({ kind }) => kind === 'corrupt')) {
-    // The dangling versions are quarantined. A corrupted xl.meta that is left belongs to them, and is no separate loss.
+    // All versions are in the quarantine, but some drive still has a corrupted xl.meta. Heal again to quarantine that
+    // file too. It belongs to the same versions, so pass their loss on as `closed` instead of listing a second one.
     const [loss] = assessment?.lost.values() ?? [];
     const inherited = assessment && {
       ...assessment,
@@ -111,7 +112,7 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
     return { items: [...items, ...rest.items], unresponsive: rest.unresponsive };
   }
   if (!isDamaged || options.scan !== 'normal') return { items, unresponsive: unresponsiveSlots(now) };
-  // The rebuild found bitrot that a size check does not detect.
+  // The rebuild found bitrot, which the size checks of a normal scan miss. Heal again and verify every hash.
   const { items: again, unresponsive } = await healLocked(subject, { ...options, scan: 'deep' });
   const firstItems = new Map(items.map((item) => [item.versionId, item]));
   const both = again.map((item) => {

@@ -18,7 +18,8 @@ export async function createMissingDirectory(
   lock: Guard,
 ): Promise<void> {
   if (onLost !== undefined) {
-    // If the drive was offline when the bucket was created, everything it lacks is in the heal journal.
+    // Report no loss if the heal journal shows that the drive missed the bucket's creation. The journal then also lists
+    // every object that the drive lacks.
     const journals = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
     if (!journals.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
   }

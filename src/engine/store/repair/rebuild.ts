@@ -106,7 +106,8 @@ async function rebuildPart(
       if (job.signal?.aborted === true) throw new StorageError('aborted', 'The heal was stopped');
       const { frames, release } = await next;
       next = readNext();
-      // A hung drive may still write from the released slab, but a target whose write failed commits nothing.
+      // The slab is released even if a write has timed out. The hung drive may then write another transfer's bytes, but
+      // that is harmless, because a target whose write failed commits nothing.
       await writers.write((slot) => frames.get(shardOf(slot)) ?? new Uint8Array()).finally(release);
     }
   } finally {

@@ -121,8 +121,9 @@ async function surveyVersion(
   const { version, entry } = state.agreed;
   if (tierAloneOf(version) !== undefined) return withoutData;
   const surveyed = await surveyShards(storedOn(subject, responses, { entry, version }), state, scan);
-  // A copy that was restored from a tier is dispensable: the record says where the data is. MinIO drops the inline
-  // data of a deleted version and keeps its record until the deletion is replicated.
+  // Too few shards are no loss in two cases, and the version is then treated as having no data. Either the shards are
+  // only a copy that was restored from a tier, or the version is deleted and awaits replication: MinIO then keeps its
+  // record but drops its inline data.
   const isDispensable = tierOf(version) !== undefined || isPurged(version.metaSys);
   return isDispensable && surveyed.intactCount !== undefined ? withoutData : surveyed;
 }
@@ -174,7 +175,7 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
       (isNumberedBySlot || shard.recordedIndex === indexOfSlot(version, slot));
     return meta === 'ok' && !isRight ? 'outdated' : meta;
   });
-  // Only hashes can show that data without the current record is intact.
+  // On a drive without the current record, check every hash, because file sizes cannot show that its data is intact.
   const checked = await Promise.all(
     stored.shards.map((shard) => checkShard(stored, shard, metas[shard.source] === 'ok' ? scan : 'deep')),
   );

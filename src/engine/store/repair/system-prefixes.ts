@@ -40,7 +40,8 @@ export function systemPrefixes(set: ErasureSet): Promise<string[]> {
         `only ${known.length} of the ${set.size} drives in set ${set.setIndex + 1} can be listed`,
       );
     const names = [...new Set(known.flat())].filter((name) => !WITHOUT_OBJECTS.includes(name)).sort();
-    // Without a trailing slash, because a directory can be an object itself. A prefix covers the longer names.
+    // The prefixes have no trailing slash, because a directory can be an object itself. So drop a name that begins with
+    // another name, whose walk already covers it.
     const prefixes = names.filter((name) => !names.some((other) => other !== name && name.startsWith(other)));
     return prefixes.sort((a, b) => Number(b === 'config') - Number(a === 'config'));
   });

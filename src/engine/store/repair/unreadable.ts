@@ -4,7 +4,10 @@ import type { Held } from '../../cluster/index.js';
 
 const DATA_DIR = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\/$/;
 
-/** Directories of part files beside the xl.meta. Objects whose keys extend this one may be there too. */
+/**
+ * The data directories beside the xl.meta. A directory that is named like one but holds anything other than part files
+ * is left out, because it belongs to an object with a longer key, such as `KEY/<uuid>`.
+ */
 export async function dataDirsBeside(drive: Drive, volume: string, path: string): Promise<string[]> {
   const directories = (await drive.listDir(volume, path))
     .filter((name) => DATA_DIR.test(name))

@@ -49,7 +49,8 @@ export async function writeInPlace(
     const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
     const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
     if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
-    // Recovery may have completed an interrupted overwrite, whose data the new record does not describe.
+    // Give up if the version now has another time: recovery has completed an interrupted overwrite, and the new record
+    // would not describe that data.
     if (![found.version.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
     await writeRecords(context, locked, [{ found: again, next: version, keepsRevision }]);
   }

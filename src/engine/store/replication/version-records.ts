@@ -117,7 +117,7 @@ async function updateTogether(
   try {
     await writeRecords(context, { ref, lock }, rewritten);
   } catch (error) {
-    // `updateOne` heals the drives that lack a version, and tries again.
+    // Without a write quorum, pass all updates to `updateOne`, which heals the drives that lack a version and retries.
     if (!isStorageError(error, 'write-quorum')) throw error;
     return [...shared, ...alone];
   }

@@ -41,7 +41,10 @@ export interface BucketCount {
   sharesOf?: number | undefined;
   /** By slot: the space that the drive has measured up to the key `through`, or to the end. Only in a checkpoint. */
   measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
-  /** The space of the whole set. A last count for `.minio.sys` carries it, because the stored state is a list of counts. */
+  /**
+   * The disk space of the whole set. A task's state is only a list of counts, so the task stores this in an extra count
+   * for `.minio.sys` at the end of the list.
+   */
   readonly space?: SpaceCount | undefined;
 }
 

@@ -144,7 +144,7 @@ class BucketExpiry implements ScanVisitor {
   #due(key: string, versions: readonly ListedVersion[]): Expiry<ListedVersion>[] {
     const { nowMs, context } = this.options;
     if (isJoining(this.#settings, nowMs)) return [];
-    // The clock may have been set back since the scan began.
+    // Use the earlier of the scan's start and now, so that nothing expires early if the clock was set back meanwhile.
     const earliestMs = Math.min(nowMs, context.clock.now());
     return dueNow(expiryRules(this.#settings), key, versions, earliestMs, context.lifecycleDayMs);
   }
@@ -168,7 +168,8 @@ class BucketExpiry implements ScanVisitor {
   /** Reads the bucket's settings again. */
   async #evaluate(key: string, entries: readonly XlVersionEntry[]): Promise<Evaluation> {
     const current = await this.options.settings.read(this.options.bucket);
-    // Throws for rules that cannot be parsed, which must not reach `visit`.
+    // Parse the rules before keeping the settings. Invalid rules then throw here, for this key, and not later in
+    // `visit`.
     expiryRules(current);
     this.#settings = current;
     const versions = this.#listed(entries);
@@ -179,7 +180,7 @@ class BucketExpiry implements ScanVisitor {
     };
   }
 
-  /** @param nominated what is due, where the scan saw all versions of the key */
+  /** @param nominated the due expirations if the scan saw all versions of the key; otherwise they are looked up here */
   async #expireKey(key: string, nominated: readonly Expiry<ListedVersion>[] | undefined): Promise<void> {
     const { bucket, context } = this.options;
     this.options.totals.expiring++;
@@ -218,7 +219,7 @@ class BucketExpiry implements ScanVisitor {
       this.#removed++;
       this.options.totals[expiry.takes === 'object' ? 'expiredObjects' : 'expiredVersions']++;
     } catch (error) {
-      // The version stays due until its object lock ends.
+      // A locked version is no failure. It stays due, and a later scan deletes it once its object lock has ended.
       if (!isStorageError(error, 'object-locked')) throw error;
     }
   }

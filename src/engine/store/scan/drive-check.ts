@@ -49,7 +49,7 @@ export class DriveCheck {
 
   /** The scan mode for a key in this cycle; undefined if the key is not due. */
   scanModeOf({ key, isSame, versions }: SetKey): HealScan | undefined {
-    // A drive that is being healed gets what it lacks from its own heal.
+    // Check no key while a drive of the set is being rebuilt: the rebuild already copies what that drive lacks.
     if (this.set.drives.some((drive) => drive !== undefined && this.set.isHealing(drive))) return undefined;
     if (this.isDeepDue(key)) return 'deep';
     const isDue = crc32(key) % CHECK_CYCLES === this.plan.cycle % CHECK_CYCLES;

@@ -15,7 +15,8 @@ export interface SetInventory {
   /** When the count began. Later changes may be missing from it. */
   readonly countedMs: number;
   /**
-   * The index of the first entry in the parity history (parity-history.ts) that versions outside this count may have.
+   * The first entry of the parity history (parity-history.ts) that applies to versions written after this count began.
+   * Those versions may have the parity of this entry or of any later one.
    */
   readonly parityFrom: number;
   readonly buckets: readonly BucketCount[];
@@ -82,8 +83,8 @@ export class Inventory {
   }
 
   /**
-   * Stores complete counts, so an unreadable document may be replaced. If the drives are full, they stay in memory
-   * only.
+   * Stores the counts. They are complete, so the stored document is replaced without being read. If the drives are
+   * full, the counts are kept only in memory.
    */
   async save(sets: readonly SetInventory[], lock: Held): Promise<void> {
     this.#sets = sets;

@@ -15,7 +15,8 @@ export interface LastCount {
 
 /** Throws read-quorum. */
 export async function readLastCount(objects: Documents): Promise<LastCount> {
-  // The scanner writes the state last: read in this order, the count is never older than the state.
+  // Read the state first. The scanner writes the count before the state, so the count is then at least as new as the
+  // state's `finishedMs`.
   const state = await optional(readScanState(objects));
   const usage = await optional(objects.load(USAGE_PATH, { decode: decodeUsageJson }));
   return {

@@ -259,7 +259,8 @@ export class Scanner {
     this.#seenParities = inventory.history.length;
     const cycle = resumed ?? { ...this.#newCycle(), parityFrom: await inventory.nextParityFrom() };
     const mark = await changeMark(deployment, changes);
-    // On full drives the leader scans alone: lifecycle expiration may be what frees space.
+    // Other nodes take part only if the cycle could be stored. If the drives are too full for that, the leader scans
+    // alone, because lifecycle expiration may be what frees space.
     const isShared = !this.#isOnlyNode && (await outcomeOf(this.#store(cycle))).ok;
     if (isShared) await announce();
     const records = await this.#participate(cycle, this.#groupOf(cycle, !isShared), signal, () =>
@@ -269,7 +270,8 @@ export class Scanner {
     this.#tookMs = clock.monotonicMs() - beganMs;
     const { error, counters } = await this.#publish(cycle, records);
     await announce();
-    // A resumed cycle has not seen what changed before its checkpoints.
+    // Clear the mark, which makes another cycle due, if this cycle has left work: it failed, has items to retry, or was
+    // resumed and so has not seen the changes to keys before its checkpoints.
     if (resumed !== undefined || error !== '' || counters[RETRY_COUNTER] !== undefined) this.#seenChanges = '';
     // In a cluster, take the mark again: it includes the drives' free space, which the scanner's own writes have
     // changed.
@@ -414,7 +416,7 @@ export class Scanner {
   }
 
   async #load(): Promise<void> {
-    // The usage is written first, so in this order it is never older than the state.
+    // Read the state first. The usage is written before the state, so it is then at least as new as the state.
     const state = await outcomeOf(readScanState(this.options.objects));
     if (!state.ok && !isStorageError(state.error, 'state-unreadable')) throw state.error;
     const usage = await outcomeOf(this.options.objects.load(USAGE_PATH, { decode: decodeUsageJson }));

@@ -49,7 +49,8 @@ export async function countSpace(
   const add = async (drive: Drive | undefined, slot: number): Promise<string | undefined> => {
     if (drive?.state !== 'online') return `it was ${drive?.state ?? 'offline'} during the scan`;
     if (set.isHealing(drive)) return 'it was being rebuilt during the scan';
-    // A checkpoint that release 0.4 stored counts versions, but not their shares.
+    // The drive must have measured every bucket to its end, and the shares must cover every version. They do not if the
+    // scan continued from a checkpoint of release 0.4, which stored no shares.
     const isPartial = ({ measured, sharesOf = 0, versions }: BucketCount): boolean =>
       measured?.[slot] === undefined || measured[slot].through !== undefined || sharesOf !== versions;
     if (counts.some(isPartial)) return 'it missed a part of the scan';

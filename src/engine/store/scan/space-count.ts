@@ -57,7 +57,8 @@ export function divided({ objects, ...tally }: SpaceTally, shares: SpaceTally): 
   const { bytes = 0, inodes = 0 } = objects ?? {};
   const bytesOf = (kind: keyof SpaceTally): number => shares[kind]?.bytes ?? 0;
   const expected = bytesOf('current') + bytesOf('noncurrent') + bytesOf('parity');
-  // Less is allocated if the file system compresses, or if the drive lacks shards.
+  // Scale the shares down if the drive uses less space than the records imply, as when the file system compresses or
+  // the drive lacks shards.
   const scale = expected > bytes ? bytes / expected : 1;
   const noncurrentInodes = Math.min(inodes, shares.noncurrent?.inodes ?? 0);
   return {

@@ -59,7 +59,7 @@ export class Reclaim {
     const { context, options } = this;
     for (const set of allSets(inUse(context)))
       await this.#attempt(async () => {
-        // This comes first, because an entry of the quarantine needs a little space.
+        // Free space first: on a full drive, the quarantine entries of the orphans could not be written otherwise.
         await this.#removeUnused(set);
         if (!options.withOrphans) return;
         this.#seen.clear();
@@ -116,7 +116,8 @@ export class Reclaim {
 
   async #removeUnused(set: ErasureSet): Promise<void> {
     const { context, signal } = this;
-    // Nothing is removed unless every drive can sweep: one that cannot would be left with useless shards of the caches.
+    // First test that every drive supports sweeping, and remove nothing otherwise. MinIO's caches are erasure-coded
+    // objects, so a drive that was left out would keep useless shards of them.
     const probe = { kind: 'preview', path: 'format.json', olderThanMs: 0 } as const;
     await Promise.all(onlineDrives(set).map((drive) => sweepInto({}, drive, probe, () => undefined)));
     const lists = await Promise.all(
@@ -140,7 +141,7 @@ export class Reclaim {
           addTally(this.#tally, this.options.isDryRun ? found : await sweep('remove'));
         else note(this.#kept, { path: `${SYSTEM_VOLUME}/${path}`, reason: NOT_SHOWN });
       };
-      // A usage cache is an object, which a heal must not find half removed.
+      // Take the path's object lock: a usage cache is an object, and a heal must not find it half removed.
       await withLock(context, `${SYSTEM_VOLUME}/${path}`, work, signal);
     }
   }
@@ -171,7 +172,10 @@ export class Reclaim {
     }
   }
 
-  /** Returns why the data must stay, unless that is only its age. */
+  /**
+   * Quarantines one orphan, or returns the reason why it must stay. An orphan that is too recent stays without a
+   * reason.
+   */
   async #quarantine(set: ErasureSet, bucket: string, orphan: Orphan, lock: Held): Promise<string | undefined> {
     const { path, dataDir } = orphan;
     const drives = healthyDrives(set);

@@ -27,7 +27,7 @@ export function storeSpace(context: StoreContext, inventory: Inventory, activity
       try {
         return await new Reclaim(context, options, signal).run();
       } finally {
-        // The scanner counts again only after a change.
+        // Record a change, because the scanner would otherwise not count the space again soon.
         if (!options.isDryRun) activity.change();
       }
     },

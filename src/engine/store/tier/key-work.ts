@@ -19,7 +19,7 @@ import { transition } from './transition.js';
 import type { RecallRequest, TierContext, TierEvent, TierTotals } from './types.js';
 
 const BUSY_WAIT_MS = 250;
-/** A recall waits for a transition or restore of the same key. */
+/** How long a recall (a permanent move back from a tier) waits for a running transition or restore of the same key. */
 const RECALL_WAIT_MS = 3_600_000;
 const RECALL_PASSES_MAX = 3;
 const BUSY: RetryReason = { name: 'the key is busy', isResolved: () => true };

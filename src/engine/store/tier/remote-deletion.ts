@@ -75,7 +75,7 @@ async function readSet(context: StoreContext, set: ErasureSet, { bucket, path }:
   await Promise.all(
     set.drives.map(async (drive) => {
       if (drive?.state !== 'online') return;
-      // A drive that was slower than the quorum may still be applying the last change.
+      // Wait for the key's last change first: a drive that was slower than the quorum may still be applying it.
       await context.driveQueues.pendingChange(drive, `${bucket}/${path}`);
       const read = await outcomeOf(drive.readXlMeta(bucket, path, { inline: false }).then(parseXlMetaIndex));
       if (!read.ok) {

@@ -23,7 +23,8 @@ export function remoteName(hash: string, uuid: string): string {
 /** The metadata to transition an object with, or undefined if it has to stay in the bucket with this hash. */
 export function originMetadata({ key, metaUser }: ObjectInfo, hash: string): Record<string, string> | undefined {
   if (!REMOTE_NAME.test(key)) return {};
-  // MinIO does not pass the list of origins on. It stores only the previous key, as `x-amz-meta-name`.
+  // Also take origins from the key and from `x-amz-meta-name`, because MinIO does not pass the list of origins on. It
+  // stores only the previous key, under that name.
   const named = [key, findName(metaUser, 'x-amz-meta-name') ?? ''].flatMap((name) => REMOTE_NAME.exec(name)?.[1] ?? []);
   const origins = new Set([...named, ...(findName(metaUser, ORIGINS_HEADER)?.match(/[0-9a-f]{1,16}/g) ?? [])]);
   return origins.has(hash) || origins.size >= ORIGINS_MAX ? undefined : { [ORIGINS_HEADER]: [...origins].join(',') };

@@ -136,12 +136,13 @@ export class StoreTiering implements Tiering {
     const process = async (key: string): Promise<void> => {
       const onFailure: KeyWorkContext['onFailure'] = (ref, error) => {
         this.#warn(ref, error);
-        // Another cycle would not help with a tier that this server cannot use.
+        // `fail` causes another scan cycle, so do not call it for a tier that this server cannot use at all.
         if (!isStorageError(error, 'object-on-tier')) fail({ bucket, key, reason: errorMessage(error) });
       };
       const { health } = this.#tools;
       let skipped: RetryReason | undefined;
-      // The queue retries a failing tier. A retry here could stall the scan.
+      // Skip the work for a failing tier, and leave the key to the queue's retries. Trying it here could stall the
+      // scan.
       const filter: TierFilter = (operation, tier) => {
         if (!health.isFailing(operation, tier)) return true;
         skipped = outage(health, operation, tier);
@@ -154,7 +155,8 @@ export class StoreTiering implements Tiering {
     };
     return {
       visit: (listed) => {
-        // These versions may be noncurrent although they look current here, because another pool can have a newer one.
+        // Process the key even if nothing seems due: another pool can have a newer version, which makes these
+        // noncurrent.
         const mayBeNoncurrent =
           hasNoncurrent && this.#context.deployment.pools.length > 1 && listed.versions[0]?.header.usesDataDir === true;
         return mayBeNoncurrent || this.#hasWork(rules, listed) ? process(listed.key) : undefined;
@@ -211,7 +213,7 @@ export class StoreTiering implements Tiering {
     try {
       return tierRules(await this.options.settings.read(bucket));
     } catch (error) {
-      // Lifecycle expiration reports rules that cannot be read.
+      // Treat unreadable rules as no rules. They are not reported here, because lifecycle expiration reports them.
       if (isStorageError(error)) return NO_TIER_RULES;
       throw error;
     }
@@ -228,7 +230,7 @@ export class StoreTiering implements Tiering {
       const added = { size: size + info.size, versions: versions + 1, objects: objects + Number(info.isLatest) };
       this.#counts.set(slot, { tier, hour, ...added });
       this.#tools.totals[info.isLatest ? 'transitionedCurrent' : 'transitionedNoncurrent']++;
-      // The scanner counts the usage of each tier.
+      // Request a scan, so that the usage of each tier, which the scanner counts, includes this transition.
       this.options.rescan();
     }
     await this.options.onTierEvent?.(event);

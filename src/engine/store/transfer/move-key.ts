@@ -162,7 +162,8 @@ class KeyMove {
     if (found === undefined) return;
     const held = this.#held(found);
     const elsewhere = await this.#elsewhere(held.version);
-    // The written version need not be the latest: a replica can be older than the versions that stay.
+    // Pass the source's latest version on, because the written one can be a replica that is older than the versions
+    // that stay. Its copy must then be marked as superseded.
     const latest = versionId === undefined ? undefined : await this.#find(this.from, undefined, false);
     await this.#replace([held], await this.#stage([held], elsewhere), elsewhere, latest ? [latest] : [], lock);
   }
@@ -391,7 +392,8 @@ class KeyMove {
     const used = new Set((await keyVersions(context, ref)).map(tieredObject));
     const batch: HeldVersion[] = [];
     for await (const [versionId, entry] of inSlices(byId, VERSIONS_PER_TURN)) {
-      // A drive that missed the deletion still has the live version; it does not count against half of the set.
+      // A drive that missed the deletion still has the version that owns the tier data, which would make
+      // `decideFreeVersion` reject the free version. Ignore such drives if half of the set has the free version.
       const holders = reports.map((report) =>
         typeof report !== 'string' && entriesWithId(report, versionId).length > 0 ? report : 'absent',
       );

@@ -65,7 +65,7 @@ export async function markBeforeCopy(
   [first, ...others]: Batch,
   isSuperseded: boolean,
 ): Promise<Version[]> {
-  // The server must be able to read its own documents while a pool is offline.
+  // A system document gets no mark, because the server must be able to read it while a pool is offline.
   const needsMark = key.ref.bucket !== SYSTEM_VOLUME && !mayBeSuperseded(first.version);
   let isMarked = needsMark;
   await markFound(context, key, needsMark ? [first, ...others] : others).catch((error: unknown) => {

@@ -211,7 +211,7 @@ async function verifyRecords(drive: Drive, { bucket, key, path }: ObjectRef, cha
   const onTiers = new Set(only.allRecords ? meta.versions.map(tieredObject) : []);
   const isStored = ({ entry, inline }: (typeof puts)[number]): boolean => {
     const { versionId, isFreeVersion } = entry.header;
-    // A drive drops a free version whose remote data another version still uses.
+    // A free version may be missing: a drive drops it on purpose if another version still uses its remote data.
     if (isFreeVersion && onTiers.has(tieredObject(entry))) return true;
     const isSame = (stored: Uint8Array | undefined, sent: Uint8Array): boolean =>
       Buffer.compare(stored ?? new Uint8Array(), sent) === 0;

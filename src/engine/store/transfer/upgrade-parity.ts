@@ -101,7 +101,8 @@ async function restoreIfSplit(context: StoreContext, safety: KeyInSet, lock: Hel
   if (saved === undefined) return;
   const { ref, versionId } = originalOf(saved.version);
   const version = await splitRecord({ ref, set }, { versionId, modTimeNs: saved.version.modTimeNs });
-  // A restore from a tier has written the data again, on a write quorum.
+  // Write the version again from the safety copy, unless the version now has more stored bytes than that copy. A
+  // restore from a tier has then written its data again, on a write quorum.
   if (version !== undefined && storedBytes(version) <= storedBytes(saved.version)) {
     const read = storedReader(context, safety.ref, saved, {});
     await (await StagedCopy.stage(context, { ref, set }, { version, read })).commit(lock);

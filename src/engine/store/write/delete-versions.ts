@@ -44,7 +44,7 @@ export async function deleteVersions(
       ref: { versionId = NULL_VERSION_ID },
       options,
     } = waiting.change;
-    // A null version can have replaced copies in other pools.
+    // Delete a null version alone, because older copies of it in other pools must be removed with it.
     const isPlain = versionId !== NULL_VERSION_ID && options.quarantineReason === undefined && !decided.has(versionId);
     const held = isPlain ? history.find(versionId) : 'unclear';
     if (held === 'unclear' || (held === 'absent' && options.replicatesIfAbsent === true)) {

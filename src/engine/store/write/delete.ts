@@ -81,7 +81,8 @@ async function deleteLocked(context: StoreContext, { ref, options }: Deletion, l
     if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
     if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
       return removeUnversioned(context, ref, lock);
-    // A directory object has no versions, but its deletion is replicated.
+    // The key has no versions (a directory object, for example), but its deletion must be replicated. So remove it as
+    // the null version, which records the deletion.
     const nullRef = { ...ref, versionId: NULL_VERSION_ID };
     const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
     return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };

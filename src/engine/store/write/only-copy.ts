@@ -40,7 +40,7 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   const looking = versionId === undefined || copy.isAlone === true ? [] : otherCopies(context, copy, versionId);
   const written = await write();
   const leaving = await context.leavingPools();
-  // A decommission began while this write was in progress, and may have passed the key already.
+  // If a decommission of the pool began during this write, it may be past the key already, so move the version now.
   if (copy.staysInPool !== true && isClosedPool(leaving, copy.set.poolIndex)) {
     await moveWritten(context, copy, versionId);
     return written;
@@ -50,7 +50,9 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   const isChangeInSource = copy.staysInPool === true && leaving.has(copy.set.poolIndex);
   for (const set of setsOf(context, ref)) {
     const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
-    // An interrupted move can leave a copy below the quorum, which recovery would complete with the old metadata.
+    // After a change in a pool that objects are leaving, remove the ID from all other pools, even if the lookup found
+    // no copy. An interrupted move can leave a copy on too few drives to be found, and recovery would complete that
+    // copy with the old metadata.
     const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
     if (!mayHaveCopy) continue;
     if (other !== undefined && isRemovedLater(other, record)) {

@@ -138,7 +138,7 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
     return await commit(put, { size, dataDir, transaction, bodyMetadata, failures: writers.failures, onStaging });
   } finally {
     context.uploads.delete(writers);
-    // From the staging on, the transaction cleans up after itself.
+    // Remove the part files only if staging has not begun. From then on, the transaction removes or keeps them.
     if (!isStaging) await writers.abort();
   }
 }

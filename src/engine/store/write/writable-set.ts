@@ -9,7 +9,7 @@ import { shapeFor } from '../commit/shape.js';
 const MEASUREMENT_AGE_MAX_MS = 1000;
 /** A drive that responds later is no reason for a refusal; the write itself decides. */
 const DRIVE_WAIT_MS = 250;
-/** The end of an upload that may still be in memory. */
+/** How many of the received bytes may still be in memory, and so do not show in the drives' free space yet. */
 const BUFFERED_BYTES = 4 * BLOCK_SIZE_BYTES;
 const UNWRITABLE = -1;
 
