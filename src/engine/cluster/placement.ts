@@ -63,7 +63,8 @@ export function choosePool(
   const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? 0));
   // Each test narrows the choice only if some pool passes it, because a drive that did not respond may only be slow.
   const candidates = [
-    // Offline drives raise the parity of a new object, up to half of the set.
+    // First prefer pools that have a write quorum even with the highest parity, half of the set: offline drives raise
+    // the parity of a new object up to that.
     (pool: PoolSpace) => takesWrites(pool, size, Math.floor(pool.drives.length / 2)),
     (pool: PoolSpace) => takesWrites(pool, size),
     (pool: PoolSpace) => hasSpace(pool, size ?? UNKNOWN_SIZE_BYTES),

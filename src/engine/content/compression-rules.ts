@@ -7,7 +7,7 @@ export interface CompressionRules {
   readonly extensions: readonly string[];
   /** Patterns, as `text/*`. */
   readonly types: readonly string[];
-  /** The compressed size leaks information about the content, even if it is encrypted. */
+  /** True to compress encrypted objects too, although the compressed size leaks information about their content. */
   readonly includesEncrypted: boolean;
 }
 

@@ -47,10 +47,11 @@ export interface ClientPart {
 export function clientParts(stored: StoredObject): ClientPart[] {
   const compressed = isCompressed(stored);
   const isEncrypted = encryptionKind(stored.metaSys) !== undefined;
-  // Empty objects have no parts in old format generations.
+  // In old formats an empty object has no parts, so the result can be empty.
   return stored.parts.map(({ number, size: storedSize, actualSize, index }) => {
     if (!compressed) return { number, storedSize, index, size: isEncrypted ? openedSize(storedSize) : storedSize };
-    // When MinIO restores an object from a tier, it records the compressed size as the part's actual size.
+    // For a single part, prefer the object's recorded size. When MinIO restores an object from a tier, it wrongly
+    // records the compressed size as the part's actual size.
     const size = (stored.parts.length === 1 ? recordedActualSize(stored) : undefined) ?? actualSize;
     if (size < 0) throw new StorageError('content-corrupt', `The size of part ${number} is unknown`);
     return { number, storedSize, index, size };

@@ -60,8 +60,8 @@ export class SharedDrive extends RemoteDrive {
   }
 
   /**
-   * A single part is kept readable by its open file. For several, or if descriptors are short, the owner postpones the
-   * removal of the directory.
+   * Keeps the data readable during an overwrite. For a single part, this worker holds the file open. For several parts,
+   * or if descriptors are short, the directory is also opened in the main process, which then postpones its removal.
    */
   override openData(volume: string, path: string, dataDir: string, onlyPart?: number): DataReader {
     const files = this.#files;

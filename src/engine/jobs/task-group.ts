@@ -139,7 +139,7 @@ export class TaskGroup<State = unknown> {
     let record = latest.attempt < attempt ? resumed(latest, this.options) : latest;
     if (one.set === undefined && record.phase !== 'ended')
       record = { ...record, phase: 'ended', error: `Pool ${one.poolIndex + 1} is no longer part of the deployment` };
-    // A task of this node is complete only after its last save.
+    // While this node still runs the task, it does not count as ended, because its last checkpoint may be unsaved.
     if (record.phase === 'ended' && !this.#live.has(one)) this.#ended.set(one, record);
     return record;
   }

@@ -120,7 +120,7 @@ export class TaskRun<State = unknown> implements Task<State> {
   }
 
   fail({ bucket, key, versionId, reason }: FailedItem, bytes = 0): void {
-    // Items after the checkpoint are processed again when a task continues.
+    // Count each item once: the items after the checkpoint are processed again when a task continues.
     if (this.#failures.some((known) => known.key === key && known.bucket === bucket && known.versionId === versionId))
       return;
     this.#failed = plus(this.#failed, { objects: 1, bytes });

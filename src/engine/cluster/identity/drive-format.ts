@@ -149,7 +149,8 @@ export async function checkWritable(drive: Drive): Promise<Error | undefined> {
     await drive.remove(SYSTEM_VOLUME, PROBE_PATH);
     return undefined;
   } catch (error) {
-    // Another node may clean up the temporary directory at any time. A drive that just went offline is not read-only.
+    // These errors do not show that the drive is read-only: another node may have emptied the temporary directory, or
+    // the drive may just have gone offline.
     if (isStorageError(error, 'file-not-found', 'drive-not-found', 'drive-foreign', 'drive-unformatted'))
       return undefined;
     return shortageOf(error) === undefined ? toError(error) : undefined;

@@ -84,7 +84,8 @@ export async function provenanceOf(drive: Drive, set: JoinedSet): Promise<Proven
   const [first] = objects;
   if (first === undefined)
     return denied[0] === undefined ? { kind: 'empty' } : { kind: 'unreadable', directory: denied[0] };
-  // Users and settings are placed like objects. Some other system documents are stored in every set.
+  // Use only the keys whose set is chosen by their hash: objects, users and settings. Some other system documents are
+  // stored in every set.
   const placed = sample.filter(({ volume, key }) => volume !== SYSTEM_VOLUME || key.startsWith(CONFIG_PREFIX));
   const chance = placementChance(placed, set);
   const isOwn =
@@ -183,7 +184,7 @@ function placementChance(objects: readonly Sampled[], { place }: JoinedSet): num
   const setIndexOf = setChooser(algorithm, deploymentId, sets.length);
   const paths = [...new Set(objects.map(({ key }) => encodeObjectPath(key)))];
   if (paths.some((path) => setIndexOf(path) !== place.setIndex)) return undefined;
-  // This algorithm does not depend on the deployment ID.
+  // CRCMOD does not use the deployment ID, so any deployment with as many sets places the keys the same way.
   return algorithm === 'CRCMOD' ? 1 : sets.length ** -paths.length;
 }
 

@@ -106,7 +106,8 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
     );
   if (mark === undefined || markOf(added.filter(({ format }) => format !== undefined)) !== undefined) return undefined;
   const hasList = lists.some((list) => list.pools.some(({ id }) => id !== undefined));
-  // If `resize-to` is omitted, the two layouts become ordinary pools, and the second would get the parity of the first.
+  // Refuse both layouts without `resize-to` between them, although the pool list accepts that. They would become
+  // ordinary pools, and the second would get the parity of the first.
   const lacksSeparator = mark.replace(` ${RESIZE_TO}`, '') === current.map(({ commandLine }) => commandLine).join(' ');
   if (hasList && !lacksSeparator) return undefined;
   return new UsageError(

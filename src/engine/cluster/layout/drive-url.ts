@@ -41,7 +41,8 @@ export function pathOf(drive: string): string {
 export function parseDriveUrl(drive: string): DriveUrl {
   const port = /:\/\/(?:\[[^\]]*\]|[^/:]*):([^/]*)/.exec(drive)?.[1];
   const isPortInvalid = port !== undefined && !(/^\d{1,5}$/.test(port) && Number(port) >= 1 && Number(port) <= 65_535);
-  // The start of a password that contains a slash looks like a port.
+  // In `http://user:pa/ss@host/d`, the password's start looks like an invalid port. Treat that as a user name too, so
+  // that the error about the port does not show a part of the password.
   const hasUser = /:\/\/[^/]*@/.test(drive) || (isPortInvalid && drive.includes('@'));
   if (hasUser || /[?#]/.test(drive)) {
     throw new UsageError(

@@ -206,12 +206,12 @@ export class LockGroup implements Locker {
     try {
       const vote = await voter.vote(this.#options.owner, hold.claim, waitMs);
       this.#noteLoss(hold);
-      // The lease began when the table granted it, which is never before the request was sent.
       if (vote === 'starting') hold.starting.add(voter);
       else {
         hold.starting.delete(voter);
         hold.answered.add(voter);
       }
+      // Time the lease from the request, so that it expires here before it does in the table that granted it.
       if (vote === 'granted' && !hold.isReleased) hold.until.set(voter, askedMs + LOCK_LEASE_MS);
       return vote;
     } catch {

@@ -57,7 +57,7 @@ export class NodeLocker implements Locker {
         signal,
       });
     } catch (error) {
-      // The node may have granted the lock just as the call failed.
+      // Release the lock anyway, because the node may have granted it just as the call failed.
       void release();
       if (signal?.aborted === true)
         throw new StorageError('aborted', `the request was canceled while waiting to lock ${names[0] ?? 'nothing'}`);
@@ -67,7 +67,7 @@ export class NodeLocker implements Locker {
       signal: connected,
       check: async () => {
         if (connected.aborted) throw lost();
-        // Without a lease, the lock is lost only with the connection.
+        // A lock without a lease cannot expire. It is lost only with the connection, so the node need not be asked.
         if (isLeased === false) return;
         await this.node
           .call('lock.check', number, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS })

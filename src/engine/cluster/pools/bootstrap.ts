@@ -210,7 +210,8 @@ async function checkNewDrives(
       if (drive === undefined || (!isOwn(endpoint) && waiting?.isFirst === false)) continue;
       const first = position - (position % layout.setSize);
       const companions = drives.slice(first, first + layout.setSize).filter((other) => other !== drive);
-      // A new deployment may serve the objects of drives that have all lost format.json. An added pool must be empty.
+      // `companions` lets drives that have all lost format.json keep their objects, if these can be read from them.
+      // That is allowed only in a new deployment: a pool that is added to an existing one must be empty.
       const set = { size: layout.setSize, witnesses: [], ...(deploymentId === undefined && { companions }) };
       try {
         // A resize may reuse a disk that has another drive in a hidden directory, because the new drive never reads it.

@@ -75,7 +75,7 @@ export class DriveMonitor {
   }
 
   async #look(drive: Drive): Promise<void> {
-    // Other nodes check their own drives and report changes.
+    // Do not query a remote drive that is up: its own node checks it and reports changes.
     const isKnown = !drive.isLocal && isUp(drive);
     let failure: unknown;
     const info = isKnown ? undefined : await drive.info().catch((error: unknown) => void (failure = error));

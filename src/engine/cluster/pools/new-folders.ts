@@ -32,7 +32,10 @@ export async function createDriveDirectory(path: string): Promise<string | undef
   return parent ?? own;
 }
 
-/** Recreates the directory of a lost drive; see PoolContext. */
+/**
+ * Recreates the directory of a lost drive. Returns false instead if the disk may only be unmounted: the parent is not
+ * on the drive's previous device (`deviceId`), or is on the root device without `allowRootDrive`.
+ */
 export async function recreateDirectory(
   path: string,
   deviceId: number | undefined,

@@ -38,7 +38,8 @@ export class OpenDrives {
       this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
     );
     if (!answers.some((answer) => answer.kind === 'unformatted')) return answers;
-    // Only drives without buckets can belong to an initial formatting that was interrupted or is in progress.
+    // Some drives are unformatted, so find out whether the formatted ones are empty. Only then can the pool's initial
+    // formatting be interrupted or still in progress.
     return Promise.all(
       answers.map(async (answer, position) => {
         const drive = this.#drives[position];

@@ -226,7 +226,7 @@ export class PoolDrives {
     }
     // Drives of another deployment were mounted while the server was running: ignore them.
     if (next.kind !== 'start' || next.format.deploymentId !== plan.format.deploymentId) return;
-    // The next check finds the directory and formats the drive.
+    // This only creates the missing directories. The next check finds them and formats the drives.
     await this.#remakeLost(next.drives);
     await this.#slots.apply(next.drives, plan.format, true);
     if (next.drives.some((drive, position) => drive.isToFormat && isOwn(this.layout.drives[position])))

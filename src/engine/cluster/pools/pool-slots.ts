@@ -139,7 +139,8 @@ export class PoolSlots {
       try {
         await this.claim(position);
       } catch (error) {
-        // A drive that has kept serving its slot still has its claim.
+        // If the claim failed only because this process is overloaded, keep a drive that is serving its slot online: it
+        // still has its earlier claim.
         const isServing = this.#plans[position]?.condition === 'ok' && known.id === id && known.state === 'online';
         if (!isServing || shortageOf(error) === undefined)
           return { ...plan, condition: 'offline', remark: errorMessage(error) };

@@ -87,7 +87,10 @@ class MasterKey extends OwnKey {
   }
 }
 
-/** Drives in use since before 2021 have objects under both kinds of key, usually with the same key name. */
+/**
+ * Holds the newest key and older ones. Drives in use since before 2021 have objects under both MINIO_KMS_MASTER_KEY and
+ * MINIO_KMS_SECRET_KEY, usually with the same key name.
+ */
 class OwnKeys implements Kms {
   readonly name = 'MinIO builtin';
   readonly counts = { ...NO_COUNTS };

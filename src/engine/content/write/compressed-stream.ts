@@ -42,7 +42,7 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     return {
       next: () => chunks.next(),
       return: async () => {
-        // A generator that was never started would not close its source.
+        // Close the source here: `return` on a generator that was never started does not run its cleanup.
         await feed.close();
         return chunks.return();
       },

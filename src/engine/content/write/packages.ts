@@ -18,8 +18,8 @@ export function newStreamNonce(): Uint8Array {
 }
 
 /**
- * Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short. The two
- * may overlap if the payload does not end before the target.
+ * Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short.
+ * `payload` may lie inside `target` if it is at the end of it, so that no package overwrites unread plaintext.
  */
 export function sealInto(
   target: Uint8Array,

@@ -39,7 +39,7 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
     return {
       next: () => packages.next(),
       return: async () => {
-        // A generator that was never started would not close its source.
+        // Close the source here: `return` on a generator that was never started does not run its cleanup.
         await feed.close();
         return packages.return();
       },

@@ -15,7 +15,8 @@ export async function* walkBatches(
 ): AsyncGenerator<WalkEntry[], void> {
   const { signal, onMeasured, ...wanted } = options;
   signal?.throwIfAborted();
-  // A consumer that takes more than it expected may want everything.
+  // Prefetch until the expected number of entries has arrived. If the consumer then asks for more, it may want
+  // everything, so prefetch without a limit from then on.
   let ahead = wanted.expected ?? Infinity;
   let next: Promise<WalkBatch> | undefined = link.call('openWalk', [walk, volume, wanted]);
   let isOpen = true;

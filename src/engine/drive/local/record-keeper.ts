@@ -208,7 +208,7 @@ export class RecordKeeper {
     try {
       await this.options.saves.run(async () => {
         writer = openWriter();
-        // The disk may have been replaced since `observe` last saw it.
+        // Write nothing if the disk was replaced since `observe` last saw it: the record is about the old disk.
         if ((await writer.info()).formattedMs !== disk) return;
         await writer.writeFile(SYSTEM_VOLUME, RECORD_PATH, recordDocument.encode(record));
         if (this.#record === record) this.#isChanged = false;
@@ -216,7 +216,7 @@ export class RecordKeeper {
       return true;
     } catch (error) {
       this.#warn(error);
-      // Each further attempt on a frozen drive would leave another blocked thread.
+      // Wait for a hung call to end before the next attempt, because each one would leave another blocked thread.
       const { signal } = this.#closing;
       if (error instanceof HungCallError && !signal.aborted) await Promise.race([error.ended, once(signal, 'abort')]);
       return false;

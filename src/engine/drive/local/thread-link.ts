@@ -135,7 +135,10 @@ export class ThreadLink {
     if (this.#end === undefined) this.#push([0, name, args] as unknown as Request);
   }
 
-  /** As `notify`, for a call that matters only to other calls. If none is running, it waits briefly for the next one. */
+  /**
+   * Like `notify`, for a call whose effect only other calls can observe. If no call is running, it is held back briefly
+   * to travel with the next one, which saves a wakeup of the thread.
+   */
   notifyLater<Name extends CallName>(name: Name, args: Calls[Name]['args']): void {
     if (this.#end !== undefined || this.#pending.size + this.#hung.size > 0) return this.notify(name, args);
     this.#requests.push([0, name, args] as unknown as Request);
@@ -179,7 +182,7 @@ export class ThreadLink {
     this.#schedule();
   }
 
-  /** Sends at the end of the turn, so that the requests triggered by its responses share one message. */
+  /** Sends the queued calls at the end of this turn of the event loop, so that they share one message. */
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
@@ -313,7 +316,10 @@ export class ThreadLink {
     this.#push([this.#probeId, 'probe', []]);
   }
 
-  /** Fails the calls that wait for the thread to start. Notifications stay queued, and carry no packed bytes. */
+  /**
+   * Fails the calls that wait for the thread to start. Notifications (ID 0) stay queued. None of them refers to the
+   * batch buffer, so that can be discarded.
+   */
   #refuseUnsent(shortage: Shortage, { message }: Error): void {
     const limits = shortage === 'files' ? 'the open file limit (ulimit -n)' : 'the limits of tasks and memory';
     const error = this.#error(

@@ -75,7 +75,8 @@ export class RemoteShardWriter implements ShardWriter {
   }
 
   async #send(operation: string, data: readonly Uint8Array[]): Promise<void> {
-    // -1: no connection has that number, so the call is refused with the reason.
+    // The first call binds the file to the current connection. Without one, use -1, which matches no connection, so
+    // that the call fails with the reason why the node is unreachable.
     if (this.#connection === undefined) {
       this.#connection = this.calls.connection ?? -1;
       this.calls.wroteOn(this.transaction, this.#connection);

@@ -170,7 +170,8 @@ class DriveHost {
     if (id !== null && ENDS_WRITING.has(name)) return this.#afterWriting(name, this.owned([path, id]), args, caller);
     if (id !== null) return withState(this.owned([path, id]), (drive) => invoke(drive, name, args));
     const own = this.drives.find(path);
-    // A faulty drive may hang, and its unattached instances would hang too.
+    // The caller sent no ID. Use this node's own instance unless the disk may have been swapped. Use it for a faulty
+    // drive too: that drive may hang, and a newly opened instance would hang as well.
     if (own?.id === undefined || own.state === 'online' || own.state === 'faulty')
       return withState(own ?? this.owned([path, id]), (drive) => invoke(drive, name, args));
     return this.#withUnattached(path, (drive) => withState(drive, () => invoke(drive, name, args)));
@@ -266,10 +267,10 @@ class DriveHost {
         { drive: path },
       );
     const memory = sharedMemory.take(length);
-    // After a failure a hung call may still write into the memory: it is not used again.
+    // If the read fails, the memory is deliberately not given back, because a hung call may still write into it.
     if (pieceLengths === undefined) await open.reader.read(partNumber, offset, memory);
     else await open.reader.readFrames(partNumber, offset, piecesOf(memory, pieceLengths, path));
-    // Release 0.6 verifies the frames itself unless the value is true.
+    // The second value says that the frames were verified here. Without it, a caller of release 0.6 verifies them.
     const value = [open.drive.state, pieceLengths !== undefined];
     return new DataResponse(value, memory, () => sharedMemory.give(memory), open.isSecret);
   }

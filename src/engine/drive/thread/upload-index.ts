@@ -115,7 +115,7 @@ export class UploadIndex {
           this.#hasAllNames = false;
         },
       });
-      // The watch does not report what changed before it began.
+      // Read the names again, because the watch does not report changes from before it began.
       names = readdirSync(directory);
     }
     const present = new Set(names);

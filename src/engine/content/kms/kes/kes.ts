@@ -127,7 +127,8 @@ export class KesKms implements Kms {
       );
     if (answer.status === 404)
       return new StorageError(
-        // A key that decryption needs is missing, not unknown: the object still exists although its key was deleted.
+        // Decryption uses the key name that is stored with an object, so that key has gone missing. The other calls
+        // name a key themselves, which is then simply unknown.
         verb === 'decrypt' ? 'kms-key-missing' : 'kms-key-unknown',
         `The key "${keyName}" does not exist on the KES server.`,
       );

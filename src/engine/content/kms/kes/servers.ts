@@ -46,7 +46,7 @@ const RESPONSE_TIMEOUT_MS = 10_000;
 const RETRY_MS = 1000;
 /** Interval for reloading certificates, which are renewed while the server runs. */
 const RENEW_MS = 15 * 60_000;
-/** KES closes connections that are idle for 90 s. */
+/** Idle connections are closed after this time, before KES closes them itself after 90 s. */
 const IDLE_MS = 60_000;
 /** Per server; further requests are queued. */
 const CONNECTIONS = 16;
@@ -179,7 +179,7 @@ export class KesServers {
         throw new StorageError('kms-away', 'This server is too busy to contact the KES server; retry later.', {
           cause: error,
         });
-      // The server may have closed the connection just as it was reused.
+      // Retry once if the connection broke: the server may have closed it just as it was reused.
       if (!isRepeated && isInterruptedCode(errorCode(error)))
         return this.#send({ url }, method, path, body, limitMs, true);
       return reasonOf(error, limitMs);

@@ -22,7 +22,7 @@ export class BlockDecoder {
     if (snappy !== undefined) {
       try {
         const { uncompress, uncompressSync } = snappy;
-        // A buffer that owns its memory can be freed immediately.
+        // `copyOutputData` returns a buffer that owns its memory, so it can be freed without a garbage collection.
         const options = { copyOutputData: true };
         return (await (size < THREADED_BYTES_MIN ? uncompressSync : uncompress)(block, options)) as Buffer;
       } catch {

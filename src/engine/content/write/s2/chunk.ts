@@ -24,7 +24,7 @@ export async function encodeChunk(bytes: Uint8Array, isLarge: boolean): Promise<
 /** Undefined without the native compressor: the chunk is then stored as it is, which is valid S2. */
 async function compressed(bytes: Uint8Array, isLarge: boolean): Promise<Uint8Array | undefined> {
   const snappy = await loadSnappy();
-  // A buffer that owns its memory can be freed immediately.
+  // `copyOutputData` returns a buffer that owns its memory, so it can be freed without a garbage collection.
   const options = { copyOutputData: true };
   return isLarge ? snappy?.compress(bytes, options) : snappy?.compressSync(bytes, options);
 }

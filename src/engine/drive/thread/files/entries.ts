@@ -16,7 +16,8 @@ export function* entriesIn(directory: string, bufferSize = 1): Generator<Dirent,
         if (entry === null) return;
         yield entry;
       } catch (error) {
-        // Without d_type, Node.js calls lstat for each entry. If one is gone, it discards the rest of its buffer.
+        // If the file system reports no entry types (d_type), Node.js calls lstat for each entry. If that entry is
+        // gone, it discards the rest of its buffer, so start again with a buffer of one entry, which loses no others.
         if (!isErrno(error, 'ENOENT') || (error as NodeJS.ErrnoException).syscall !== 'lstat') throw error;
         if (bufferSize > 1) return yield* entriesIn(directory);
       }

@@ -23,7 +23,7 @@ export function createLink(content: string, path: string): void {
   try {
     writeFileSync(path, `mts-link\0${content}\0`, { flag: 'wx' });
   } catch (error) {
-    // The caller may free some space and retry.
+    // Remove the incomplete file, so that the caller can retry after freeing some space.
     if (isFull(error)) unlinkIfThere(path);
     throw error;
   }

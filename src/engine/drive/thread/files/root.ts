@@ -173,7 +173,7 @@ export class DriveRoot {
       if (statSync(this.folderOf(volume), { throwIfNoEntry: false })?.isDirectory() === true) {
         return new StorageError('file-not-found', `${what} does not exist on drive ${this.path}`, { drive: this.path });
       }
-      // An unmounted drive lacks its volumes as well.
+      // Check again: if the drive was unmounted just now, report that instead of a missing volume.
       this.check();
       return new StorageError('volume-not-found', `volume ${volume} does not exist on drive ${this.path}`, {
         drive: this.path,

@@ -48,7 +48,8 @@ export class Spelling {
     for (const name of path.split('/')) {
       const entry = `${directory}/${name}`;
       if (!exists(entry)) return undefined;
-      // A reader in another process may see the entry disappear between the two calls.
+      // The name is not listed, so it exists under another spelling, unless another process has just removed it. The
+      // second `exists` tells these cases apart.
       if (!this.#namesIn(directory).has(name)) return exists(entry) ? entry.slice(this.root.length + 1) : undefined;
       directory = entry;
     }
@@ -108,7 +109,7 @@ function exists(path: string): boolean {
   try {
     return statSync(path, { throwIfNoEntry: false }) !== undefined;
   } catch (error) {
-    // The call that uses the path reports these.
+    // Treat the path as absent. The file call that uses it next gets the same error and reports it.
     if (isErrno(error, 'ENOTDIR', 'ENAMETOOLONG', 'EACCES', 'EILSEQ', 'ELOOP')) return false;
     throw error;
   }

@@ -45,7 +45,7 @@ export class PartMoves {
     partMeta: Uint8Array,
   ): Promise<void> {
     const { root, area, removals } = this.tools;
-    // If the disk was swapped meanwhile, the new disk would store this drive's shard as its own.
+    // Check the drive's ID first: a disk that was swapped in meanwhile would store this drive's shard as its own.
     root.check();
     const upload = root.resolve(SYSTEM_VOLUME, uploadPath);
     const from = area.path(transaction, dataDir);

@@ -110,7 +110,7 @@ export class PartWriters {
     if (known instanceof PartFile) return known;
     if (known !== undefined) throw known;
     try {
-      // On a swapped disk, the file would pass for that disk's own shard, which has the same name.
+      // Check the drive's ID first: on a swapped disk, the file would pass for that disk's own shard.
       this.root.check();
       if (!this.isReserved) this.area.makeDataDir(part.transaction, part.dataDir);
       const file = new PartFile(this.#path(part), this.memory, this.syncs, part.isBuffered !== true);

@@ -74,7 +74,7 @@ class Sweep {
   *steps(): Steps {
     const { root, files, options } = this;
     if (options.kind !== 'measure') {
-      // A symbolic link or a mount on the way leads to files that are not the drive's.
+      // Remove nothing if a parent is a symbolic link or a mount point, which leads to files outside the drive.
       let parent = root.path;
       for (const name of [SYSTEM_VOLUME, ...checkPath(options.path).split('/').slice(0, -1)])
         if (files.stat((parent += `/${name}`))?.isDirectory() !== true) return;

@@ -40,11 +40,13 @@ export class ObjectMoves {
     const { area, root } = this.tools;
     const volumeDirectory = root.folderOf(state.volume);
     this.tools.uploads.noteChange(state.volume, state.path);
-    // A key with another spelling may have been committed since this one was staged.
+    // Throws if the file system confuses this key with another, such as `Logs` with `logs`. That other key may have
+    // been committed since this one was staged.
     root.resolveForWriting(state.volume, state.path);
     if (state.isNew) {
       makeFolder(state.objectDirectory, volumeDirectory);
-      // Some file systems change the spelling of a new name, and the object would be listed under another key.
+      // Check again: some file systems change the spelling of a new name, which would list the object under another
+      // key.
       root.resolveForWriting(state.volume, state.path);
     }
     for (const [name, source] of state.dataDirs) {
@@ -59,8 +61,8 @@ export class ObjectMoves {
         state.displaced.add(`${DISPLACED}${name}`);
         renameSync(target, area.path(transaction, `${DISPLACED}${name}`));
       };
-      // A union file system such as mergerfs would merge the two directories, and the old part files could hide the new
-      // ones.
+      // On an unknown file system, move an existing directory away first. A union file system such as mergerfs would
+      // merge the two directories, and the old part files could hide the new ones.
       if (!root.fileSystem.isKnown && pathExists(target) && pathExists(source)) displace();
       try {
         renameInto(source, state.objectDirectory, name, volumeDirectory);
@@ -91,7 +93,7 @@ export class ObjectMoves {
   moveToWorkArea(transaction: string, state: StagedState): void {
     const { root, area } = this.tools;
     const hasMeta = !root.holdsOldObjects || pathExists(`${state.objectDirectory}/xl.meta`);
-    // The removal must not expose an xl.json that the xl.meta superseded.
+    // Remove a superseded xl.json first. It would otherwise be read as the object once the xl.meta is gone.
     if (root.holdsOldObjects && hasMeta) unlinkIfThere(`${state.objectDirectory}/xl.json`);
     try {
       renameSync(`${state.objectDirectory}/${hasMeta ? 'xl.meta' : 'xl.json'}`, area.path(transaction, 'removed'));
@@ -152,7 +154,8 @@ export class ObjectMoves {
         renameSync(displaced, moved);
         continue;
       }
-      // Uncommitted replacements for an old object's part files must not hide the originals.
+      // If an old object's original part files are still beside its metadata, `legacy/` holds only this transaction's
+      // uncommitted replacements. Take those back, because they would hide the originals.
       const isUsed = used.has(name) && !(name === LEGACY_DATA_DIR && hasBesideParts(state.objectDirectory));
       if (isUsed || !pathExists(moved) || pathExists(source)) continue;
       if (source === area.path(transaction, name)) await this.removeTree(moved);

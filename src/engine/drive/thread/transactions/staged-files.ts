@@ -59,7 +59,7 @@ export class StagedFiles {
         : { file: createFile(area.path(transaction, named), plan.bytes), metaMember: named, hasLink: false };
     } catch (error) {
       if (!isFull(error)) throw error;
-      // The change may be staged again once there is space.
+      // Remove the partly written files, so that the change can be staged again, with a spare file or later.
       area.unlink(transaction, [...STAGED, named ?? 'xl.meta', ...notes.keys()]);
       const spare = spareUse === undefined ? undefined : this.#writeSpare(transaction, link, plan, spareUse);
       if (spare === undefined) throw error;
@@ -115,7 +115,7 @@ export class StagedFiles {
     const { area } = this;
     try {
       for (const [member, content] of notes) createLink(content, area.path(transaction, member));
-      // Recovery recognizes the hard link by its inode number.
+      // Use a hard link only on a known file system, because recovery relies on its inode number.
       const named = this.root.fileSystem.isKnown ? namedRemoval(target) : undefined;
       if (named !== undefined && linkIfPossible(`${objectDirectory}/xl.meta`, area.path(transaction, named)))
         return named;

@@ -248,7 +248,7 @@ function readIndex(root: DriveRoot, file: string): Uint8Array {
   return new Uint8Array(bytes.subarray(0, xlMetaIndexLength(bytes)));
 }
 
-/** A staged xl.meta that a crash truncated was never acknowledged. */
+/** Undefined for a staged xl.meta that a crash truncated. Its change was never acknowledged, so it can be dropped. */
 function readMeta(root: DriveRoot, file: string): XlMeta | undefined {
   return unlessStorageError(() => parseXlMeta(root.read(file, WHOLE_FILE_BYTES)));
 }

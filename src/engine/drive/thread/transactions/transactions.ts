@@ -90,7 +90,7 @@ export class Transactions {
 
   async #stage(transaction: string, volume: string, path: string, change: VersionChange): Promise<StageResult> {
     const { root, area, writers, spares } = this.tools;
-    // If the disk was swapped meanwhile, the new disk would get this drive's shard.
+    // Check the drive's ID first: a disk that was swapped in meanwhile would get this drive's shard.
     root.check();
     const objectDirectory = root.resolveForWriting(volume, path);
     const action = `stage a change of ${volume}/${path}`;
@@ -241,7 +241,8 @@ export class Transactions {
     const pathOf = (name: string): string => `${state.objectDirectory}/${checkName(name)}`;
     const finish = async (): Promise<void> => {
       if (state.replaced.some((name) => readers.isOpen(pathOf(name), () => void finishLater()))) return;
-      // Check again: an undo may have restored a version that uses one of them.
+      // Read the xl.meta again before removing the replaced data dirs: a later change may have restored a version that
+      // uses one of them.
       const used = state.replaced.length === 0 ? undefined : usedDataDirs(root, state.objectDirectory);
       const unused = state.replaced.filter((name) => used?.has(name) === false);
       if (unused.includes(LEGACY_DATA_DIR)) removeLegacyParts(state.objectDirectory);
@@ -283,8 +284,8 @@ export class Transactions {
 
   #leaveTrace(transaction: string, state: StagedState): void {
     if (state.hasLink || state.removesObject || state.usesSpareFile === true) return;
-    // `area.create` would mark the transaction as belonging to this process, and listStaged would no longer report one
-    // that an earlier process left.
+    // Create the link without `area.create`, which would mark the transaction as belonging to this process. If an
+    // earlier process left the transaction, listStaged would then no longer report it.
     createLink(linkTo(state.volume, state.path), this.tools.area.path(transaction, 'target'));
     state.hasLink = true;
   }

@@ -132,7 +132,7 @@ export class LargeDirectory implements DirectoryNames {
     const path = `${directory}/${name}`;
     try {
       if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) return root.isAmbiguous(path) ? undefined : true;
-      // The path may no longer lead to the watched directory.
+      // The name counts as removed only if the path still leads to the watched directory, and not to a replacement.
       return identityOf(statSync(directory, { bigint: true })) === identity ? false : undefined;
     } catch {
       return undefined;

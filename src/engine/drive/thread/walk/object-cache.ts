@@ -30,7 +30,7 @@ export class ObjectCache {
   get(name: string, { ctimeMs, ino }: Stats): Uint8Array | undefined {
     const at = this.#offsets.get(ino);
     if (at === undefined || this.#bytes.readDoubleLE(at) !== ctimeMs) return undefined;
-    // Inode numbers beyond 2^53 lose digits, and some file systems do not keep them unique.
+    // Compare the name too: inode numbers beyond 2^53 lose digits, and some file systems do not keep them unique.
     if (this.#bytes.readInt32LE(at + 8) !== hashOf(name)) return undefined;
     const start = at + HEAD_BYTES;
     return this.#bytes.subarray(start, start + this.#bytes.readUInt16LE(at + 12));

@@ -134,7 +134,7 @@ export class Walk {
     const path = keyPrefix.slice(0, -1);
     const start = this.#resolve(path);
     if (start === undefined) return;
-    // The object `dir/` lies beside the directory `dir`, and belongs to the prefix `dir/`.
+    // The key `dir/` matches the prefix `dir/`, but is stored beside that directory, as `dir__XLDIR__`. Read it here.
     if (options.prefix === keyPrefix && compareKeys(keyPrefix, options.from) >= 0) {
       const meta = this.#readMeta(`${start}${DIRECTORY_SUFFIX}`);
       if (meta instanceof Uint8Array) this.#first = { key: keyPrefix, meta: Uint8Array.from(this.#detail(meta)) };
@@ -232,7 +232,8 @@ export class Walk {
       if (below.names === undefined && !this.#hasSubdirectories(directory))
         return readOldDirectory(this.root, directory + DIRECTORY_SUFFIX) === undefined ? 'nothing' : prefix;
       if (this.#firstKeys.findsKeyBelow(directory)) return prefix;
-      // Empty directories, data that is still being read after its deletion, or a key further on.
+      // The quick search found no key. The directory may hold only empty directories or deleted data, or a key further
+      // on, so start a full walk to find out.
       const options = { prefix: keyPrefix, from: keyAfter(keyPrefix), recursive: true, detail: 'records' } as const;
       this.#search = { prefix: keyPrefix, walk: new Walk(this.root, this.directories, this.volume, options) };
       return 'nothing';
