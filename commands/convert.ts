@@ -31,7 +31,8 @@ export default class Convert extends ProgressCommand<typeof Convert> {
     'on the old server, and --enc-c for SSE-C keys. The server encrypts them again, so it needs a KMS, or TLS for ' +
     'SSE-C.\n' +
     'Users, groups and policies are migrated to target drives. If the old server encrypted them with its root ' +
-    'credentials (2019 to 2021), set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD.\n\n' +
+    'credentials (2019 to 2021), set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD. Releases until 2018 kept users ' +
+    'outside the drives, so those are not migrated.\n\n' +
     'Procedure:\n' +
     '  1. Stop the server that uses the old drives.\n' +
     '  2. Preview the migration: mts convert /mnt/old /mnt/new{1...4} --dry-run\n' +

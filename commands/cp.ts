@@ -17,7 +17,8 @@ export default class Cp extends ProgressCommand<typeof Cp> {
     'Copies between the local file system and servers, or between servers. If the target ends with a slash or is ' +
     'an existing directory or prefix, the source names are kept. In a recursive copy, a source that ends with a ' +
     'slash means its contents. Large objects are transferred in parallel parts. To resume an interrupted large ' +
-    'object, run the same command again; --no-overwrite skips the objects that are complete. ' +
+    'object, run the same command again; --no-overwrite skips the objects that are complete. An ordinary user ' +
+    "who overwrites another user's file becomes its owner. " +
     EXIT_HELP;
   static override usage = 'cp [FLAGS] SOURCE... TARGET';
   static override examples = [

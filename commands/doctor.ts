@@ -14,7 +14,8 @@ export default class Doctor extends AdminCommand<typeof Doctor> {
   static override summary = 'Diagnose a cluster, or check whether a MinIO deployment can migrate to mts.';
   static override description =
     'Works with mts and MinIO servers and changes nothing. Each finding has a severity and a command that fixes it. ' +
-    'With --quiet, a healthy cluster prints nothing, which suits cron.\n\n' +
+    'With --quiet, a healthy cluster prints nothing, which suits cron. The kms check tries to decrypt all ' +
+    'identities and settings, but only a sample from the first 200 objects of each bucket.\n\n' +
     'With --migration, lists every feature and setting that a MinIO server or its drives use, and whether mts ' +
     'supports it.\n\n' +
     'Exit status: 0 no findings, 1 warnings or unsupported features, 2 critical findings or blockers, 3 a check could ' +

@@ -99,7 +99,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
     }),
     'backup-dir': Flags.string({
       description:
-        "keep the entries that are overwritten or removed in this directory, or prefix of the target's alias",
+        "keep the entries that are overwritten or removed in this directory, or prefix of the target's alias; backups have no object lock",
     }),
     'exclude-bucket': Flags.string({
       multiple: true,

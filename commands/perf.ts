@@ -16,7 +16,7 @@ export default class Perf extends AdminCommand<typeof Perf> {
     'servers are measured in short alternating intervals so that background load affects both equally. The ' +
     'benchmark uses a temporary bucket unless you specify --bucket, and removes only the objects that it ' +
     'created.\n\nWith --drives or --network, an mts or MinIO server measures its own drives or the network between ' +
-    `its nodes. This slows down its clients. ${EXIT_HELP}`;
+    `its nodes. This slows down its clients. MinIO pauses S3 requests meanwhile. ${EXIT_HELP}`;
   static override usage = 'perf [FLAGS] ALIAS';
   static override args = { alias: argument('alias of the server to measure') };
   static override examples = [

@@ -22,7 +22,9 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     "For an alias, shows the scanner's last count. For drive directories, also those of a running MinIO, counts " +
     'now and writes nothing. The command fails if a drive is not counted.\n\n' +
     "--reclaim shows a preview and prompts for confirmation. It then removes MinIO's leftovers and caches, and moves " +
-    `orphaned data to the quarantine. It never removes a version or an open upload.\n\n${EXIT_HELP}`;
+    'orphaned data to the quarantine. It never removes a version or an open upload.\n\n' +
+    'The report needs admin:DataUsageInfo, and --reclaim needs admin:Heal.\n\n' +
+    `${EXIT_HELP}`;
   static override args = { target: defaultAlias([], 'ALIAS, or drive directories', 'optional list') };
   static override flags = {
     reclaim: Flags.boolean({ description: 'remove unused files, and quarantine orphaned data' }),

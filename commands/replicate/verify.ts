@@ -32,8 +32,11 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     'marker. Without TARGET, an mts server compares what its rules cover with each target. With two buckets, this ' +
     'command compares everything in them, on MinIO or mts. With two aliases, it compares all buckets, their settings ' +
     'and all identities, and succeeds only if nothing would be lost without the first site. Changes that are still ' +
-    'in the backlog count as differences. Each difference has a reason and a remedy. Exit status: 0 no difference ' +
-    'or only harmless ones, 1 a difference (also a repaired one) or a failure, 130 interrupted.';
+    'in the backlog count as differences. Each difference has a reason and a remedy.\n\n' +
+    'Without TARGET, it needs admin:ReplicationDiff, and admin:SetBucketTarget to repair. With --json, a ' +
+    'difference has isLoss, reason and remedy, and a comparison of two sites ends with result.losses and ' +
+    'result.notCompared.\n\n' +
+    'Exit status: 0 no difference or only harmless ones, 1 a difference (also a repaired one) or a failure, 130 interrupted.';
   static override args = {
     source: argument('ALIAS/BUCKET[/PREFIX], or the ALIAS of the old site'),
     target: argument(

@@ -24,7 +24,9 @@ export default class RescueCp extends ProgressCommand<typeof RescueCp> {
     "In a directory, each key becomes a file with the object's modification time. Running the command again " +
     "skips files that already exist. --json reports each object's metadata.\n" +
     'On a server (ALIAS or ALIAS/BUCKET[/PREFIX]), metadata, tags and ETags are preserved, and missing buckets ' +
-    'are created.\n' +
+    "are created. Object locks are not kept, and SSE-KMS objects get the server's default key.\n" +
+    'If drives of two deployments have the same key, only the object of the larger deployment is saved. For the ' +
+    "other one, run the command again with only its deployment's drives and another target.\n" +
     'Encrypted objects require MINIO_KMS_SECRET_KEY or MINIO_KMS_KES_* as set on the server, or --enc-c. A ' +
     'directory receives them decrypted. A server encrypts them again, so it needs a KMS, or TLS for SSE-C.\n\n' +
     'Procedure:\n' +

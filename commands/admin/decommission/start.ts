@@ -13,7 +13,9 @@ export default class AdminDecommissionStart extends AdminCommand<typeof AdminDec
   static override summary = 'Decommission a pool: move all of its data to the other pools.';
   static override description =
     'The pool takes no new objects from then on, and clients can keep reading and writing. Separate several pools with ' +
-    `commas. With --dry-run, the command fails if the data would not fit. ${EXIT_HELP}`;
+    'commas. With --dry-run, the command fails if the data would not fit. It needs admin:Decommission.\n\n' +
+    'An encrypted or compressed multipart upload that MinIO began before 2021 does not move; the server warns of ' +
+    `it. ${EXIT_HELP}`;
   static override args = poolArguments('one');
   static override flags = dryRunFlag;
   static override examples = [

@@ -5,7 +5,8 @@ export default class AdminJobsList extends AdminCommand<typeof AdminJobsList> {
   static override summary = 'List background jobs with their progress.';
   static override description =
     'Lists the scanner, drive rebuilds, and running and recent jobs such as decommission, rebalance and batch jobs. ' +
-    `On a MinIO server it lists drive healing, decommission, rebalance and batch jobs. ${EXIT_HELP}`;
+    'On a MinIO server it lists drive healing, decommission, rebalance and batch jobs. An mts server runs up to ' +
+    `100 jobs, and remembers the last 100. ${EXIT_HELP}`;
   static override aliases = ['admin:jobs:ls'];
   static override args = { target: defaultAlias() };
   static override examples = [{ description: 'List all jobs.', command: '<%= config.bin %> admin jobs list local' }];

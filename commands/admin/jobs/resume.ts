@@ -4,7 +4,8 @@ export default class AdminJobsResume extends AdminCommand<typeof AdminJobsResume
   static override summary = 'Resume a canceled or failed background job.';
   static override description =
     'The job continues at its checkpoints; erasure sets with failed items are processed again. A job that was ' +
-    `interrupted by a restart resumes by itself. MinIO servers do not support this command. ${EXIT_HELP}`;
+    'interrupted by a restart resumes by itself. MinIO servers do not support this command. Resuming another ' +
+    `user's batch job also needs admin:ConfigUpdate. ${EXIT_HELP}`;
   static override args = jobArguments;
   static override examples = [
     { description: 'Resume a job.', command: '<%= config.bin %> admin jobs resume local rebalance-3f2c8b1e' },

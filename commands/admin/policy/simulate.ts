@@ -9,7 +9,8 @@ export default class AdminPolicySimulate extends AdminCommand<typeof AdminPolicy
   static override summary = 'Show whether policies allow a request, and which statement decides.';
   static override description =
     'The server decides as it would for the real request, without carrying it out. The request comes from your own ' +
-    'address unless --condition says otherwise. MinIO does not support this command.\n\n' +
+    'address unless --condition says otherwise. MinIO does not support this command. It needs admin:GetPolicy, and ' +
+    'the permission to read the user, group or access key.\n\n' +
     'Exit status: 0 allowed, 1 failure, 2 denied, 130 interrupted.';
   static override args = {
     target: argument('ALIAS, ALIAS/BUCKET or ALIAS/BUCKET/KEY'),

@@ -10,7 +10,9 @@ import {
 
 export default class AdminRebalanceStart extends AdminCommand<typeof AdminRebalanceStart> {
   static override summary = 'Rebalance the pools: move objects until all have the same share of free space.';
-  static override description = `Clients can keep reading and writing. ${EXIT_HELP}`;
+  static override description =
+    'Clients can keep reading and writing. The pools that give up objects take no new keys meanwhile. The command ' +
+    `needs admin:Rebalance. ${EXIT_HELP}`;
   static override args = { target: argument('ALIAS') };
   static override flags = dryRunFlag;
   static override examples = [

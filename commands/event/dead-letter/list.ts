@@ -10,7 +10,8 @@ export default class EventDeadLetterList extends AdminCommand<typeof EventDeadLe
   static override summary = 'List the dead letters of notification, audit and log targets.';
   static override description =
     'A dead letter is an event that its target rejected repeatedly. The list covers all nodes and starts with the ' +
-    `oldest event. With --json it includes the complete records. ${EXIT_HELP}`;
+    'oldest event. With --json it includes the complete records. The dead-letter commands need admin:ConfigUpdate. ' +
+    `${EXIT_HELP}`;
   static override hiddenAliases = ['event:dead-letter:ls'];
   static override args = { ...deadLetterArguments, target: defaultAlias() };
   static override examples = [

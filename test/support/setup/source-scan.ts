@@ -21,7 +21,10 @@ function withImports(file: string): string[] {
   return [...files];
 }
 
-/** A test has all module tags of its file, and may have any tag that appears there as a string literal. */
+/**
+ * A test has all module tags of its file, and may have any tag that appears there as a string literal. A run with a tag
+ * filter never loads a file that computes its tags in another way.
+ */
 export function maySelect(file: string, tags: readonly string[], isSelected: (tags: string[]) => boolean): boolean {
   const ofModule = [...textOf(file).matchAll(/(?:\/\/|\*)\s*@module-tag\s+(\w+)/g)].map(([, tag]) => tag!);
   const sources = withImports(file).map(textOf);

@@ -6,7 +6,9 @@ export default class AdminClusterBucketImport extends AdminCommand<typeof AdminC
   static override summary = 'Import bucket metadata from a file.';
   static override description =
     'Missing buckets are created. Configuration that is not in the file is unchanged. Replication rules are ' +
-    `skipped because their targets are not defined on the destination server. ${EXIT_HELP}`;
+    'skipped because their targets are not defined on the destination server. First configure the KMS keys and ' +
+    'notification targets that the file names. A bucket with a refused setting is skipped, unless that is its ' +
+    `notification, encryption or access logging setting. ${EXIT_HELP}`;
   static override aliases = ['cluster:bucket:import'];
   static override args = {
     target: argument('ALIAS, or ALIAS/BUCKET to import one bucket from the file'),

@@ -4,7 +4,9 @@ import { hasFailures, importText } from '../../../../src/cli/views/index.js';
 
 export default class AdminClusterIamImport extends AdminCommand<typeof AdminClusterIamImport> {
   static override summary = 'Import IAM data (users, groups, policies and access keys) from a file.';
-  static override description = `Existing entries with the same name are replaced. ${EXIT_HELP}`;
+  static override description =
+    'Existing entries with the same name are replaced. MinIO enables the disabled groups and access keys that it ' +
+    `imports; unlike mc, this command then disables them again. ${EXIT_HELP}`;
   static override aliases = ['cluster:iam:import'];
   static override args = {
     target: argument('ALIAS'),

@@ -7,7 +7,9 @@ const PUBLIC_KEY = /^[\w@.-]+\s+AAAA[\w+/]+=*(?:\s|$)/;
 
 export default class AdminUserSshkeyAdd extends AdminCommand<typeof AdminUserSshkeyAdd> {
   static override summary = 'Add an SSH public key with which a user logs in to SFTP.';
-  static override description = `The key stays valid when the secret key changes. MinIO does not support SSH keys. ${EXIT_HELP}`;
+  static override description =
+    'The key stays valid when the secret key changes. MinIO does not support SSH keys. The command needs ' +
+    `admin:CreateUser, and is refused for a user who has more permissions than you can grant. ${EXIT_HELP}`;
   static override args = {
     target: argument('ALIAS'),
     user: argument('user name (access key)'),

@@ -17,7 +17,7 @@ export const filterFlags = {
   filter: filterFlag('RULE', 'add an rclone rule, "+ PATTERN" or "- PATTERN"; the first match decides'),
   'filter-from': filterFlag('FILE', 'read --filter rules from a file, or - for standard input'),
   'exclude-from': filterFlag('FILE', 'exclude names that match an rclone pattern in this file'),
-  'files-from': filterFlag('FILE', 'include only the names in this file, one per line'),
+  'files-from': filterFlag('FILE', 'include only the names in this file, one per line; # or ; starts a comment line'),
   'files-from-raw': filterFlag('FILE', 'like --files-from, without comments and trimming'),
   'files-from0': filterFlag('FILE', 'like --files-from-raw, with NUL-separated names'),
 };

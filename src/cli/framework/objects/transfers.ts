@@ -84,7 +84,10 @@ export const bulkFlags = {
 
 export const copyFlags = {
   ...bulkFlags,
-  'no-overwrite': Flags.boolean({ description: 'skip sources whose target exists' }),
+  'no-overwrite': Flags.boolean({
+    description:
+      'skip sources whose target exists; on a server without conditional writes, a target that appears meanwhile is overwritten',
+  }),
   recursive: Flags.boolean({ char: 'r', description: 'include everything under a directory or prefix' }),
   tags: Flags.string({
     multiple: true,

@@ -1,4 +1,7 @@
-/** Entry of a thread that makes the file calls of drives. */
+/**
+ * Entry of a thread that makes the file calls of drives. It keeps the normal scheduling priority: with a lower one,
+ * other busy processes on the machine would starve the drives.
+ */
 import { parentPort } from 'node:worker_threads';
 
 import { assert } from '../../../shared/base/index.js';

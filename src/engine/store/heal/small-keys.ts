@@ -1,4 +1,7 @@
-/** Identifies small keys. A rebuild heals many of them at once, so that they share messages, round trips and syncs. */
+/**
+ * Identifies small keys. A rebuild heals many of them at once, so that they share messages, round trips and syncs. One
+ * sync for a whole batch is not possible: Node.js has no `syncfs`, and each file must be durable before its rename.
+ */
 import type { SetKey } from '../list/set-keys.js';
 import { storedAs } from '../repair/heal-items.js';
 

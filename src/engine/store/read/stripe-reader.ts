@@ -23,7 +23,8 @@ import { ShardSource } from './shard-source.js';
 
 /**
  * For a read up to this size, remote drives open the data lazily. Such a read rarely needs its spare drives, and a
- * separate message to each of them would be much of its cost.
+ * separate message to each of them would be much of its cost. If the object is replaced before they have opened it,
+ * and another drive then fails, the response ends early and the client must repeat its request.
  */
 const DEFERRED_PIN_BYTES_MAX = 12 * 1024 * 1024;
 

@@ -15,7 +15,12 @@ export const IDENTITY_OPENID = subsystem('identity_openid', 'OpenID Connect auth
   setting('claim_prefix', 'string', '', 'prefix for `claim_name`', { isFormer: true }),
   setting('redirect_uri', 'string', '', 'redirect URI for web console logins', { isFormer: true }),
   setting('redirect_uri_dynamic', 'on|off', 'off', 'derive the redirect URI from the request’s host'),
-  setting('scopes', 'csv', '', 'scopes requested for web console logins'),
+  setting(
+    'scopes',
+    'csv',
+    '',
+    'scopes requested for web console logins; if empty, all that the provider offers except `offline_access`',
+  ),
   idle('vendor', 'string', '', 'set to `keycloak` to check for disabled users'),
   idle('keycloak_realm', 'string', '', 'Keycloak realm'),
   idle('keycloak_admin_url', 'string', '', 'URL of the Keycloak admin API'),
@@ -26,7 +31,12 @@ export const IDENTITY_OPENID = subsystem('identity_openid', 'OpenID Connect auth
 export const IDENTITY_LDAP = subsystem('identity_ldap', 'LDAP authentication', {}, [
   setting('enable', 'on|off', '', 'set to `off` to disable LDAP authentication'),
   setting('server_addr', 'address', '', 'LDAP server address, `HOST:PORT`', { isRequired: true }),
-  setting('srv_record_name', 'string', '', 'discover servers through DNS SRV records: `on`, `ldap` or `ldaps`'),
+  setting(
+    'srv_record_name',
+    'string',
+    '',
+    'discover servers through DNS SRV records: `on`, `ldap` or `ldaps`; a certificate must name the record’s host or the configured domain',
+  ),
   setting('user_dn_search_base_dn', 'string', '', 'base DNs for user searches, separated by semicolons'),
   setting('user_dn_search_filter', 'string', '', 'user search filter, such as `(uid=%s)`; `%s` is the login name'),
   setting('user_dn_attributes', 'string', '', 'user attributes to include in session tokens'),

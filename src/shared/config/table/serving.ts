@@ -101,7 +101,12 @@ export const SCANNER = subsystem(
   'background scanner for healing, usage and lifecycle rules',
   { isLive: true },
   [
-    setting('speed', 'fastest|fast|default|slow|slowest', 'default', 'scanner speed'),
+    setting(
+      'speed',
+      'fastest|fast|default|slow|slowest',
+      'default',
+      'under load, the scanner pauses for 0 (`fastest`), 1 (`fast`), 10 (`default`), 30 (`slow`) or 100 (`slowest`) times as long as it works; `slowest` looks for changes only every 30 minutes',
+    ),
     setting('idle_speed', 'on|off', '', 'set to `on` to throttle the scanner on an idle server too', {
       isFormer: true,
     }),
@@ -117,9 +122,14 @@ export const SCANNER = subsystem(
 
 export const HEAL = subsystem('heal', 'object healing', { isLive: true }, [
   idle('bitrotscan', 'on|off|months', 'off', 'bitrot scans: `on`, `off`, or an interval in months'),
-  setting('max_sleep', 'duration', '250ms', 'maximum pause of a drive rebuild under load'),
+  setting(
+    'max_sleep',
+    'duration',
+    '250ms',
+    'maximum pause of a drive rebuild under load; MinIO’s default, `250ms`, stands for 2s',
+  ),
   idle('max_io', 'number', '100', 'number of concurrent requests above which healing is throttled'),
-  setting('drive_workers', 'count', '', 'number of workers per drive rebuild'),
+  setting('drive_workers', 'count', '', 'objects that a drive rebuild heals at once; at most 64, which is the default'),
 ]);
 
 export const DRIVE = subsystem('drive', 'drive timeouts', { isLive: true }, [

@@ -110,7 +110,10 @@ export class ObjectMoves {
     return directory;
   }
 
-  /** `removeEmptyDirectories` and then `syncRemoval`. */
+  /**
+   * `removeEmptyDirectories` and then `syncRemoval`. In this order the sync also covers the removal of the
+   * transaction's files in `tmp`, so that a power failure cannot bring them back.
+   */
   clearAndSync(transaction: string, state: StagedState): Promise<void> {
     return this.#pins.during([state.objectDirectory, this.tools.area.path(transaction, 'removed')], () =>
       this.syncRemoval(state, this.removeEmptyDirectories(transaction, state)),
