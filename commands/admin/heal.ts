@@ -49,7 +49,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     verbose: Flags.boolean({ char: 'v', description: 'also list healthy objects' }),
     'upgrade-parity': Flags.boolean({
       description:
-        'rewrite all versions under the path that have less than the STANDARD parity, except REDUCED_REDUNDANCY ones, in a background job that continues after Ctrl-C; each set needs space for two more copies of up to eight versions; not supported by MinIO',
+        'rewrite all versions under the path that have less than the STANDARD parity, except REDUCED_REDUNDANCY ones, and wait for that background job, which continues after Ctrl-C; each set needs space for two more copies of up to eight versions; not supported by MinIO',
     }),
     'all-drives': Flags.boolean({ char: 'a', hidden: true }),
     rewrite: Flags.boolean({ hidden: true }),

@@ -15,7 +15,7 @@ export default class ClusterRestart extends AdminCommand<typeof ClusterRestart> 
     'completes its requests in flight and reads its settings again, but keeps running the same release. After ' +
     'Ctrl-C or a timeout, no further node is restarted. Clients need a load balancer, or must retry on another ' +
     'node. The command needs admin:ServerInfo and admin:ServiceRestart.\n\n' +
-    `${EXIT_HELP}`;
+    EXIT_HELP;
   static override args = { target: argument('ALIAS') };
   static override flags = {
     'dry-run': Flags.boolean({ description: 'show the order and what each node would wait for, and restart nothing' }),

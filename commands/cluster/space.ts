@@ -24,7 +24,7 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     "--reclaim shows a preview and prompts for confirmation. It then removes MinIO's leftovers and caches, and moves " +
     'orphaned data to the quarantine. It never removes a version or an open upload.\n\n' +
     'The report needs admin:DataUsageInfo, and --reclaim needs admin:Heal.\n\n' +
-    `${EXIT_HELP}`;
+    EXIT_HELP;
   static override args = { target: defaultAlias([], 'ALIAS, or drive directories', 'optional list') };
   static override flags = {
     reclaim: Flags.boolean({ description: 'remove unused files, and quarantine orphaned data' }),

@@ -36,7 +36,8 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     'Without TARGET, it needs admin:ReplicationDiff, and admin:SetBucketTarget to repair. With --json, a ' +
     'difference has isLoss, reason and remedy, and a comparison of two sites ends with result.losses and ' +
     'result.notCompared.\n\n' +
-    'Exit status: 0 no difference or only harmless ones, 1 a difference (also a repaired one) or a failure, 130 interrupted.';
+    'Exit status: 0 no difference or only harmless ones, 1 a difference (also a repaired one) or a failure, ' +
+    '130 interrupted.';
   static override args = {
     source: argument('ALIAS/BUCKET[/PREFIX], or the ALIAS of the old site'),
     target: argument(

@@ -24,7 +24,8 @@ it('the tutorials for one server have current transcripts', async () => {
     ),
   ).toBe('edited\nbeach\nbeach');
   const changePhotos = `export MC_HOST_s3=http://minioadmin:minioadmin@127.0.0.1:9000
-    mkdir -p guide/photos; cd guide; echo beach > photos/beach.jpg; mts mb s3/media; echo old | mts pipe s3/media/old.jpg`;
+    mkdir -p guide/photos; cd guide; echo beach > photos/beach.jpg
+    mts mb s3/media; echo old | mts pipe s3/media/old.jpg`;
   await shell.follow('docs/guides/cli.md', { before: [changePhotos] });
   await shell.follow('docs/guides/convert.md', { before: ['kill $server; wait $server; mv ../data /mnt/old'] });
 });

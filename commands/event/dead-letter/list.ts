@@ -11,7 +11,7 @@ export default class EventDeadLetterList extends AdminCommand<typeof EventDeadLe
   static override description =
     'A dead letter is an event that its target rejected repeatedly. The list covers all nodes and starts with the ' +
     'oldest event. With --json it includes the complete records. The dead-letter commands need admin:ConfigUpdate. ' +
-    `${EXIT_HELP}`;
+    EXIT_HELP;
   static override hiddenAliases = ['event:dead-letter:ls'];
   static override args = { ...deadLetterArguments, target: defaultAlias() };
   static override examples = [
