@@ -133,7 +133,7 @@ async function expectInForce(s3: S3, lockAnswer: string): Promise<void> {
 }
 
 it.each([['MinIO', 'mts'] as const, ...(IS_SOAK ? [['mts', 'MinIO'] as const] : [])])(
-  'locks and rules set by %s apply under %s, and nothing needs healing',
+  'object locks and bucket rules that were set under %s are enforced when %s serves the same drives, and nothing needs healing',
   async (first, second) => {
     using folder = temporaryFolder('rules');
     const session = new Session({ configDir: folder.toString() });

@@ -18,7 +18,7 @@ afterAll(() => server.end().finally(() => folder[Symbol.dispose]()));
 
 const address = () => ({ url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
 
-it('--rewind names the keys that a deleted key hides, and keeps their copies', async () => {
+it('mirror --rewind reports the keys that MinIO hides behind a deleted key, and keeps their copies in the target', async () => {
   using programs = new Programs({ m: address() });
   const [s3, Bucket] = [sdkOf(address()), 'hiding'];
   await s3.createBucket({ Bucket, ObjectLockEnabledForBucket: true });
@@ -85,7 +85,7 @@ it.each([
   expect(await programs.shell(`cat tree/${key}`)).toBe('x\n');
 });
 
-it('creates objects of every kind with a condition, also over a delete marker', async () => {
+it('mirror can create small, multipart and folder objects on MinIO with If-None-Match, also over a delete marker', async () => {
   using programs = new Programs({ m: address() });
   await programs.shell('mkdir -p data/empty; echo x > data/small; head -c 17M /dev/zero > data/large');
   await programs.ok('mts mb --with-versioning m/new');

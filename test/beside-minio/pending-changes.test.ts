@@ -15,60 +15,68 @@ async function mts({ alias }: TestSite, ...words: readonly string[]): Promise<vo
   expect(await runMts(words, alias)).toMatchObject({ code: 0 });
 }
 
-it('mts gives peer sites the policies that a user or group got while it was disabled', TIMEOUT, async () => {
-  using folder = temporaryFolder('pending-changes');
-  await using a = await TestSite.start('a', { program: MINIO });
-  await using b = await TestSite.start('b', { program: MINIO });
-  await a.join(b);
-  const [path, user, member] = [join(folder.toString(), 'storage.json'), keyOf('app'), keyOf('member')];
-  const apply = async (status: string, policy: string): Promise<void> => {
-    const file = {
-      buckets: [{ name: BUCKET }],
-      policies: [
-        { name: 'wide', policy: allowing('ListBucket', 'GetBucketTagging') },
-        { name: 'narrow', policy: allowing('ListBucket') },
-      ],
-      users: [{ ...user, status, policies: [policy] }, member],
-      groups: [{ name: 'staff', status, members: [member.accessKey], policies: [policy] }],
+it(
+  'mts apply on a MinIO site gets the policies of a disabled user or group to the peer site, also when it is enabled again',
+  TIMEOUT,
+  async () => {
+    using folder = temporaryFolder('pending-changes');
+    await using a = await TestSite.start('a', { program: MINIO });
+    await using b = await TestSite.start('b', { program: MINIO });
+    await a.join(b);
+    const [path, user, member] = [join(folder.toString(), 'storage.json'), keyOf('app'), keyOf('member')];
+    const apply = async (status: string, policy: string): Promise<void> => {
+      const file = {
+        buckets: [{ name: BUCKET }],
+        policies: [
+          { name: 'wide', policy: allowing('ListBucket', 'GetBucketTagging') },
+          { name: 'narrow', policy: allowing('ListBucket') },
+        ],
+        users: [{ ...user, status, policies: [policy] }, member],
+        groups: [{ name: 'staff', status, members: [member.accessKey], policies: [policy] }],
+      };
+      writeFileSync(path, JSON.stringify(file));
+      await mts(a, 'apply', '--yes', 'a', path);
     };
-    writeFileSync(path, JSON.stringify(file));
-    await mts(a, 'apply', '--yes', 'a', path);
-  };
-  const onPeer = (): Promise<string[][]> => Promise.all([user, member].map((key) => b.permissions(key)));
+    const onPeer = (): Promise<string[][]> => Promise.all([user, member].map((key) => b.permissions(key)));
 
-  await apply('enabled', 'wide');
-  expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
-  await apply('disabled', 'wide');
-  const other = await a.addUser('other', 'wide');
-  await a.iam.users.setStatus(other.accessKey, 'disabled');
-  // A run that is interrupted during its wait leaves this state. Both commands then wait for the same healing.
-  for (const { accessKey } of [user, other])
-    await a.iam.importEntry('user_mappings', accessKey, { version: 1, policy: 'narrow' });
-  // One of them runs as a process, which must stay alive during the wait.
-  const seen = await Promise.all([
-    apply('disabled', 'narrow').then(async () => (await b.iam.users.info(user.accessKey)).policyName),
-    mts(a, 'admin', 'user', 'enable', 'a', other.accessKey).then(() => b.permissions(other)),
-  ]);
-  expect(seen).toEqual(['narrow', ['list']]);
-  await apply('enabled', 'narrow');
-  expect(await onPeer()).toEqual([['list'], ['list']]);
-  await apply('disabled', 'narrow');
-  await apply('enabled', 'wide');
-  expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
-});
+    await apply('enabled', 'wide');
+    expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
+    await apply('disabled', 'wide');
+    const other = await a.addUser('other', 'wide');
+    await a.iam.users.setStatus(other.accessKey, 'disabled');
+    // A run that is interrupted during its wait leaves this state. Both commands then wait for the same healing.
+    for (const { accessKey } of [user, other])
+      await a.iam.importEntry('user_mappings', accessKey, { version: 1, policy: 'narrow' });
+    // One of them runs as a process, which must stay alive during the wait.
+    const seen = await Promise.all([
+      apply('disabled', 'narrow').then(async () => (await b.iam.users.info(user.accessKey)).policyName),
+      mts(a, 'admin', 'user', 'enable', 'a', other.accessKey).then(() => b.permissions(other)),
+    ]);
+    expect(seen).toEqual(['narrow', ['list']]);
+    await apply('enabled', 'narrow');
+    expect(await onPeer()).toEqual([['list'], ['list']]);
+    await apply('disabled', 'narrow');
+    await apply('enabled', 'wide');
+    expect(await onPeer()).toEqual(Array(2).fill(['list', 'tags']));
+  },
+);
 
-it('mts keeps the status that a provider has got since the start of MinIO', TIMEOUT, async () => {
-  await using provider = await OpenIdProvider.start({}, ['app']);
-  await using minio = await TestSite.start('minio', { program: MINIO });
-  const settings = [`config_url=${provider.settingsUrl}`, 'client_id=app', 'client_secret=secret'];
-  await mts(minio, 'idp', 'openid', 'add', 'minio', 'dex', ...settings);
-  await minio.restartAs(MINIO);
-  for (const verb of ['disable', 'enable']) {
-    await mts(minio, 'idp', 'openid', verb, 'minio', 'dex');
-    await mts(minio, 'idp', 'openid', 'update', 'minio', 'dex', `display_name=${verb}`);
+it(
+  'idp openid update keeps a provider disabled or enabled if that was changed since MinIO last started',
+  TIMEOUT,
+  async () => {
+    await using provider = await OpenIdProvider.start({}, ['app']);
+    await using minio = await TestSite.start('minio', { program: MINIO });
+    const settings = [`config_url=${provider.settingsUrl}`, 'client_id=app', 'client_secret=secret'];
+    await mts(minio, 'idp', 'openid', 'add', 'minio', 'dex', ...settings);
     await minio.restartAs(MINIO);
-    await expect
-      .poll(() => minio.iam.providers.list('openid'), WAIT)
-      .toContainEqual(expect.objectContaining({ name: 'dex', enabled: verb === 'enable' }));
-  }
-});
+    for (const verb of ['disable', 'enable']) {
+      await mts(minio, 'idp', 'openid', verb, 'minio', 'dex');
+      await mts(minio, 'idp', 'openid', 'update', 'minio', 'dex', `display_name=${verb}`);
+      await minio.restartAs(MINIO);
+      await expect
+        .poll(() => minio.iam.providers.list('openid'), WAIT)
+        .toContainEqual(expect.objectContaining({ name: 'dex', enabled: verb === 'enable' }));
+    }
+  },
+);

@@ -107,7 +107,7 @@ async function statuses(s3: S3): Promise<(string | undefined)[]> {
 }
 
 it.each(IS_SOAK ? ['MinIO', 'mts'] : ['MinIO'])(
-  'versions, encrypted objects, changes of metadata and deletions arrive from %s',
+  'bucket replication from %s delivers versions, encrypted objects, metadata changes and deletions to the other server',
   async (sender) => {
     // For the readiness probe of the servers. SSE-C needs TLS.
     vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');

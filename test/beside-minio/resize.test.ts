@@ -320,7 +320,7 @@ for (const [title, parity, tags] of [
   ['One machine to four', 2, ['soak']],
 ] as const)
   it(
-    `${title}: all data stays, for MinIO too, and survives the promised failures`,
+    `the resize guide's procedure "${title}" keeps all data readable by mts and MinIO, and survives the failures that it promises to`,
     { tags: [...tags], timeout: 600_000 },
     () => follow(title, parity, tags.length === 0 ? 8 : 24),
   );

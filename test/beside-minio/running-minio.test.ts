@@ -62,7 +62,7 @@ async function serveAsAnotherUser(drive: string): Promise<string> {
 
 const inUse = ({ pid }: { readonly pid?: number | undefined }): string => `is in use by MinIO (process ${pid})`;
 
-describe.concurrent('beside a MinIO with four drives', () => {
+describe.concurrent('an mts server beside a running MinIO with four drives', () => {
   const drives = [at('drive{1...4}')];
   let minio: ServerProcess;
   beforeAll(async () => {
@@ -71,7 +71,7 @@ describe.concurrent('beside a MinIO with four drives', () => {
   });
   afterAll(() => minio.end('SIGKILL'));
 
-  it('refuses those drives, and writes nothing to them', async () => {
+  it("refuses MinIO's drives, and writes nothing to them", async () => {
     await expect(serve(drives)).rejects.toThrow(`${at('drive1')} ${inUse(minio)}`);
     expect(existsSync(at('drive1/.minio.sys/mts'))).toBe(false);
   });
@@ -82,15 +82,15 @@ describe.concurrent('beside a MinIO with four drives', () => {
     expect(existsSync(at('fresh'))).toBe(false);
   });
 
-  it('refuses them as another user', async () => {
+  it("refuses MinIO's drives also if it runs as another user", async () => {
     expect(await serveAsAnotherUser(at('drive{1...4}'))).toContain(inUse(minio));
   });
 
-  it('serves them read-only', () => expect(serve(drives, true)).resolves.toBeUndefined());
+  it("can serve MinIO's drives read-only", () => expect(serve(drives, true)).resolves.toBeUndefined());
 
   it('serves other drives', () => expect(serve([at('drive5')])).resolves.toBeUndefined());
 
-  it.sequential('converts neither onto them nor from them', async () => {
+  it.sequential("cannot convert onto or from MinIO's drives", async () => {
     await serve([at('source')]);
     const [onto, from] = await Promise.all([
       runMts(['convert', at('source'), ...drives], {}),
@@ -101,8 +101,8 @@ describe.concurrent('beside a MinIO with four drives', () => {
   });
 });
 
-describe.concurrent('a MinIO', () => {
-  it('is waited for while it exits', async () => {
+describe.concurrent('the check whether a running MinIO uses a drive', () => {
+  it('waits for a MinIO that is exiting', async () => {
     mkdirSync(at('exiting'));
     await serve([at('exiting')]);
     const minio = await startMinio(['exiting']);
@@ -111,14 +111,14 @@ describe.concurrent('a MinIO', () => {
     expect(minio.killed).toBe(true);
   });
 
-  it('serves the drives of MINIO_VOLUMES instead of its arguments', async () => {
+  it("takes MinIO's drives from MINIO_VOLUMES, which overrides its arguments", async () => {
     for (const name of ['named', 'overridden']) mkdirSync(at(name));
     const minio = await startMinio([at('overridden')], { env: { MINIO_VOLUMES: at('named') } });
     await serve([at('overridden')]);
     await expect(serve([at('named')])).rejects.toThrow(inUse(minio));
   });
 
-  it('does not serve the drives that its settings file has named since its start', async () => {
+  it("ignores drives that were added to MinIO's settings file after its start", async () => {
     for (const name of ['before', 'after']) mkdirSync(at(name));
     writeFileSync(at('settings'), `MINIO_VOLUMES=${at('before')}\n`);
     const minio = await startMinio([], { env: { MINIO_CONFIG_ENV_FILE: at('settings') } });
@@ -127,7 +127,7 @@ describe.concurrent('a MinIO', () => {
     await serve([at('after')]);
   });
 
-  it('serves only the URLs of its own node', async () => {
+  it("counts only the drive URLs of MinIO's own node", async () => {
     const [port, otherPort] = [await reservePort(), await reservePort()];
     for (const name of ['own1', 'own2', 'peer1', 'peer2']) mkdirSync(at(name));
     const urls = [1, 2].flatMap((n) => [
@@ -139,7 +139,7 @@ describe.concurrent('a MinIO', () => {
     await expect(serve([at('own2')])).rejects.toThrow(inUse(minio));
   });
 
-  it('in a container serves the mounted directory, and not that with the same path', async () => {
+  it("recognizes the directory that is mounted into MinIO's container, not the host directory with the same path", async () => {
     for (const name of ['volume', 'data']) mkdirSync(at(name));
     const prefix = ['unshare', '--mount', 'sh', '-c', 'mount --bind volume data && exec "$@"', 'sh'];
     const minio = await startMinio([at('data')], { prefix });
@@ -153,7 +153,7 @@ describe.concurrent('a MinIO', () => {
     expect(mounted).toContain(inUse(minio));
   });
 
-  it('is not mistaken for mts or a wrapper with its name', async () => {
+  it('does not mistake mts, or a wrapper that is named minio, for MinIO', async () => {
     for (const name of ['bin', 'wrapped']) mkdirSync(at(name));
     symlinkSync(process.execPath, at('bin/minio'));
     const standIn = join(MTS, '../minio.js');

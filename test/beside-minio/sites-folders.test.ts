@@ -9,7 +9,7 @@ import { MINIO } from './servers.js';
 
 const TAGS = '<Tagging><TagSet><Tag><Key>state</Key><Value>done</Value></Tag></TagSet></Tagging>';
 
-it('tags a folder object that MinIO has written again, if the tags are later than that write', async () => {
+it('tags that a client sets on a folder object on mts reach MinIO, although MinIO has an earlier rewrite of it that mts has not received', async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await old.s3.createBucket('docs');

@@ -93,50 +93,59 @@ it.each(RELEASES)(
   },
 );
 
-it.each(RELEASES)("mts makes a follower's changes on MinIO $date before it acknowledges them", async ({ program }) => {
-  await using old = await Member.start('old', { program });
-  await using other = await Member.start('other', { program });
-  await using next = await Member.start('new');
-  await old.join([other, next]);
-  await settled(old, other, next);
-  const sites = [old, other, next];
-  await addUsers(next, 'ada');
-  await next.s3.createBucket('docs');
-  await next.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
-  for (const site of sites) {
-    expect(await site.accepts(keyOf('ada')), site.name).toBe(true);
-    expect(await site.setting('docs', 'policy'), site.name).toContain('s3:GetObject');
-  }
+it.each(RELEASES)(
+  'an mts site that follows a MinIO $date primary applies a change of users or bucket settings on MinIO before it acknowledges it',
+  async ({ program }) => {
+    await using old = await Member.start('old', { program });
+    await using other = await Member.start('other', { program });
+    await using next = await Member.start('new');
+    await old.join([other, next]);
+    await settled(old, other, next);
+    const sites = [old, other, next];
+    await addUsers(next, 'ada');
+    await next.s3.createBucket('docs');
+    await next.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
+    for (const site of sites) {
+      expect(await site.accepts(keyOf('ada')), site.name).toBe(true);
+      expect(await site.setting('docs', 'policy'), site.name).toContain('s3:GetObject');
+    }
 
-  // MinIO removes the policy of a key in every update that does not repeat it.
-  const expiration = inDays(10);
-  await next.iam.accessKeys.create({ ...keyOf('job'), targetUser: 'ada', expiration, policy: allowing('ListBucket') });
-  for (const accountStatus of ['off', 'on']) {
-    await next.editKey('job', { newStatus: accountStatus });
+    // MinIO removes the policy of a key in every update that does not repeat it.
+    const expiration = inDays(10);
+    await next.iam.accessKeys.create({
+      ...keyOf('job'),
+      targetUser: 'ada',
+      expiration,
+      policy: allowing('ListBucket'),
+    });
+    for (const accountStatus of ['off', 'on']) {
+      await next.editKey('job', { newStatus: accountStatus });
+      for (const site of sites)
+        expect(await limitsOf(site, 'job'), site.name).toEqual({
+          accountStatus,
+          parentUser: 'ada',
+          actions: ['s3:ListBucket'],
+          expiration,
+        });
+    }
+    // MinIO takes a policy without statements for none, with which the key would have all permissions of its user.
+    await next.editKey('job', { newPolicy: { Version: '2012-10-17', Statement: [] } });
+    expect((await old.iam.accessKeys.serviceAccount('job')).policy).toContain('Deny');
+
+    // MinIO's usual calls take a disabled user for a missing one.
+    await next.iam.users.setStatus('ada', 'disabled');
+    await next.addKey('ada', keyOf('later'));
+    for (const policy of ['readonly', '']) {
+      await setPolicy(next.s3, 'ada', policy);
+      expect((await old.iam.users.info('ada')).policyName?.replace(',', '') ?? '').toBe(policy);
+    }
+    expect((await old.iam.accessKeys.serviceAccount('later')).parentUser).toBe('ada');
+
+    await next.iam.users.remove('ada');
     for (const site of sites)
-      expect(await limitsOf(site, 'job'), site.name).toEqual({
-        accountStatus,
-        parentUser: 'ada',
-        actions: ['s3:ListBucket'],
-        expiration,
-      });
-  }
-  // MinIO takes a policy without statements for none, with which the key would have all permissions of its user.
-  await next.editKey('job', { newPolicy: { Version: '2012-10-17', Statement: [] } });
-  expect((await old.iam.accessKeys.serviceAccount('job')).policy).toContain('Deny');
-
-  // MinIO's usual calls take a disabled user for a missing one.
-  await next.iam.users.setStatus('ada', 'disabled');
-  await next.addKey('ada', keyOf('later'));
-  for (const policy of ['readonly', '']) {
-    await setPolicy(next.s3, 'ada', policy);
-    expect((await old.iam.users.info('ada')).policyName?.replace(',', '') ?? '').toBe(policy);
-  }
-  expect((await old.iam.accessKeys.serviceAccount('later')).parentUser).toBe('ada');
-
-  await next.iam.users.remove('ada');
-  for (const site of sites) expect(await accepted(site, keyOf('ada'), keyOf('job')), site.name).toEqual([false, false]);
-});
+      expect(await accepted(site, keyOf('ada'), keyOf('job')), site.name).toEqual([false, false]);
+  },
+);
 
 it('a follower only disables accounts while the MinIO primary is offline, and keeps them disabled until MinIO has that change', async () => {
   shortenTimers();
@@ -222,13 +231,17 @@ it("a follower that has missed the removal of bucket tags does not offer the old
 });
 
 // MinIO ends its first synchronization with "Remote already exists" if a peer asks for a rule that MinIO is setting itself.
-it('an mts site asks MinIO for no replication rule while MinIO adds two sites', { tags: ['exhaustive'] }, async () => {
-  shortenTimers();
-  await using old = await Member.start('old', { program: MINIO });
-  await using near = await Member.start('near');
-  await using far = await Member.start('far');
-  for (let count = 0; count < 20; count++) await old.s3.createBucket(`bucket-${count}`);
-  let asked = 0;
-  old.gateway.onRequest = (start) => (asked += Number(start.includes('operation=configure-replication')));
-  expect([await old.join([near, far]), asked]).toEqual([undefined, 0]);
-});
+it(
+  'an mts site sends MinIO no configure-replication request while MinIO is adding two sites',
+  { tags: ['exhaustive'] },
+  async () => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using near = await Member.start('near');
+    await using far = await Member.start('far');
+    for (let count = 0; count < 20; count++) await old.s3.createBucket(`bucket-${count}`);
+    let asked = 0;
+    old.gateway.onRequest = (start) => (asked += Number(start.includes('operation=configure-replication')));
+    expect([await old.join([near, far]), asked]).toEqual([undefined, 0]);
+  },
+);

@@ -11,7 +11,7 @@ import { pendingWork } from '../support/models/sites/progress.js';
 import { keyOf, setPolicy, WAIT } from '../support/sites/site.js';
 import { MINIO } from './servers.js';
 
-it('brings no revoked access and no delete marker to MinIO in a second migration', async () => {
+it('rejoining a removed mts site restores no user or object that MinIO has deleted meanwhile, and sends it no delete marker', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
@@ -54,50 +54,58 @@ function delay<Name extends string>(prototype: Record<Name, (...args: never[]) =
 it.each([
   ['its rules', () => delay(ReplicationConfiguration.prototype, 'editUnder')],
   ['its senders', () => delay(BucketSender.prototype, 'close')],
-])('mts sends MinIO no deletion from a removed site while that site removes %s', async (_, slowDown) => {
-  shortenTimers();
-  await using old = await Member.start('old', { program: MINIO });
-  await using next = await Member.start('new');
-  await old.s3.createBucket('docs');
-  await old.join([next]);
-  const versionId = await next.put('docs', 'kept');
-  await expect.poll(() => old.keys('docs'), WAIT).toEqual(['kept']);
-  await using third = await Member.start('third');
-  await next.join([old, third]);
-  await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
-  await next.stop();
-  await third.sites.removeSites(['new'], false);
-  await next.start();
-  await next.s3.delete('docs', 'kept', { versionId });
-  await expect.poll(async () => JSON.stringify(await next.targets('docs')), WAIT).toContain('It has removed this site');
-
-  slowDown();
-  await next.sites.removeSites([], true);
-  expect([await old.keys('docs'), await third.keys('docs')]).toEqual([['kept'], ['kept']]);
-});
-
-it.each(['removed site', 'copy of a site'])("mts neither reads nor tags MinIO's objects for a %s", async (kind) => {
-  await using old = await Member.start('old', { program: MINIO });
-  await using next = await Member.start('new');
-  await using third = await Member.start('third');
-  await old.s3.createBucket('docs');
-  await old.join([next, third]);
-  await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
-  await using copy = await next.startCopy();
-  if (kind === 'removed site') {
+])(
+  'a removed mts site that leaves site replication sends none of its pending deletions to MinIO while it shuts down %s',
+  async (_, slowDown) => {
+    shortenTimers();
+    await using old = await Member.start('old', { program: MINIO });
+    await using next = await Member.start('new');
+    await old.s3.createBucket('docs');
+    await old.join([next]);
+    const versionId = await next.put('docs', 'kept');
+    await expect.poll(() => old.keys('docs'), WAIT).toEqual(['kept']);
+    await using third = await Member.start('third');
+    await next.join([old, third]);
+    await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
     await next.stop();
     await third.sites.removeSites(['new'], false);
     await next.start();
-  }
-  const outsider = kind === 'removed site' ? next : copy;
-  third.gateway.refuses = next.gateway.refuses = /^PUT \/docs\/private/;
-  const versionId = await old.put('docs', 'private', 'secret', { 'x-amz-tagging': 'public=no' });
+    await next.s3.delete('docs', 'kept', { versionId });
+    await expect
+      .poll(async () => JSON.stringify(await next.targets('docs')), WAIT)
+      .toContain('It has removed this site');
 
-  await expect(outsider.tag('docs', 'private', versionId, { public: 'yes' })).rejects.toMatchObject({ status: 404 });
-  await expect(outsider.s3.head('docs', 'private')).rejects.toMatchObject({ status: 404 });
-  expect(await old.call({ method: 'GET', bucket: 'docs', key: 'private', query: { tagging: '' } })).toContain('>no<');
-  expect((await third.s3.head('docs', 'private')).versionId).toBe(versionId);
-});
+    slowDown();
+    await next.sites.removeSites([], true);
+    expect([await old.keys('docs'), await third.keys('docs')]).toEqual([['kept'], ['kept']]);
+  },
+);
+
+it.each(['removed site', 'copy of a site'])(
+  'mts does not forward a read or a tag change of a missing object to MinIO for a %s',
+  async (kind) => {
+    await using old = await Member.start('old', { program: MINIO });
+    await using next = await Member.start('new');
+    await using third = await Member.start('third');
+    await old.s3.createBucket('docs');
+    await old.join([next, third]);
+    await expect.poll(() => pendingWork([old, next, third]), WAIT).toEqual([]);
+    await using copy = await next.startCopy();
+    if (kind === 'removed site') {
+      await next.stop();
+      await third.sites.removeSites(['new'], false);
+      await next.start();
+    }
+    const outsider = kind === 'removed site' ? next : copy;
+    third.gateway.refuses = next.gateway.refuses = /^PUT \/docs\/private/;
+    const versionId = await old.put('docs', 'private', 'secret', { 'x-amz-tagging': 'public=no' });
+
+    await expect(outsider.tag('docs', 'private', versionId, { public: 'yes' })).rejects.toMatchObject({ status: 404 });
+    await expect(outsider.s3.head('docs', 'private')).rejects.toMatchObject({ status: 404 });
+    expect(await old.call({ method: 'GET', bucket: 'docs', key: 'private', query: { tagging: '' } })).toContain('>no<');
+    expect((await third.s3.head('docs', 'private')).versionId).toBe(versionId);
+  },
+);
 
 it('mts sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
   await using old = await Member.start('old', { program: MINIO });

@@ -69,7 +69,7 @@ it('mts removes an offline site only if the primary is reachable or is removed t
   expect((await near.sites.sites()).enabled).toBe(false);
 });
 
-it('protects an mts site that is offline while MinIO removes another offline site', async () => {
+it('an mts site that is offline while MinIO removes another offline site accepts no deletions from the removed site afterwards', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -133,7 +133,7 @@ it('mts sends nothing to a second MinIO site that has missed the removal of the 
 });
 
 it.each(['near', 'far'])(
-  'protects an mts site that missed a removal in a partition, if only the site %s reaches MinIO again',
+  'an mts site accepts no changes from a site that MinIO removed during a partition, even if only the site %s reaches MinIO again',
   async (name) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
@@ -180,7 +180,7 @@ it('mts keeps MinIO as a member if a removed site, which cannot reach MinIO, tri
   await expectUnchanged(old, near);
 });
 
-it('mts keeps refusing a removed site after updates, and when MinIO leaves', async () => {
+it('mts keeps refusing changes from a removed site after the site list is edited, and after MinIO leaves', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

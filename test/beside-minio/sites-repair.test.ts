@@ -10,7 +10,7 @@ import { BUCKET, TestSite, WAIT } from '../support/sites/site.js';
 import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
-it('mts names the quota that keeps a deletion from MinIO, until it is raised', async () => {
+it('the site status names the bucket quota that makes MinIO refuse a replicated deletion, until the quota is raised', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
@@ -34,7 +34,7 @@ it('mts names the quota that keeps a deletion from MinIO, until it is raised', a
 });
 
 it.each(RELEASES)(
-  'repairs a removal of tags on MinIO $date, and never undoes it',
+  'replicate verify --repair copies a removal of tags from MinIO $date to mts, and never restores the old tags on MinIO',
   { tags: ['soak'] },
   async ({ program }) => {
     await using old = await TestSite.start('old', { program });

@@ -263,54 +263,57 @@ it("an mts site applies MinIO's removal of tags with replication rules in both d
 it.each([
   ['a prompt change replaces', 0, 'state=second'],
   ['a delayed change yields to', -60_000, 'state=later'],
-])('without s3:PutObjectTagging, %s later tags on MinIO, and the legal hold stays', async (_, skewMs, tags) => {
-  skewClocks();
-  await using old = await Member.start('old', { program: MINIO });
-  await using site = await Member.start('site');
-  for (const one of [old, site]) await one.makeBucket('docs', true);
-  const key = keyOf('sender');
-  const Resource = ['arn:aws:s3:::*'];
-  const Statement = [
-    { Effect: 'Allow', Action: ['s3:*'], Resource },
-    { Effect: 'Deny', Action: ['s3:PutObjectTagging'], Resource },
-  ];
-  const policy = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
-  await old.admin('PUT', 'add-canned-policy', { name: 'sender' }, policy);
-  await old.putUser(key);
-  await setPolicy(old.s3, 'sender', 'sender');
-  await site.replicate('docs', { url: old.address.url, ...key });
-  // A change that is dated before the server's start counts as delayed.
-  site.skewMs = skewMs;
-  const versionId = await site.put('docs', 'job', 'x', {
-    'content-md5': createHash('md5').update('x').digest('base64'),
-    'x-amz-object-lock-legal-hold': 'ON',
-  });
+])(
+  'if the replication user lacks s3:PutObjectTagging, %s later tags on MinIO, and the legal hold stays',
+  async (_, skewMs, tags) => {
+    skewClocks();
+    await using old = await Member.start('old', { program: MINIO });
+    await using site = await Member.start('site');
+    for (const one of [old, site]) await one.makeBucket('docs', true);
+    const key = keyOf('sender');
+    const Resource = ['arn:aws:s3:::*'];
+    const Statement = [
+      { Effect: 'Allow', Action: ['s3:*'], Resource },
+      { Effect: 'Deny', Action: ['s3:PutObjectTagging'], Resource },
+    ];
+    const policy = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement }));
+    await old.admin('PUT', 'add-canned-policy', { name: 'sender' }, policy);
+    await old.putUser(key);
+    await setPolicy(old.s3, 'sender', 'sender');
+    await site.replicate('docs', { url: old.address.url, ...key });
+    // A change that is dated before the server's start counts as delayed.
+    site.skewMs = skewMs;
+    const versionId = await site.put('docs', 'job', 'x', {
+      'content-md5': createHash('md5').update('x').digest('base64'),
+      'x-amz-object-lock-legal-hold': 'ON',
+    });
 
-  const delivered = (): Promise<void> => expect.poll(() => site.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
-  await delivered();
-  await site.tag('docs', 'job', versionId, { state: 'first' });
-  await delivered();
-  await expectTags([old, site], 'job', 'state=first');
+    const delivered = (): Promise<void> => expect.poll(() => site.statusOf('docs', 'job'), WAIT).toBe('COMPLETED');
+    await delivered();
+    await site.tag('docs', 'job', versionId, { state: 'first' });
+    await delivered();
+    await expectTags([old, site], 'job', 'state=first');
 
-  site.skewMs = -60_000;
-  // MinIO dates the tags that another source sends. With a rule of its own, its attempts would revert the next change.
-  const headers = {
-    'x-amz-copy-source': `docs/job?versionId=${versionId}`,
-    'x-amz-tagging': 'state=later',
-    'x-amz-tagging-directive': 'REPLACE',
-    'x-amz-object-lock-legal-hold': 'ON',
-    'x-minio-source-replication-request': 'true',
-    'x-amz-replication-status': 'REPLICA',
-    'x-minio-source-replication-tagging-timestamp': new Date().toISOString(),
-    'x-minio-source-replication-legalhold-timestamp': new Date().toISOString(),
-    'x-minio-source-mtime': (await site.versions('docs'))[0]!.modifiedAt.toISOString(),
-  };
-  await old.call({ method: 'PUT', bucket: 'docs', key: 'job', query: { versionId }, headers });
-  await expectTags([old], 'job', 'state=later');
-  site.skewMs = -60_000;
-  await site.tag('docs', 'job', versionId, { state: 'second' });
-  await delivered();
+    site.skewMs = -60_000;
+    // MinIO dates the tags that another source sends. With a rule of its own, its attempts would revert the next change.
+    const headers = {
+      'x-amz-copy-source': `docs/job?versionId=${versionId}`,
+      'x-amz-tagging': 'state=later',
+      'x-amz-tagging-directive': 'REPLACE',
+      'x-amz-object-lock-legal-hold': 'ON',
+      'x-minio-source-replication-request': 'true',
+      'x-amz-replication-status': 'REPLICA',
+      'x-minio-source-replication-tagging-timestamp': new Date().toISOString(),
+      'x-minio-source-replication-legalhold-timestamp': new Date().toISOString(),
+      'x-minio-source-mtime': (await site.versions('docs'))[0]!.modifiedAt.toISOString(),
+    };
+    await old.call({ method: 'PUT', bucket: 'docs', key: 'job', query: { versionId }, headers });
+    await expectTags([old], 'job', 'state=later');
+    site.skewMs = -60_000;
+    await site.tag('docs', 'job', versionId, { state: 'second' });
+    await delivered();
 
-  await expectTags([old], 'job', tags);
-  expect((await old.s3.head('docs', 'job')).headers['x-amz-object-lock-legal-hold']).toBe('ON');
-});
+    await expectTags([old], 'job', tags);
+    expect((await old.s3.head('docs', 'job')).headers['x-amz-object-lock-legal-hold']).toBe('ON');
+  },
+);

@@ -91,7 +91,7 @@ it.each([
   [{ replicas: 0 }, 'minimum'],
   [{ pools: 2 }, 'at least 2 replicas'],
   [{ replicas: 4, persistence: { existingClaim: 'data' } }, 'one node with one drive'],
-])('refuses the values %j', (values, reason) => {
+])('the chart refuses missing, misspelt or contradictory values with the reason: %j', (values, reason) => {
   expect(() => render(values)).toThrow(reason);
 });
 

@@ -236,25 +236,29 @@ const RECORDED = [
 ] as const;
 tested.push(...RECORDED.map(([alert]) => alert));
 
-it('the alerts about lasting faults fire for those only', { tags: ['soak'] }, () => {
-  const tests = RECORDED.flatMap(([alert, metric, faulty, ordinary]) =>
-    [faulty, ordinary].map((values) => ({
-      interval: '1m',
-      input_series: Object.entries({ mts_drive_rebuilding: '1x1500', [metric]: values }).map(([name, series]) => ({
-        series: `${name}{job="j",server="s",drive="d"}`,
-        values: series,
+it(
+  'the alerts about lasting faults fire for a day of faulty metrics, and not for ordinary ones',
+  { tags: ['soak'] },
+  () => {
+    const tests = RECORDED.flatMap(([alert, metric, faulty, ordinary]) =>
+      [faulty, ordinary].map((values) => ({
+        interval: '1m',
+        input_series: Object.entries({ mts_drive_rebuilding: '1x1500', [metric]: values }).map(([name, series]) => ({
+          series: `${name}{job="j",server="s",drive="d"}`,
+          values: series,
+        })),
+        promql_expr_test: [
+          {
+            expr: `count(ALERTS{alertname="${alert}",alertstate="firing"})`,
+            eval_time: '1490m',
+            exp_samples: values === faulty ? [{ labels: '{}', value: 1 }] : [],
+          },
+        ],
       })),
-      promql_expr_test: [
-        {
-          expr: `count(ALERTS{alertname="${alert}",alertstate="firing"})`,
-          eval_time: '1490m',
-          exp_samples: values === faulty ? [{ labels: '{}', value: 1 }] : [],
-        },
-      ],
-    })),
-  );
-  expect(ruleFailures(tests, '5m')).toBe('');
-});
+    );
+    expect(ruleFailures(tests, '5m')).toBe('');
+  },
+);
 
 it('every health check of the server raises an alert if it keeps failing, and a lost version raises one at once', () => {
   const checks = HEALTH_CHECKS.filter(({ evaluate }) => evaluate !== undefined).flatMap((row) =>

@@ -48,25 +48,28 @@ it.each([
   { state: 'hanging', signal: 'SIGKILL', workers: '2' },
   { state: 'hanging', signal: 'SIGTERM', workers: '1' },
   { state: 'failing', signal: 'SIGTERM', workers: '2' },
-] as const)('delivers the records of a $state target after $signal (workers: $workers)', async (given) => {
-  using folder = temporaryFolder('audit');
-  const queue = queueOn(String(folder));
-  const webhook = await openWebhook(given.state);
-  const environment = { ...webhook.environment, MTS_REQUEST_WORKERS: given.workers };
-  await using server = await ServerProcess.start([String(folder)], environment);
-  await upload(server);
-  if (given.signal === 'SIGKILL') await expect.poll(() => queuedKeys(queue), WAIT).toEqual(KEY_NAMES);
-  await server.end(given.signal);
-  expect(queuedKeys(queue)).toEqual(KEY_NAMES);
+] as const)(
+  'audit records that are queued for a $state webhook survive $signal, and are delivered after the restart (workers: $workers)',
+  async (given) => {
+    using folder = temporaryFolder('audit');
+    const queue = queueOn(String(folder));
+    const webhook = await openWebhook(given.state);
+    const environment = { ...webhook.environment, MTS_REQUEST_WORKERS: given.workers };
+    await using server = await ServerProcess.start([String(folder)], environment);
+    await upload(server);
+    if (given.signal === 'SIGKILL') await expect.poll(() => queuedKeys(queue), WAIT).toEqual(KEY_NAMES);
+    await server.end(given.signal);
+    expect(queuedKeys(queue)).toEqual(KEY_NAMES);
 
-  // The process was killed between creating and writing this file.
-  writeFileSync(join(queue, '000000000000001-000000000.event'), '');
-  webhook.state = 'healthy';
-  await server.start();
-  await expect.poll(() => keysIn(webhook.received), WAIT).toEqual(KEY_NAMES);
-  await expect.poll(() => readdirSync(queue), WAIT).toEqual([]);
-  expect(webhook.received).not.toContain('');
-});
+    // The process was killed between creating and writing this file.
+    writeFileSync(join(queue, '000000000000001-000000000.event'), '');
+    webhook.state = 'healthy';
+    await server.start();
+    await expect.poll(() => keysIn(webhook.received), WAIT).toEqual(KEY_NAMES);
+    await expect.poll(() => readdirSync(queue), WAIT).toEqual([]);
+    expect(webhook.received).not.toContain('');
+  },
+);
 
 it('the audit queue keeps records on the first drive after that drive was replaced', async () => {
   using folder = temporaryFolder('audit');

@@ -25,7 +25,7 @@ describe('copies', () => testCopyRoutes(undefined, behindNginx));
 describe('separate servers', () => {
   const sites = twoSites();
 
-  it('are recognized by a user without permissions', async () => {
+  it('are recognized as mts by a user without permissions, although nginx replaces the Server header', async () => {
     const s3 = sites.a.client(await sites.a.addUser('guest'));
     await expect(s3.request({ method: 'HEAD', bucket: 'any' })).rejects.toMatchObject({
       fields: { Server: expect.stringMatching(/^nginx/) as string },

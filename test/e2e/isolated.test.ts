@@ -232,7 +232,7 @@ it('a server stays isolated until --end-isolation, also in startServer and with 
   expect(await startsIsolated(drives)).toBe(false);
 });
 
-it('leaves the drives of a running server as they are if --isolated names them by mistake', async () => {
+it('a start with --isolated on the drives of a running server is refused, and does not mark them as isolated', async () => {
   using folder = temporaryFolder('isolated');
   const drives = drivesIn(folder);
   {

@@ -138,7 +138,7 @@ it.each(HANGS)(
 );
 
 it.each(sampled(['2'], ['1']))(
-  'the server limits a node with %s serving processes to requests_max',
+  'requests_max limits the concurrent requests of a whole node, and further ones wait or get SlowDown (serving processes: %s)',
   async (workers) => {
     const { server, begin, send, hold, set, refused, untilWaiting } = await open(1, { MTS_REQUEST_WORKERS: workers });
     await set('api requests_max=3 requests_deadline=50ms');
@@ -225,7 +225,7 @@ it('the server reports a lack of file descriptors as overload, and keeps its dri
 });
 
 it.each(sampled(['1'], ['2']))(
-  'replicates synchronously to itself beyond requests_max in %s processes',
+  'synchronous replication to the same server does not deadlock when requests_max is reached (serving processes: %s)',
   async (workers) => {
     const { server, send, set } = await open(1, { MTS_REQUEST_WORKERS: workers });
     const credentials = { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY };

@@ -80,16 +80,19 @@ it('a tar upload stores no file of an archive that does not match its checksum',
   await expect.poll(() => stagedOn(server.drives)).toEqual([]);
 });
 
-it.each(['client', 'server'])('an incomplete archive is encrypted, and leaves nothing if the %s dies', async (side) => {
-  await send('PUT', `/${side}`);
-  const body = await archiveOf(TEXTS);
-  const spec = specOf('PUT', `/${side}/a.tar`, { body, headers: { ...EXTRACT, 'content-length': `${body.length}` } });
-  const upload = httpRequest(server.url + spec.target, { method: 'PUT', headers: sign(spec).headers });
-  upload.on('error', () => undefined).write(body.subarray(0, -1));
-  await expect.poll(() => spooledFiles().filter(({ length }) => length > 1_000_000).length).toBe(4);
-  expect(spooledFiles().some((bytes) => bytes.includes('confidential'))).toBe(false);
-  if (side === 'server') await server.end('SIGKILL').then(() => server.start());
-  upload.destroy();
-  await expect.poll(() => stagedOn(server.drives)).toEqual([]);
-  expect(await etagsIn(side)).toEqual(new Map());
-});
+it.each(['client', 'server'])(
+  'a partly uploaded tar archive is stored encrypted, and leaves no object or temporary file if the %s dies',
+  async (side) => {
+    await send('PUT', `/${side}`);
+    const body = await archiveOf(TEXTS);
+    const spec = specOf('PUT', `/${side}/a.tar`, { body, headers: { ...EXTRACT, 'content-length': `${body.length}` } });
+    const upload = httpRequest(server.url + spec.target, { method: 'PUT', headers: sign(spec).headers });
+    upload.on('error', () => undefined).write(body.subarray(0, -1));
+    await expect.poll(() => spooledFiles().filter(({ length }) => length > 1_000_000).length).toBe(4);
+    expect(spooledFiles().some((bytes) => bytes.includes('confidential'))).toBe(false);
+    if (side === 'server') await server.end('SIGKILL').then(() => server.start());
+    upload.destroy();
+    await expect.poll(() => stagedOn(server.drives)).toEqual([]);
+    expect(await etagsIn(side)).toEqual(new Map());
+  },
+);

@@ -58,26 +58,30 @@ it('the server reports read-only drives, and their recovery, without any request
   }
 });
 
-it('formats the empty drives of a whole set only with the command that it names', { tags: ['soak'] }, async () => {
-  using folder = temporaryFolder('empty-set');
-  const drives = Array.from({ length: 8 }, (_, index) => join(String(folder), `d${index + 1}`));
-  const lost = drives.slice(4);
-  await using server = await ServerProcess.start(drives, ENV);
-  await expect.poll(() => statusOf(server, 'data/key', { method: 'PUT', body: 'x' }), POLL).toBe(200);
-  await server.end();
-  for (const drive of lost) {
-    rmSync(drive, { recursive: true });
-    mkdirSync(drive);
-  }
-  const refused = server.start().catch(() => undefined);
-  const command = (): string[] | undefined => /`mts (format rebuild [^`]+)`/.exec(server.output)?.[1]?.split(' ');
-  await expect.poll(command, POLL).toBeDefined();
-  await expect.poll(() => reports(server), POLL).toEqual([503, '0']);
-  expect(lost.filter((drive) => existsSync(join(drive, '.minio.sys')))).toEqual([]);
+it(
+  'the server does not format an erasure set whose drives are all empty, until the format rebuild command that it prints is run',
+  { tags: ['soak'] },
+  async () => {
+    using folder = temporaryFolder('empty-set');
+    const drives = Array.from({ length: 8 }, (_, index) => join(String(folder), `d${index + 1}`));
+    const lost = drives.slice(4);
+    await using server = await ServerProcess.start(drives, ENV);
+    await expect.poll(() => statusOf(server, 'data/key', { method: 'PUT', body: 'x' }), POLL).toBe(200);
+    await server.end();
+    for (const drive of lost) {
+      rmSync(drive, { recursive: true });
+      mkdirSync(drive);
+    }
+    const refused = server.start().catch(() => undefined);
+    const command = (): string[] | undefined => /`mts (format rebuild [^`]+)`/.exec(server.output)?.[1]?.split(' ');
+    await expect.poll(command, POLL).toBeDefined();
+    await expect.poll(() => reports(server), POLL).toEqual([503, '0']);
+    expect(lost.filter((drive) => existsSync(join(drive, '.minio.sys')))).toEqual([]);
 
-  await server.end();
-  await refused;
-  await server.mts(...command()!, '--yes');
-  await server.start();
-  await expect.poll(() => statusOf(server, 'minio/health/cluster/read'), POLL).toBe(200);
-});
+    await server.end();
+    await refused;
+    await server.mts(...command()!, '--yes');
+    await server.start();
+    await expect.poll(() => statusOf(server, 'minio/health/cluster/read'), POLL).toBe(200);
+  },
+);

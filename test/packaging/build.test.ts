@@ -17,7 +17,7 @@ it.each<[string, (text: string) => string]>([
   expect(() => rewrite(text)).toThrow(/^Cannot rewrite/);
 });
 
-it('the build fails unless each rewrite has changed something', () => {
+it('the build fails if one of its source rewrites has matched nothing', () => {
   const rewrite = mustApply((text) => text.replace('old', 'new'), 'renaming');
   rewrite('other');
   expect(requireAllApplied).toThrow(/renaming/);

@@ -50,7 +50,7 @@ async function use(started: Container, script: string, healthCheck = 'mc ready l
   return output;
 }
 
-it('a Compose file changes only its image name, and changes it back', async () => {
+it('a Compose service keeps its data when only its image is changed from MinIO to mts and back', async () => {
   const [file = ''] = codeBlocks('migration.md', 'Docker Compose', 1);
   const service = (parse(file) as { services: { minio: Service } }).services.minio;
   expect(service.image).toBe('mts');
@@ -69,7 +69,7 @@ it('a Compose file changes only its image name, and changes it back', async () =
   await use(startMinio(options), `${read('a')}; ${read('b')}`, healthCheck);
 });
 
-it("a Compose file for Bitnami's image, which has no command, keeps its volume", async () => {
+it("the image serves the volume and creates the default buckets of a Compose file for Bitnami's image, which has no command", async () => {
   const data = directory();
   const env = { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'operator-secret', MINIO_DEFAULT_BUCKETS: 'logs' };
   const options = { env, volumes: { '/bitnami/minio/data': data } };

@@ -43,7 +43,7 @@ beforeAll(async () => {
 });
 
 it.each(sampled<[string, string]>([['this Node.js', process.execPath]], [['Node.js 24', NODE]]))(
-  "passes the manual's test on %s: in a VM context, with fake timers and in jsdom",
+  "the manual's example test passes in a VM context, with fake timers and in jsdom, on %s",
   async (_, node) => {
     writeFileSync(at('s3.test.ts'), example);
     writeFileSync(at('fake-timers.js'), "import { vi } from 'vitest';\nvi.useFakeTimers();\n");

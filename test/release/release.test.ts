@@ -152,37 +152,41 @@ describe('the executable', () => {
     expect(server.output).not.toMatch(/npm|--omit/);
   });
 
-  it('does not behave like Node.js in any of its processes and threads', { tags: ['soak'] }, async () => {
-    const [minio, mc, preload] = [at('minio'), at('mc'), at('preload.cjs')];
-    for (const link of [minio, mc]) symlinkSync(EXECUTABLE, link);
-    writeFileSync(preload, `require('node:fs').writeFileSync(${JSON.stringify(at('preloaded'))}, '');`);
-    const env = { NODE_OPTIONS: `--require ${preload} --max-old-space-size=8`, NODE_PENDING_DEPRECATION: '1' };
-    await using server = await ServerProcess.start(
-      [at('drive')],
-      { ...env, MTS_REQUEST_WORKERS: '2' },
-      { program: minio },
-    );
-    const mts = (...args: string[]): Promise<string> => run(mc, args, at(), { ...env, ...aliasOf(server) });
-    const client = spawn(mc, ['admin', 'trace', 'srv'], { env: { ...env, ...aliasOf(server), HOME: at() } });
-    onTestFinished(() => void client.kill());
-    let trace = '';
-    for (const stream of [client.stdout, client.stderr])
-      stream.on('data', (chunk: Buffer) => (trace += chunk.toString()));
-    await expect.poll(() => fetch(`${server.url}/traced`).then(() => trace)).toContain('/traced');
+  it(
+    'ignores NODE_OPTIONS, opens no debugger on SIGUSR1 and prints no Node.js warnings, in any of its processes',
+    { tags: ['soak'] },
+    async () => {
+      const [minio, mc, preload] = [at('minio'), at('mc'), at('preload.cjs')];
+      for (const link of [minio, mc]) symlinkSync(EXECUTABLE, link);
+      writeFileSync(preload, `require('node:fs').writeFileSync(${JSON.stringify(at('preloaded'))}, '');`);
+      const env = { NODE_OPTIONS: `--require ${preload} --max-old-space-size=8`, NODE_PENDING_DEPRECATION: '1' };
+      await using server = await ServerProcess.start(
+        [at('drive')],
+        { ...env, MTS_REQUEST_WORKERS: '2' },
+        { program: minio },
+      );
+      const mts = (...args: string[]): Promise<string> => run(mc, args, at(), { ...env, ...aliasOf(server) });
+      const client = spawn(mc, ['admin', 'trace', 'srv'], { env: { ...env, ...aliasOf(server), HOME: at() } });
+      onTestFinished(() => void client.kill());
+      let trace = '';
+      for (const stream of [client.stdout, client.stderr])
+        stream.on('data', (chunk: Buffer) => (trace += chunk.toString()));
+      await expect.poll(() => fetch(`${server.url}/traced`).then(() => trace)).toContain('/traced');
 
-    const pids = (): number[] => [client.pid!, server.pid, ...workersOf(server)];
-    const names = (): string[] => pids().map((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim());
-    await expect.poll(names).toEqual(['mc', 'minio', 'mts-worker', 'mts-worker']);
-    const signalled = pids();
-    for (const pid of signalled) process.kill(pid, 'SIGUSR1');
+      const pids = (): number[] => [client.pid!, server.pid, ...workersOf(server)];
+      const names = (): string[] => pids().map((pid) => readFileSync(`/proc/${pid}/comm`, 'utf8').trim());
+      await expect.poll(names).toEqual(['mc', 'minio', 'mts-worker', 'mts-worker']);
+      const signalled = pids();
+      for (const pid of signalled) process.kill(pid, 'SIGUSR1');
 
-    await expectRoundTrip(mts, at());
-    writeFileSync(at('a.csv'), 'name\na\n');
-    await mts('cp', 'a.csv', 'srv/files');
-    expect(await mts('sql', '-e', 'select name from s3object', 'srv/files/a.csv')).toBe('a\n');
-    expect([pids(), client.signalCode, existsSync(at('preloaded'))]).toEqual([signalled, null, false]);
-    expect(server.output + trace).not.toMatch(/debugger|inspector|\(node:/i);
-  });
+      await expectRoundTrip(mts, at());
+      writeFileSync(at('a.csv'), 'name\na\n');
+      await mts('cp', 'a.csv', 'srv/files');
+      expect(await mts('sql', '-e', 'select name from s3object', 'srv/files/a.csv')).toBe('a\n');
+      expect([pids(), client.signalCode, existsSync(at('preloaded'))]).toEqual([signalled, null, false]);
+      expect(server.output + trace).not.toMatch(/debugger|inspector|\(node:/i);
+    },
+  );
 });
 
 describe('the npm package', () => {

@@ -42,7 +42,7 @@ describe('the linearizability check', () => {
     expect(isLinearizable([at(0, 1, put('a')), open, at(4, 5, put('c')), at(6, 7, read('b'))])).toBe('no');
   });
 
-  it('handles accumulating versions', () => {
+  it('expects an older version to remain readable in a versioned bucket', () => {
     const add = (value: string): Effect => ({ kind: 'put', value, keepsOlder: true });
     const history = [
       at(0, 1, add('a')),

@@ -51,7 +51,7 @@ it('mirror only warns about a named pipe and a broken link', async () => {
 });
 
 it.each(['emptied', 's3/bucket/none'])(
-  'empties the target for the empty source %s only with --dangerous',
+  'mirror --remove empties the target for an empty source only with --dangerous: %s',
   async (source) => {
     await programs.shell('mkdir -p emptied kept; echo x > kept/file');
     expect(await mts(`mirror --remove ${source} kept`)).toMatchObject({

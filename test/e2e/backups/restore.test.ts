@@ -128,7 +128,7 @@ const CHAINS = {
 };
 
 it.each(Object.entries(CHAINS).slice(0, scaled(3, Infinity)))(
-  'mts keeps a directory private through %s',
+  'a directory with mode 700 is restored with that mode after its backup has passed through %s',
   async (name, script) => {
     using programs = new Programs({ s3: server });
     const [s3, Bucket] = [sdkOf(server), name.replaceAll(' ', '-')];
@@ -142,7 +142,7 @@ it.each(Object.entries(CHAINS).slice(0, scaled(3, Infinity)))(
   },
 );
 
-it('mts removes no link, and makes no file writable for all, if --links is forgotten', async () => {
+it('mirror -a without --links removes neither a stored nor a local link, and restores a stored link as a plain file with mode 644', async () => {
   using programs = new Programs({ s3: server });
   await programs.shell('mkdir home; touch home/a; ln -s /missing home/broken');
   for (const flag of ['--links', '--remove']) await programs.ok(`mts mirror -a ${flag} home s3/bkt/forgotten`);

@@ -235,7 +235,7 @@ describe('an object that is damaged on more drives than the parity', () => {
     });
   });
 
-  it('is refused, never reported missing, while a node that is needed for a quorum is offline; deletions in that time persist', async () => {
+  it('returns 503, never 404, while a node that its quorum needs is offline, and a deletion made in that time is not undone', async () => {
     await putOnAll(node(1), 'with-others', LARGE);
     await putOnAll(node(1), 'deleted', LARGE);
     const taken = folders('with-others').slice(0, 2).map(away);

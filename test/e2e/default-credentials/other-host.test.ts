@@ -15,7 +15,7 @@ describe.runIf(process.getuid?.() === 0)('with a second machine', () => {
   it.each([
     ['refuses unconfigured', UNSET],
     ['accepts configured', SET],
-  ])('the server %s default credentials from it, over HTTP and SFTP', async (_, credentials) => {
+  ])('the server %s default credentials from the other machine, over HTTP and SFTP', async (_, credentials) => {
     using folder = temporaryFolder('other-host');
     const hosts = new NamespaceHosts(1);
     onTestFinished(() => hosts.close());

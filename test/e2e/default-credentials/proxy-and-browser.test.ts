@@ -18,19 +18,22 @@ async function unconfiguredNginx(upstream: number): Promise<Nginx> {
 it.each([
   ['the shipped configuration', behindNginx],
   ['nothing but proxy_pass', unconfiguredNginx],
-])('nginx with %s passes on only configured credentials', async (_, startProxy) => {
-  for (const credentials of [UNSET, SET]) {
-    await using server = await startWith(credentials);
-    await using nginx = await startProxy(server.port);
-    // Any client of the proxy can claim this host.
-    const host = `127.0.0.1:${server.port}`;
-    for (const [name, call] of Object.entries(CALLS)) {
-      const { status, text } = await send(nginx.port, host, call(host));
-      if (credentials === SET) expect(status, `${name}: ${text}`).toBeLessThan(300);
-      else expect(text, name).toContain(REFUSAL);
+])(
+  'behind nginx with %s, the default credentials work only if they were configured explicitly',
+  async (_, startProxy) => {
+    for (const credentials of [UNSET, SET]) {
+      await using server = await startWith(credentials);
+      await using nginx = await startProxy(server.port);
+      // Any client of the proxy can claim this host.
+      const host = `127.0.0.1:${server.port}`;
+      for (const [name, call] of Object.entries(CALLS)) {
+        const { status, text } = await send(nginx.port, host, call(host));
+        if (credentials === SET) expect(status, `${name}: ${text}`).toBeLessThan(300);
+        else expect(text, name).toContain(REFUSAL);
+      }
     }
-  }
-});
+  },
+);
 
 it('a page on localhost and the console can use the default credentials, and a page of another site cannot', async () => {
   await using server = await startWith(UNSET);

@@ -46,7 +46,7 @@ const sets = largerSets(SEED, scaled(40, 1000), 'small');
 const ofPairs = { mirror: pairs(SEED, 'mirror', !IS_SOAK), cp: pairs(SEED, 'cp', !IS_SOAK) };
 
 test.each(['mirror', 'cp'] as const)(
-  'every option of %s is classified, and is tested together with every other option',
+  'every option of %s is known to the test model, and is tested together with every other option',
   (command) => {
     expect(unclassified(command)).toEqual([]);
     for (const name of optionsOf(command)) {
@@ -64,7 +64,11 @@ test.each([
   ['options with --watch', [...ofPairs.mirror, ...sets].filter(isWatch), WATCHES_PARALLEL],
   ['multipart files', largerSets(SEED, scaled(4, 40), 'large'), 1],
   ['more names than a page of a listing', largerSets(SEED, scaled(1, 12), 'many'), 1],
-])('runs with %s copy and remove what the model predicts', { timeout: 3_600_000 }, async (_name, cases, parallel) => {
-  const failures = await failuresOf(cases, parallel);
-  expect(failures.length, failures).toBe(0);
-});
+])(
+  'mirror and cp copy and remove exactly what a reference model predicts, for %s',
+  { timeout: 3_600_000 },
+  async (_name, cases, parallel) => {
+    const failures = await failuresOf(cases, parallel);
+    expect(failures.length, failures).toBe(0);
+  },
+);

@@ -59,7 +59,7 @@ describe('the erasure layout of a write', () => {
 });
 
 describe('quorums', () => {
-  it('uses the smallest counts at which a majority overlaps every majority and every half', () => {
+  it('are the smallest drive counts at which any two majorities overlap, and a majority overlaps any half', () => {
     for (let size = 1; size <= 16; size++) {
       expect(2 * majorityOf(size)).toBeGreaterThan(size);
       expect(2 * (majorityOf(size) - 1)).toBeLessThanOrEqual(size);

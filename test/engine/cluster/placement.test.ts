@@ -102,7 +102,9 @@ describe('the pool of a new object', () => {
     ['too few inodes are free', pool(0, four(drive(50 * GiB, 100 * GiB, 999))), 1],
     ['a drive would be more than 99 % full', pool(0, four(drive(1 * GiB))), GiB],
     ['fewer than half of the drives are known', pool(0, [drive(50 * GiB), undefined, undefined, undefined]), 1],
-  ])('is undefined if %s', (_, candidate, size) => expect(choosePool([candidate], size, 0.5)).toBeUndefined());
+  ])('is not chosen, so that the write is refused, if %s', (_, candidate, size) =>
+    expect(choosePool([candidate], size, 0.5)).toBeUndefined(),
+  );
   it('may have one full drive, unless another pool has no full drive or the object is being moved between pools', () => {
     const drives = four(drive(5 * GiB)).with(0, drive(0));
     expect(choosePool([pool(0, drives)], 1, 0)).toBe(0);

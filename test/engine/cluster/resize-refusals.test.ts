@@ -26,9 +26,12 @@ it.each([
   ['/a', '/b c', '"c" is a relative path'],
   ['http://n{1...2}/a', '/b', '"/b" does not name its node'],
   ['/a resize-to /b', '/c', 'another resize is in progress'],
-])('a resize from "%s" to "%s" is refused: %s', async (current, wanted, message) => {
-  await expect(stepsOf(current, wanted)).rejects.toThrow(message);
-});
+])(
+  'a resize is refused if the new drive arguments are missing or unusable, or another resize is running: "%s" to "%s"',
+  async (current, wanted, message) => {
+    await expect(stepsOf(current, wanted)).rejects.toThrow(message);
+  },
+);
 
 it.each([
   ['/a resize-to /b', '/b', { isReversed: false, from: { args: ['/a'] }, to: { args: ['/b'] } }],
@@ -42,9 +45,12 @@ it.each([
       both: { nodes: ['n1:9000', 'n2:9000'], args: ['http://n1:9000/a%251', 'resize-to', 'http://n{1...2}/b'] },
     },
   ],
-])('a resize from "%s" to "%s" has the steps %j', async (current, wanted, steps) => {
-  expect(await stepsOf(current, wanted)).toMatchObject(steps);
-});
+])(
+  'planning a resize yields the old, combined and new drive arguments, and recognizes a reversal of a running resize: "%s" to "%s"',
+  async (current, wanted, steps) => {
+    expect(await stepsOf(current, wanted)).toMatchObject(steps);
+  },
+);
 
 it('a resize treats the same drives as a different layout if they are grouped into other pools', async () => {
   expect(await stepsOf('/a{1...2}', '/a1 /a2')).toBeUndefined();
@@ -86,9 +92,12 @@ it.each<[string, Pool[], List[], string?]>([
   ['one marked layout whose own list decides', [pool('/new', MARKED)], [MINIOS_LIST, OWN_LIST]],
   ['a marked layout and empty marked drives', [old(MARKED), added({ ...EMPTY, ...MARKED })], [], 'unfinished resize'],
   ['both layouts as ordinary pools', [old(MARKED), pool('/new', MARKED)], [OWN_LIST], 'unfinished resize'],
-])('decides whether a server may start with %s', (_, pools, lists, refusal) => {
-  expect(resizeRefusal(pools, lists)?.message).toEqual(refusal && expect.stringContaining(refusal));
-});
+])(
+  'during a resize, the server starts only with drive arguments that cannot hide data: %s',
+  (_, pools, lists, refusal) => {
+    expect(resizeRefusal(pools, lists)?.message).toEqual(refusal && expect.stringContaining(refusal));
+  },
+);
 
 it('the resize marker stores the drive arguments of both layouts, and is found even if only one drive has it', async () => {
   await using fresh = new FreshDeployment(2);

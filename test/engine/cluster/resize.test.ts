@@ -19,10 +19,13 @@ it.each([
   ['http://n{1...3}/a', 'http://n2/b', 'http://n{1...3}/a resize-to http://n2/b', '/b'],
   ['http://n2/a resize-to http://n{1...4}/b', '/a', 'http://n2/a resize-to http://n{1...4}/b', '/a'],
   ['http://n{1...2}/a', 'http://n1:9000/a http://n2:9000/a/', undefined, undefined],
-])('a resize from %s to %s has the arguments for both restarts', async (current, wanted, both, last) => {
-  const steps = await resizeArguments(current.split(' '), wanted.split(' '), OPTIONS);
-  expect([steps?.both.args.join(' '), steps?.to.args.join(' ')]).toEqual([both, last]);
-});
+])(
+  'a resize yields the drive arguments for the restart with both layouts and for the final restart, or none if nothing changes: %s to %s',
+  async (current, wanted, both, last) => {
+    const steps = await resizeArguments(current.split(' '), wanted.split(' '), OPTIONS);
+    expect([steps?.both.args.join(' '), steps?.to.args.join(' ')]).toEqual([both, last]);
+  },
+);
 
 it('during a resize, a configured set size applies only to the layouts whose drive count it fits', async () => {
   const steps = await resizeArguments(['/a{1...8}'], ['/b{1...6}'], { ...OPTIONS, setDriveCount: '4' });
@@ -40,7 +43,7 @@ it('during a resize each layout has its own parity, and a configured parity must
 it.each([
   ['/a', '/.mts;'],
   ['/a/.mts', '/.mts2;'],
-])('the refusal to reuse the drive %s suggests a directory that no drive has', async (drive, name) => {
+])('a resize refuses to reuse the drive %s, and suggests an unused subdirectory of it', async (drive, name) => {
   await expect(resizeArguments([drive], [drive, '/b'], OPTIONS)).rejects.toMatchObject({
     hint: expect.stringContaining(name) as string,
   });

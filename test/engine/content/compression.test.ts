@@ -149,11 +149,14 @@ it.each<[string, Partial<CompressionRules>, Partial<Parameters<typeof isCompress
   ['a byte more', {}, { size: 4097 }, true],
   ['an encrypted one', {}, { isEncrypted: true }, false],
   ['an encrypted one where that is wanted', { includesEncrypted: true }, { isEncrypted: true }, true],
-])('decides whether an object is compressed, by %s', (_, rules, object, expected) => {
-  expect(
-    isCompressible(
-      { extensions: [], types: [], includesEncrypted: false, ...rules },
-      { key: 'a', contentType: 'application/x-thing', size: undefined, isEncrypted: false, ...object },
-    ),
-  ).toBe(expected);
-});
+])(
+  'an object is compressed only if its extension or type is selected, it exceeds 4 KiB, and it is unencrypted or that is allowed: %s',
+  (_, rules, object, expected) => {
+    expect(
+      isCompressible(
+        { extensions: [], types: [], includesEncrypted: false, ...rules },
+        { key: 'a', contentType: 'application/x-thing', size: undefined, isEncrypted: false, ...object },
+      ),
+    ).toBe(expected);
+  },
+);

@@ -145,7 +145,7 @@ it('the content layer refuses a write before it starts if the requested KMS key 
 const sealed = { encryption: { kind: 'SSE-S3' } } as const;
 
 it.each<ContentEncoding>([sealed, { isCompressed: true }, { ...sealed, isCompressed: true }])(
-  'an abandoned body closes its source, even before its first byte: %o',
+  'an encrypting or compressing stream closes its source when it is abandoned, even before its first byte: %o',
   async (keeping) => {
     let closed = 0;
     const stream = {
@@ -214,21 +214,24 @@ it.each([
   { isCompressed: false, earlyBytes: 100 },
   // The client pauses between two blocks.
   { isCompressed: false, earlyBytes: 512 * 1024 },
-])('a body reports the progress of its client: %o', async ({ isCompressed, earlyBytes }) => {
-  const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed }, NAME, kms);
-  const paused = vi.fn<(resume: () => void) => void>();
-  async function* stream(): AsyncGenerator<Uint8Array> {
-    yield randomBytes(earlyBytes);
-    await new Promise<void>(paused);
-    yield randomBytes(2_000_000 - earlyBytes);
-  }
-  const { body } = content.keep({ size: 2_000_000, stream: stream(), digests: ['md5'] }, finalize);
-  const pieces = body.stream[Symbol.asyncIterator]();
-  const first = pieces.next();
-  await expect.poll(() => paused).toHaveBeenCalled();
-  expect(body.input?.()).toMatchObject({ isWaiting: true, receivedBytes: earlyBytes });
-  paused.mock.calls[0]![0]();
-  await first;
-  expect(body.input?.()).toMatchObject({ isWaiting: false, receivedBytes: 2_000_000 });
-  await pieces.return?.();
-});
+])(
+  'an encrypting stream reports how many bytes it has received, and whether it is waiting for the client: %o',
+  async ({ isCompressed, earlyBytes }) => {
+    const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed }, NAME, kms);
+    const paused = vi.fn<(resume: () => void) => void>();
+    async function* stream(): AsyncGenerator<Uint8Array> {
+      yield randomBytes(earlyBytes);
+      await new Promise<void>(paused);
+      yield randomBytes(2_000_000 - earlyBytes);
+    }
+    const { body } = content.keep({ size: 2_000_000, stream: stream(), digests: ['md5'] }, finalize);
+    const pieces = body.stream[Symbol.asyncIterator]();
+    const first = pieces.next();
+    await expect.poll(() => paused).toHaveBeenCalled();
+    expect(body.input?.()).toMatchObject({ isWaiting: true, receivedBytes: earlyBytes });
+    paused.mock.calls[0]![0]();
+    await first;
+    expect(body.input?.()).toMatchObject({ isWaiting: false, receivedBytes: 2_000_000 });
+    await pieces.return?.();
+  },
+);

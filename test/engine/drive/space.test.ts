@@ -61,19 +61,22 @@ describe('a sweep', () => {
     ['mts/quarantine/entry/about.json', 'quarantine', false],
     ['buckets/bucket/.metadata.bin/xl.meta', 'system', false],
     ['config/tmp-old/file', 'system', false],
-  ])('counts the system file %s in the category %s (removable: %s)', async (path, kind, isRemoved) => {
-    create(`.minio.sys/${path}`);
-    const withFile = await sweep({ kind: 'measure', except: [] });
-    age([at('.minio.sys')]);
-    const [top = ''] = path.split('/');
-    const preview = await remove(top, 'preview');
-    expect(existsSync(at('.minio.sys', path))).toBe(true);
-    expect(await remove(top)).toEqual(preview);
-    expect([existsSync(at('.minio.sys', path)), Object.keys(preview)]).toEqual(
-      isRemoved ? [false, [kind]] : [true, []],
-    );
-    expect(withFile[kind as keyof SpaceTally]?.bytes).toBeGreaterThanOrEqual(5000);
-  });
+  ])(
+    'assigns each file in .minio.sys to a category, and removes only leftovers and caches: %s',
+    async (path, kind, isRemoved) => {
+      create(`.minio.sys/${path}`);
+      const withFile = await sweep({ kind: 'measure', except: [] });
+      age([at('.minio.sys')]);
+      const [top = ''] = path.split('/');
+      const preview = await remove(top, 'preview');
+      expect(existsSync(at('.minio.sys', path))).toBe(true);
+      expect(await remove(top)).toEqual(preview);
+      expect([existsSync(at('.minio.sys', path)), Object.keys(preview)]).toEqual(
+        isRemoved ? [false, [kind]] : [true, []],
+      );
+      expect(withFile[kind as keyof SpaceTally]?.bytes).toBeGreaterThanOrEqual(5000);
+    },
+  );
 
   it('does not count a nested drive as foreign files', async () => {
     create('.mts/.minio.sys/format.json');
@@ -85,7 +88,7 @@ describe('a sweep', () => {
     expect(await measure()).toHaveProperty('foreign');
   });
 
-  it('measures foreign files, each hard link as a share, and neither buckets nor what belongs to the file system', async () => {
+  it("measures files outside the buckets as foreign, splits a file's size among its hard links, and does not count lost+found as foreign", async () => {
     create('bucket/key/xl.meta', 'lost+found/file', 'other/file', 'notes.txt');
     linkSync(at('notes.txt'), at('other/link'));
     symlinkSync(at('bucket'), at('symlink'));
@@ -267,16 +270,19 @@ describe('a measuring walk', () => {
       { objects: 2 },
     ],
     ['a foreign file', () => create(`bucket/key/${UUID}/notes.txt`), { objects: 2, foreign: 1 }],
-  ])('counts %s', async (_, prepare, inodes, expected = []) => {
-    await prepare();
-    const { tally, orphans, entries } = await measured();
-    expect([inodesOf(tally), orphans]).toEqual([inodes, expected]);
-    expect(Object.values(tally).reduce((sum, { bytes }) => sum + bytes, 0)).toBe(
-      found(at('bucket'), '-mindepth', '1').bytes,
-    );
-    expect(entries).toEqual(await walkAll(drive, 'bucket', { detail: 'records' }));
-    expect(await measured('z')).toEqual({ tally: {}, orphans: [], entries });
-  });
+  ])(
+    'assigns every byte in a bucket to objects, orphaned data or foreign files: %s',
+    async (_, prepare, inodes, expected = []) => {
+      await prepare();
+      const { tally, orphans, entries } = await measured();
+      expect([inodesOf(tally), orphans]).toEqual([inodes, expected]);
+      expect(Object.values(tally).reduce((sum, { bytes }) => sum + bytes, 0)).toBe(
+        found(at('bucket'), '-mindepth', '1').bytes,
+      );
+      expect(entries).toEqual(await walkAll(drive, 'bucket', { detail: 'records' }));
+      expect(await measured('z')).toEqual({ tally: {}, orphans: [], entries });
+    },
+  );
 
   it('reports no orphan directly in a bucket, where no key can own it', async () => {
     create(`bucket/${UUID}/part.1`);

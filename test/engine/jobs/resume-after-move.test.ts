@@ -48,7 +48,7 @@ async function canceled(pools: TwoPools, properties: Partial<JobKind>) {
   return { id, visited, open };
 }
 
-it('a resync walks all current sets again, because keys may have moved behind its checkpoints', async () => {
+it('a replication resync that is resumed after a resize starts again, because keys may have moved behind its checkpoints', async () => {
   let load!: () => Promise<JobKind>;
   const store = { jobs: { register: (_: string, loader: typeof load) => void (load = loader) } };
   void new Resync({ store } as unknown as ResyncOptions);

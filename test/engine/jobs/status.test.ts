@@ -31,10 +31,13 @@ it.each([
   { when: 'a long job has run for ten minutes', seconds: 1000, done: [1, 1e6], rate: [0.001, 1000], etaMs: 999e6 },
   { when: 'the recent objects were tiny', seconds: 100, done: [500, 5e8], rate: [50, 100], etaMs: 100_000 },
   { when: 'the job was interrupted for a day', seconds: 86_400, done: [500, 5e8], rate: [10, 1e7], etaMs: 50_000 },
-])('the time left is $etaMs ms when $when', ({ seconds, done, rate, etaMs }) => {
-  const amount = ([objects = 0, bytes = 0]: number[]): Amount => ({ objects, bytes });
-  expect(statusAfter(seconds, TOTAL, { done: amount(done), rate: amount(rate) }).etaMs).toBe(etaMs);
-});
+])(
+  'a job estimates its time left from its progress, and gives no estimate without meaningful progress: $when',
+  ({ seconds, done, rate, etaMs }) => {
+    const amount = ([objects = 0, bytes = 0]: number[]): Amount => ({ objects, bytes });
+    expect(statusAfter(seconds, TOTAL, { done: amount(done), rate: amount(rate) }).etaMs).toBe(etaMs);
+  },
+);
 
 it('a job that began without a total has one when all of its tasks have counted their work', () => {
   expect(statusAfter(60, NOTHING, { total: TOTAL }, {}).total).toEqual(NOTHING);

@@ -202,7 +202,7 @@ describe.each([
   });
 });
 
-it('the store keeps the data directory that each record names when metadata changes', async () => {
+it("a metadata change keeps each drive's own data directory name if the drives have different ones", async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(420_000);
   const files = await put(testSet, 'key', bytes);

@@ -27,37 +27,40 @@ it.each([
   ['that was emptied', 'cmp', false],
   ['whose emptying failed and goes on with the next MinIO', 'fl', false],
   ['that is to stay after all', 'cnl', true],
-])('a pool %s accepts or refuses new objects and settings accordingly', async (_what, member, takes) => {
-  await using first = new FreshDeployment(1);
-  await using second = new FreshDeployment(1);
-  const { id } = first.deployment;
-  const pools = [first, second].map(({ drives }, index) => ({
-    ...poolOf([drives], id, index),
-    commandLine: `/pool${index}`,
-  }));
-  const state = { startedNs: 5n, isComplete: false, isFailed: false, isCanceled: false };
-  const list = encodePoolBin([
-    {
-      index: 0,
-      commandLine: '/pool0',
-      lastUpdateNs: 1n,
-      decommission: { ...state, encoded: decommission(member) },
-    },
-    { index: 1, commandLine: '/pool1', lastUpdateNs: 1n },
-  ]);
-  for (const pool of pools) await documentsOf(contextOver({ id, pools: [pool] })).write('pool.bin', list, SETUP);
+])(
+  'a pool gets new objects and settings only if it was never decommissioned or that was canceled: a pool %s',
+  async (_what, member, takes) => {
+    await using first = new FreshDeployment(1);
+    await using second = new FreshDeployment(1);
+    const { id } = first.deployment;
+    const pools = [first, second].map(({ drives }, index) => ({
+      ...poolOf([drives], id, index),
+      commandLine: `/pool${index}`,
+    }));
+    const state = { startedNs: 5n, isComplete: false, isFailed: false, isCanceled: false };
+    const list = encodePoolBin([
+      {
+        index: 0,
+        commandLine: '/pool0',
+        lastUpdateNs: 1n,
+        decommission: { ...state, encoded: decommission(member) },
+      },
+      { index: 1, commandLine: '/pool1', lastUpdateNs: 1n },
+    ]);
+    for (const pool of pools) await documentsOf(contextOver({ id, pools: [pool] })).write('pool.bin', list, SETUP);
 
-  const store = storeOver({ deployment: { id, pools } });
-  await store.rememberPools();
-  await store.makeBucket('bucket', {});
-  const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);
-  for (const key of keys)
-    await store.put('bucket', key, body(Buffer.from(key)), { metaUser: new Map(), finalize: finalizeWithMd5 });
-  const isIn = ({ paths }: FreshDeployment, path: string): boolean => existsSync(join(paths[0]!, path, 'xl.meta'));
-  expect(keys.some((key) => isIn(first, `bucket/${key}`))).toBe(takes);
-  const settings = '.minio.sys/buckets/bucket/.metadata.bin';
-  expect([isIn(first, settings), isIn(second, settings)]).toEqual([takes, !takes]);
-});
+    const store = storeOver({ deployment: { id, pools } });
+    await store.rememberPools();
+    await store.makeBucket('bucket', {});
+    const keys = Array.from({ length: 20 }, (_, i) => `key${i}`);
+    for (const key of keys)
+      await store.put('bucket', key, body(Buffer.from(key)), { metaUser: new Map(), finalize: finalizeWithMd5 });
+    const isIn = ({ paths }: FreshDeployment, path: string): boolean => existsSync(join(paths[0]!, path, 'xl.meta'));
+    expect(keys.some((key) => isIn(first, `bucket/${key}`))).toBe(takes);
+    const settings = '.minio.sys/buckets/bucket/.metadata.bin';
+    expect([isIn(first, settings), isIn(second, settings)]).toEqual([takes, !takes]);
+  },
+);
 
 it('an upload in a pool that MinIO has decommissioned is not found, because its object would be lost', async () => {
   await using first = new FreshDeployment(1);

@@ -61,11 +61,14 @@ it.each([
   ['an empty object', objectEntry(1, { ...WIDE, size: 0 }), 4],
   ['a delete marker', markerEntry(1), 4],
   ['an object with data', objectEntry(1, WIDE), 6],
-])('on 8 drives, requires the right read quorum for %s', (_, entry, quorum) => {
-  const kindWith = (count: number): string =>
-    decideVersion(drives([entry], count, 'unknown', 8 - count), undefined).kind;
-  expect([kindWith(quorum), kindWith(quorum - 1)]).toEqual(['found', 'unknown']);
-});
+])(
+  'with 6+2 shards, a read needs 6 drives for an object with data, 5 for a tiered object and 4 for a version without data: %s',
+  (_, entry, quorum) => {
+    const kindWith = (count: number): string =>
+      decideVersion(drives([entry], count, 'unknown', 8 - count), undefined).kind;
+    expect([kindWith(quorum), kindWith(quorum - 1)]).toEqual(['found', 'unknown']);
+  },
+);
 
 it.each<[string, DriveVersions[], string]>([
   ['no drive has it', drives('absent', 3, 'unknown', 1), 'absent'],
@@ -98,9 +101,12 @@ it.each<[string, DriveVersions[], string]>([
     ),
     '1 on 0123',
   ],
-])('the quorum decision decides whether a key exists if %s', (_, responses, expected) => {
-  expect(decided(responses)).toBe(expected);
-});
+])(
+  'a key is found or reported absent only if the responses of the drives prove it, and is otherwise undecided: %s',
+  (_, responses, expected) => {
+    expect(decided(responses)).toBe(expected);
+  },
+);
 
 it('the quorum decision takes the greater ID of two versions with the same time', () => {
   const twin = objectEntry(2, { modTimeNs: 1n });
@@ -128,7 +134,7 @@ it.each<[DriveVersions[], boolean, boolean]>([
   [drives([objectEntry(2, WIDE)], 4, 'absent', 4), true, true],
   [drives([objectEntry(2, WIDE), objectEntry(1, WIDE)], 4, [objectEntry(1, WIDE)], 4), true, true],
 ])(
-  'the quorum decision finds a newer version than the decided one, and whether listings show it (%#)',
+  'the quorum decision notices if some drives have a newer version than the one it chose, and whether a listing would show that version (case %#)',
   (responses, hasNewer, isListed) => {
     const decision = decideVersion(responses, undefined);
     expect(hasNewerVersion(responses, undefined, decision)).toBe(hasNewer);
@@ -156,7 +162,7 @@ it('the quorum decision accepts only a missing file or bucket as proof that a dr
   expect(codes.map((code) => versionsOfError(new StorageError(code, '')))).toEqual(['absent', 'absent', 'unknown']);
 });
 
-it('the quorum decision names what is missing, and a key that conflicts with the file of another object', () => {
+it("errors distinguish a missing object from a missing version, and explain a key that conflicts with another object's file", () => {
   const errors = [undefined, 'null', uuid(1)].map((versionId) => notFoundError({ bucket: 'b', key: 'k', versionId }));
   expect(errors.map(({ code, message }) => `${code}: ${message.split(' ', 2)[1]}`)).toEqual([
     'object-not-found: object',

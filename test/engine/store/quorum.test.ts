@@ -52,7 +52,7 @@ function markerEntry(id: string, timeNs: bigint): XlVersionEntry {
 const ok: Outcome<void> = { ok: true, value: undefined };
 const failed = (code: StorageError['code']): Outcome<void> => ({ ok: false, error: new StorageError(code, code) });
 
-describe('the version that drives agree on', () => {
+describe('a version is found if a read quorum of drives agrees on it, and is otherwise absent or unknown', () => {
   const a = objectEntry(4, 2);
   const newer = objectEntry(4, 2, { timeNs: 2000n });
   const cases: readonly [string, DriveVersions[], string | undefined, string][] = [
@@ -193,7 +193,7 @@ describe('the version that drives agree on', () => {
   });
 });
 
-describe('a write over drives', () => {
+describe('a write succeeds with a write quorum of drives, and otherwise fails with an error that reflects their failures', () => {
   const named = { bucket: 'b', key: 'k' };
   const cases: readonly [string, Outcome<void>[], number, string | undefined][] = [
     ['enough succeeded', [ok, ok, ok, failed('drive-faulty')], 3, undefined],

@@ -155,7 +155,7 @@ describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
   });
 });
 
-it('validates the state that a kind of job keeps in a checkpoint, and can cancel such a job', async () => {
+it('a job whose checkpoint has state of the wrong type reports the error, does not run, and can be canceled', async () => {
   const { job, start, damage, interruptedJob } = await setUp();
   const { id, folder } = await interruptedJob();
   const repair = await damage(`${folder}/0-0.json`, (text) => text.replace('"state":1', '"state":"1"'));

@@ -130,7 +130,7 @@ const group = fc.record({
   plan: fc.oneof(slowClients, hungDrives),
 });
 
-it('fast transfers on healthy drives wait at most briefly, and all others end within the budget', async () => {
+it('under any mix of slow, stalled and broken transfers, fast ones wait only briefly, memory stays within the budget, and all of it is freed', async () => {
   const groups = fc.array(group, { minLength: 2, maxLength: 4 });
   await fc.assert(
     fc.asyncProperty(fc.constantFrom(40, 85, 1024), groups, async (budget, all) => {
@@ -192,7 +192,7 @@ it.each([
   { state: 'reads ahead from a slow client', isWaiting: true, bytesPerMs: 1000, ms: 25, expected: 40 },
   { state: 'compresses a fast client to nothing', isWaiting: true, bytesPerMs: 65_536, ms: 100, expected: 40 },
 ])(
-  "if each upload's encoder $state, the memory budget lets $expected of 40 uploads start reading",
+  'the memory budget admits more concurrent uploads if they wait for their clients than if they are busy encoding: the encoder $state',
   async ({ isWaiting, bytesPerMs, ms, expected }) => {
     using _budget = withBudget(128);
     let startedCount = 0;

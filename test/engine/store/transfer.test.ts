@@ -76,7 +76,7 @@ it('a copy that too few drives stored intact never becomes visible', async () =>
   expect(staged.filter((name) => name.includes('part.'))).toEqual([]);
 });
 
-it('a rewrite in place keeps the lock, takes the metadata of that moment and leaves no free version', async () => {
+it('restoring a tiered version in place keeps its legal hold and any metadata that changed during the copy, and leaves no free version', async () => {
   const written = await put(target, 'tiered', 300_000);
   const tier = Object.entries({
     'transition-status': 'complete',

@@ -21,7 +21,7 @@ export function describeSpace(current: () => Drive): void {
       }
     });
 
-    it('is freed by removing only caches, whatever path is requested', async () => {
+    it('is freed by a sweep that removes the usage cache of a bucket and keeps its settings', async () => {
       for (const name of ['.metadata.bin', '.usage-cache.bin'])
         await current().writeFile(SYSTEM_VOLUME, `buckets/bucket/${name}/xl.meta`, bytesOf('x'));
       let inodes = 0;
@@ -31,7 +31,7 @@ export function describeSpace(current: () => Drive): void {
       expect(await current().listDir(SYSTEM_VOLUME, 'buckets/bucket')).toEqual(['.metadata.bin/']);
     });
 
-    it('is not freed of a directory that a version, a key, a reader or a staged change may need', async () => {
+    it('is not freed by quarantining a data directory that a version, another key, a reader or a staged change may need', async () => {
       const drive = current();
       const action = { kind: 'quarantine', entry: 'mts/quarantine/q', recordName: 'about.json', record: '{}' } as const;
       const move = async (dataDir: string): Promise<string | undefined> =>

@@ -177,7 +177,7 @@ export function describeWalks(current: () => Drive): void {
       expect(await walked({ recursive: false })).toEqual(['key', 'key/*']);
     });
 
-    it('pause at the expected count until more is requested', async () => {
+    it('end a batch at the number of keys that the caller expects, and continue on request', async () => {
       const keys = Array.from({ length: 300 }, (_, index) => `k${String(index).padStart(3, '0')}`);
       await Promise.all(keys.map((key) => current().writeFile('bucket', `${key}/xl.meta`, bytesOf('x'))));
       const seen: string[] = [];

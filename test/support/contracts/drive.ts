@@ -220,7 +220,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(parseXlMetaIndex(index).versions.length).toBe(1);
       });
 
-      it('send an excerpt of a long history if requested', async () => {
+      it('return only the newest versions and those around the requested one if an excerpt of a long history is requested', async () => {
         const ids = Array.from({ length: 10 }, () => randomUUID());
         for (const [index, versionId] of ids.entries())
           await change(drive, 'bucket', 'key', putOf({ versionId, modTimeNs: 10n ** 18n + BigInt(index) }, `${index}`));

@@ -138,7 +138,7 @@ export function everydayCommands(
     expect([code, stderr]).toEqual([1, expect.stringMatching(/does not exist|NoSuchBucket/)]);
   });
 
-  it('copies tags or warns once, and moves no object without them', async () => {
+  it('mirror and mv keep tags, and fail instead of dropping them if the provider has no tags', async () => {
     for (const name of ['a', 'b'])
       await send(ownPort, 'PUT', pathOf(`files/tagged/${name}`), name, { 'x-amz-tagging': 'keep=forever' });
     await mts('mirror --preserve own/files/tagged far/files/tagged', hasTags ? 0 : 1);

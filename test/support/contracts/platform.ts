@@ -187,7 +187,7 @@ export function testPlatform(host: Host): void {
     });
   }
 
-  it('leaves drives that another server opens after a kill, with a heal pending', async () => {
+  it('after a kill, another server opens the drives, heals the missed write, and serves the same objects and users', async () => {
     const format = host.at('drive4/.minio.sys/format.json');
     const identity = readFileSync(format);
     write(format, 'unreadable');

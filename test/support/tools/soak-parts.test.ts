@@ -21,8 +21,11 @@ it.each([
   ['the other files if one fails', ['failed', 'passed'], false, ['test/b.test.ts']],
   ['no file if the run fails outside its tests', ['passed', 'passed'], false, []],
   ['no file that did not run', ['passed'], true, ['test/a.test.ts']],
-])('records as passed: %s', (_, statuses, isSuccess, expected) => {
-  const files = ['test/a.test.ts', 'test/b.test.ts'];
-  const testResults = statuses.map((status, index) => ({ name: `/checkout/${files[index]}`, status }));
-  expect(passedFiles({ name: 'test', files }, { testResults }, isSuccess)).toEqual(expected);
-});
+])(
+  'a soak run records a file as passed only if it ran and passed, and no error occurred outside the tests: %s',
+  (_, statuses, isSuccess, expected) => {
+    const files = ['test/a.test.ts', 'test/b.test.ts'];
+    const testResults = statuses.map((status, index) => ({ name: `/checkout/${files[index]}`, status }));
+    expect(passedFiles({ name: 'test', files }, { testResults }, isSuccess)).toEqual(expected);
+  },
+);

@@ -166,13 +166,16 @@ describe('drives with a format', () => {
     ['old', old],
     ['offline', offline],
     ['missing', missing],
-  ])('a drive that is %s is not written and is expected in its slot', (condition, answer) => {
-    expect(started([member(four, 0), answer, member(four, 2), member(four, 3)]).drives[1]).toMatchObject({
-      condition,
-      isToFormat: false,
-      slotPosition: { slot: 1 },
-    });
-  });
+  ])(
+    'a drive that is %s is not formatted, and keeps the slot that its position in the arguments implies',
+    (condition, answer) => {
+      expect(started([member(four, 0), answer, member(four, 2), member(four, 3)]).drives[1]).toMatchObject({
+        condition,
+        isToFormat: false,
+        slotPosition: { slot: 1 },
+      });
+    },
+  );
 
   it('of two deployments without a majority are refused, naming both', () => {
     const other = format(1, 4, 'other');
@@ -275,7 +278,7 @@ describe('a directory that looks like an unmounted mount point', () => {
     ...answers,
   ];
 
-  it('is not formatted unless half of its set is present, and the remark names the command', () => {
+  it('is formatted only if half of its erasure set is present, and otherwise the remark gives the format rebuild command', () => {
     const emptySet = second(unformatted, unformatted, unformatted, unformatted);
     expect(toFormat(emptySet)).toEqual([]);
     expect(started(emptySet, 4).drives[4]?.remark).toContain(

@@ -31,7 +31,7 @@ const decommissioned = ({ pools, writtenNs }: PoolList, name: string): PoolList 
 });
 const both = list(['a', 'b']);
 
-describe('startup is refused', () => {
+describe('startup is refused if the given pools do not match the stored pool list, for example', () => {
   it.each([
     [
       'with a new pool in the place of one that is known',
@@ -59,7 +59,7 @@ describe('startup is refused', () => {
   });
 });
 
-describe('startup continues', () => {
+describe('the check of the given pools against the stored pool list allows a start', () => {
   it.each([
     ['with a pool that is added, at the end or before', [empty('new'), pool('a'), pool('b')], both],
     ['with the pools in another order', [pool('b'), pool('a')], both],
@@ -81,7 +81,7 @@ describe('startup continues', () => {
   });
 });
 
-it('still reports a missing pool if a decommissioned pool is now given at its path', () => {
+it('a pool is still reported as missing if the drives of a decommissioned pool are mounted at its path', () => {
   const pools = decommissioned(both, 'a').pools.map((one) => ({ ...one, id: `${one.commandLine}1` }));
   expect(() => checkPools([pool('b', 'a')], [{ pools, writtenNs: 1n }])).toThrow('one is missing: "b"');
   expect(() => checkPools([pool('a', 'b')], [{ pools, writtenNs: 1n }])).not.toThrow();

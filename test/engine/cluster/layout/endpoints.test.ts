@@ -219,7 +219,7 @@ describe('drive URLs of several nodes', () => {
   });
 });
 
-describe('drive arguments that are refused with the reason and a hint', () => {
+describe('drive arguments are refused with the reason and a hint', () => {
   it.each<[string, readonly string[], string, More?]>([
     ['no drive', [], 'no drive'],
     ['an empty drive', [''], 'no drive'],
@@ -296,7 +296,7 @@ describe('drive arguments that are refused with the reason and a hint', () => {
     ['a range that starts above its end', ['/d{4...1}'], 'is greater than its end'],
     ['a range that is none of numbers', ['/d{x...z}'], 'neither a decimal nor a hexadecimal number'],
     ['a drive inside another', ['/a', '/a/b'], 'inside'],
-  ])('%s', async (_, args, words, more) => {
+  ])('in this case: %s', async (_, args, words, more) => {
     const error = await refusal(args, more);
     expect(error.message).toContain(words);
     expect(error.hint).toBeTruthy();

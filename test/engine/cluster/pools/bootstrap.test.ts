@@ -543,14 +543,17 @@ async function settled(one: OpenedDeployment, isSo: () => boolean): Promise<void
 it.each([
   ['a{1...4}', 'b{1...4}'],
   ['b{1...4}', 'a{1...4}'],
-])('a start does not format a new pool on the root device beside a pool with its own disks: %s %s', async (...args) => {
-  const openDrive = (endpoint: DriveEndpoint): Drive => {
-    const drive = new LocalDrive(endpoint.path);
-    const info = drive.info.bind(drive);
-    drive.info = async () => ({ ...(await info()), isRootDevice: /b\d$/.test(endpoint.path) });
-    return drive;
-  };
-  await close(await open(['a{1...4}'], { openDrive }));
-  await expect(open(args, { openDrive })).rejects.toThrow(/b1 is on the root device/);
-  expect(existsSync(path('b1'))).toBe(false);
-});
+])(
+  'the server refuses to format a new pool on the root device if another pool has its own disks: %s %s',
+  async (...args) => {
+    const openDrive = (endpoint: DriveEndpoint): Drive => {
+      const drive = new LocalDrive(endpoint.path);
+      const info = drive.info.bind(drive);
+      drive.info = async () => ({ ...(await info()), isRootDevice: /b\d$/.test(endpoint.path) });
+      return drive;
+    };
+    await close(await open(['a{1...4}'], { openDrive }));
+    await expect(open(args, { openDrive })).rejects.toThrow(/b1 is on the root device/);
+    expect(existsSync(path('b1'))).toBe(false);
+  },
+);

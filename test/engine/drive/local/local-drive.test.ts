@@ -350,17 +350,20 @@ describe('LocalDrive', () => {
       });
     });
 
-    it.each(['abort', 'settle'])('closes a part file only once if %s overtakes its completion', async (call) => {
-      const writer = drive.createPart('t1', randomUUID(), 1);
-      const [, closed] = await Promise.allSettled([
-        writer.write([new Uint8Array(1_000_000)]),
-        writer.close(),
-        call === 'abort' ? writer.abort() : drive.settle('t1'),
-      ]);
-      await drive.settle('t1');
-      expect(closed).toMatchObject({ reason: { code: 'file-not-found' } });
-      expect(readdirSync(join(root, '.minio.sys/tmp')).filter((name) => name.startsWith('t1'))).toEqual([]);
-    });
+    it.each(['abort', 'settle'])(
+      'fails the close of a part file, and leaves no temporary file, if %s is called before the close has finished',
+      async (call) => {
+        const writer = drive.createPart('t1', randomUUID(), 1);
+        const [, closed] = await Promise.allSettled([
+          writer.write([new Uint8Array(1_000_000)]),
+          writer.close(),
+          call === 'abort' ? writer.abort() : drive.settle('t1'),
+        ]);
+        await drive.settle('t1');
+        expect(closed).toMatchObject({ reason: { code: 'file-not-found' } });
+        expect(readdirSync(join(root, '.minio.sys/tmp')).filter((name) => name.startsWith('t1'))).toEqual([]);
+      },
+    );
 
     it('times out a hung call, refuses others immediately, and recovers', async () => {
       const slow = new LocalDrive(root, { deadlineMs: 1500 });
@@ -393,25 +396,22 @@ describe('LocalDrive', () => {
     it.each([
       [0, 'SIGTERM'],
       [1, 'SIGKILL'],
-    ])(
-      'does not keep the process alive while a call hangs: an exit with code %i becomes the signal %s',
-      (code, signal) => {
-        execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
-        const program = `
+    ])('ends the process by a signal if a hung call would block its exit: exit code %i becomes %s', (code, signal) => {
+      execFileSync('mkfifo', [join(root, 'bucket', 'fifo')]);
+      const program = `
         import { LocalDrive } from ${JSON.stringify(new URL('../../../../dist/src/engine/drive/index.js', import.meta.url).href)};
         process.on('SIGTERM', () => {});
         const drive = new LocalDrive(${JSON.stringify(root)}, { deadlineMs: 300 });
         await drive.readFile('bucket', 'fifo').catch(({ code }) => console.log(code));
         await drive.close();
         process.exitCode = ${code};`;
-        const ended = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
-          encoding: 'utf8',
-          timeout: 20_000,
-          killSignal: 'SIGINT',
-        });
-        expect(ended).toMatchObject({ stdout: 'drive-timeout\n', signal });
-      },
-    );
+      const ended = spawnSync(process.execPath, ['--input-type=module', '--eval', program], {
+        encoding: 'utf8',
+        timeout: 20_000,
+        killSignal: 'SIGINT',
+      });
+      expect(ended).toMatchObject({ stdout: 'drive-timeout\n', signal });
+    });
 
     it('is permanently faulty when its thread dies, and fails all calls in progress', async () => {
       const worker = new Worker(

@@ -64,7 +64,7 @@ it('a drive counts a corrupt shard once until it is repaired, also across restar
   expect(counts).toEqual([1, 1, 1, 2]);
 });
 
-it('a drive counts the repeats of a timeout or an I/O error only after a pause', async () => {
+it("a drive's error record counts repeats of the same timeout or I/O error once, unless they are far apart in time", async () => {
   await using drives = await scene();
   await drives.run((drive) => {
     for (const pauseMs of [0, 1000, 3_600_000]) {
@@ -76,7 +76,7 @@ it('a drive counts the repeats of a timeout or an I/O error only after a pause',
   expect(await drives.run()).toMatchObject({ timeouts: 2, ioErrors: 4, lastErrorMs: drives.clock.now() });
 });
 
-it('a drive records a deep scan only when every step has been verified', async () => {
+it('a drive records the time of a deep scan only once all 720 steps of the scan have been verified', async () => {
   await using drives = await scene();
   const verify = async (first: number, count: number): Promise<unknown> =>
     (await drives.run((drive) => drive.note({ kind: 'verified', first, count, stepCount: 720 })))?.lastDeepScanMs;
@@ -112,7 +112,7 @@ it("a drive keeps counting errors, and keeps the drive writable, if the record's
 });
 
 it(
-  'a drive names the device, serves reads while a save is frozen, and counts real I/O errors',
+  "a drive's error record names the device, does not block reads while its save hangs, and counts a repeated I/O error once",
   { tags: ['system'] },
   async () => {
     await using testSet = await formattedSet();

@@ -343,7 +343,7 @@ describe('after a kill at any file call', () => {
 
   for (const scenario of scenarios) {
     for (const decision of ['forward', 'back'] as const) {
-      it(`${scenario.name} is consistent when it is rolled ${decision}`, async () => {
+      it(`${scenario.name} leaves the complete old or new state and no leftovers when recovery rolls it ${decision}`, async () => {
         let calls = 0;
         for (; ; calls++) {
           const { isDead, acknowledged, before } = await runUntilKilled(scenario, calls);

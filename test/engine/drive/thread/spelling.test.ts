@@ -136,7 +136,7 @@ describe.each([
   });
 });
 
-it('a bucket is not found under another spelling', async () => {
+it('on a case-insensitive file system, a bucket is not found under a name in another letter case', async () => {
   const drive = mount(IGNORES_CASE);
   await put(drive, 'key');
   await expect(contents(drive, 'key', 'BUCKET')).rejects.toMatchObject({ code: 'volume-not-found' });

@@ -236,18 +236,15 @@ describe('a bucket whose set has two newly replaced drives', () => {
     ['failing', { fail: 'drive-faulty' }],
   ] as const;
 
-  it.each(TROUBLES)(
-    'exists, although it is from an old release and has no settings, with another drive %s',
-    async (_, fault) => {
-      await using testSet = await withNewDrives();
-      for (const path of testSet.fresh.paths) rmSync(join(path, '.minio.sys/buckets/bucket'), { recursive: true });
-      testSet.misbehave(fault);
-      expect((await testSet.store.listBuckets()).map(({ name }) => name)).toEqual(['bucket']);
-      expect((await testSet.store.bucketSettings('bucket')).versioning).toBe('unversioned');
-    },
-  );
+  it.each(TROUBLES)('is still found if it predates bucket settings and another drive is %s', async (_, fault) => {
+    await using testSet = await withNewDrives();
+    for (const path of testSet.fresh.paths) rmSync(join(path, '.minio.sys/buckets/bucket'), { recursive: true });
+    testSet.misbehave(fault);
+    expect((await testSet.store.listBuckets()).map(({ name }) => name)).toEqual(['bucket']);
+    expect((await testSet.store.bucketSettings('bucket')).versioning).toBe('unversioned');
+  });
 
-  it.each(TROUBLES)('keeps its settings if it is created again, with another drive %s', async (_, fault) => {
+  it.each(TROUBLES)('is not created again, and keeps its settings, if another drive is %s', async (_, fault) => {
     await using testSet = await withNewDrives();
     testSet.misbehave(fault);
     await expect(testSet.store.makeBucket('bucket', {})).rejects.toMatchObject({ code: 'bucket-exists' });

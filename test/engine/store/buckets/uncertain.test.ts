@@ -16,7 +16,7 @@ it('a creation does not replace the settings of a bucket while the drives cannot
   expect(await storeOver(testSet.context).bucketSettings('locked')).toMatchObject({ objectLockEnabled: true });
 });
 
-it('if one drive has a bucket and another lacks it, the heal journals decide only if both are readable', async () => {
+it('if one drive has a bucket and another lacks it, their heal journals settle whether it exists, and it is unknown if a journal is unreadable', async () => {
   await using testSet = await TestSet.begin(4);
   const { faulty, context } = testSet;
   const presence = (): Promise<string> =>

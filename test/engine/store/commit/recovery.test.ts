@@ -56,7 +56,7 @@ it.each([
   [['committed', 'committed', 'staged', 'staged', 'offline', 'offline']],
   [['settled', 'staged', 'staged', 'settled', 'offline', 'offline']],
 ] as const)(
-  'the store reads a key before any recovery if the writer of an overwrite died with the drives in the states %j',
+  'a read returns the new object before any recovery if the writer died after committing an overwrite on two drives: %j',
   async (reached) => {
     await using testSet = await TestSet.begin(6);
     const before = await testSet.put('key', OLD);
@@ -170,7 +170,7 @@ describe('after a crash', () => {
   });
 
   it.each(['an overwrite', 'a removal'])(
-    'keeps %s that more offline drives have committed than the previous version has parity',
+    'keeps %s that only offline drives have committed, if too few shards of the previous version would remain for a rollback',
     async (change) => {
       await using testSet = await TestSet.begin(6);
       const before = await testSet.put('key', OLD, { storageClass: 'REDUCED_REDUNDANCY' });

@@ -88,7 +88,7 @@ describe('a drive that misses a change is journaled on the others', () => {
   });
 });
 
-it('a transaction drops a change that lacks a quorum, has lost its lock or is not needed', async () => {
+it('a transaction is dropped on all drives if it lacks a quorum, has lost its lock or turns out to be unnecessary', async () => {
   const writers = [new Writer(), new Writer(), new Writer()] as const;
   for (const drive of writers[0].drives.slice(2)) drive.failures['stage'] = ['drive-faulty'];
   await expect(writers[0].write()).rejects.toMatchObject({ code: 'write-quorum' });
@@ -132,7 +132,7 @@ it.each([
     [undefined, 8n],
   ],
 ])(
-  "stages a version again with a later time unless it is newer than all of the drives' newest times %s",
+  'a new version is staged again with a later time if a drive already has a version that is at least as new: %s',
   async (times, asked) => {
     const writer = new Writer();
     for (const [slot, newestModTimeNs] of times.entries())
@@ -167,18 +167,21 @@ describe('a drive that stages after the write was acknowledged', () => {
     ['lacks the object while a majority shows the new version', undefined, 3, {}, true],
     ['lacks the object, which may have been deleted since', undefined, 2, {}, false],
     ['removes a version', undefined, 0, { changes: () => [REMOVE, REMOVE, REMOVE, REMOVE] }, true],
-  ])('commits only if that is known to be safe: it %s', async (_, newestModTimeNs, showing, more, commits) => {
-    const writer = new Writer();
-    for (const [slot, drive] of writer.drives.entries()) {
-      drive.stageResult = { changed: true, newestModTimeNs: 2n };
-      drive.held = slot < showing ? [objectEntry(7), PUT.entry] : others;
-    }
-    writer.last.stageResult = { changed: true, ...(newestModTimeNs && { newestModTimeNs }) };
-    writer.isLastOverdue = true;
-    const resume = writer.last.pause('stage');
-    expect(await writer.write(more)).toMatchObject({ missed: [3], unreachable: [] });
-    resume();
-    expect(await writer.changes()).toEqual([JOURNALED, JOURNALED, JOURNALED, commits ? JOURNALED : DROPPED]);
-    expect(writer.warnings).toHaveLength(commits ? 0 : 1);
-  });
+  ])(
+    'commits the write only if that cannot undo a later change: the drive %s',
+    async (_, newestModTimeNs, showing, more, commits) => {
+      const writer = new Writer();
+      for (const [slot, drive] of writer.drives.entries()) {
+        drive.stageResult = { changed: true, newestModTimeNs: 2n };
+        drive.held = slot < showing ? [objectEntry(7), PUT.entry] : others;
+      }
+      writer.last.stageResult = { changed: true, ...(newestModTimeNs && { newestModTimeNs }) };
+      writer.isLastOverdue = true;
+      const resume = writer.last.pause('stage');
+      expect(await writer.write(more)).toMatchObject({ missed: [3], unreachable: [] });
+      resume();
+      expect(await writer.changes()).toEqual([JOURNALED, JOURNALED, JOURNALED, commits ? JOURNALED : DROPPED]);
+      expect(writer.warnings).toHaveLength(commits ? 0 : 1);
+    },
+  );
 });

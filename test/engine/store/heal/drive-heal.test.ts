@@ -67,7 +67,7 @@ async function populated(testSet: TestSet): Promise<Map<string, Buffer>> {
 }
 
 describe('an emptied drive', () => {
-  it('gets future versions, all system objects, open uploads, and keys before its checkpoint', async () => {
+  it('is rebuilt completely, including versions with future times, system objects, open uploads and keys that sort before its checkpoint', async () => {
     await using testSet = await TestSet.begin(4);
     const store = storeOver(testSet);
     await store.makeBucket('older', {});

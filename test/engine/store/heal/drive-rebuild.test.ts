@@ -123,11 +123,14 @@ it.each<[Partial<HealingTracker>, string, object]>([
   [{ queuedBuckets: [BUCKET], bucket: 'other', object: 'c' }, 'bucket a b c ', { healId: 'id' }],
   [{ healedBuckets: [BUCKET] }, '', { RetryAttempts: 1 }],
   [{ healedBuckets: [BUCKET], isFinished: true }, 'document bucket a b c ', { RetryAttempts: 0 }],
-])('a rebuild resumes from the saved tracker %j', async (tracker, queued, after) => {
-  await track(0, { healId: 'id', ...tracker });
-  expect(await rebuildOf().run()).toBe(`true: ${queued}document bucket b rebuilt healthy`);
-  expect(await saved()).toMatchObject(after);
-});
+])(
+  'a rebuild skips the buckets and keys that its saved tracker marks as done, and starts again if the tracker is finished: %j',
+  async (tracker, queued, after) => {
+    await track(0, { healId: 'id', ...tracker });
+    expect(await rebuildOf().run()).toBe(`true: ${queued}document bucket b rebuilt healthy`);
+    expect(await saved()).toMatchObject(after);
+  },
+);
 
 it('saves the tracker before it heals, and after each bucket', async () => {
   const queues: unknown[] = [];
@@ -201,7 +204,7 @@ it.each([
   [202, 100, undefined],
   [202, 101, 'small'],
 ])(
-  'with %i bytes of objects and %i bytes used on the other drives, a drive with 100 free bytes has the problem: %s',
+  "a rebuild reports a drive with 100 free bytes as too small only if both the object sizes and the other drives' usage exceed it: %i bytes of objects, %i used",
   async (bytes, used, kind) => {
     for (const each of set.drives) {
       const info = { usedBytes: each === drive ? 0 : used, freeBytes: 100, totalInodes: 0 };
@@ -224,7 +227,7 @@ it('rebuilds a drive that does not report its capacity', async () => {
   expect(await rebuildOf().run()).toBe(WHOLE);
 });
 
-it('with fewer than half of the drives complete, continues only while all are online and no object fails', async () => {
+it('if fewer than half of the drives are complete, a rebuild finishes only if all drives are online and no object fails', async () => {
   const run = async (results = {}): Promise<string> => {
     await track(0, { queuedBuckets: [BUCKET] });
     set.setHealing(drive, true);

@@ -27,7 +27,7 @@ async function withObject(size: number): Promise<TestSet> {
 }
 
 it.each([0, 5000, 3_000_000])(
-  'restores a quarantined version of %d bytes although a later version has the same ID',
+  'a quarantined version of %d bytes is restored as an older version, without replacing a later one with the same ID',
   async (size) => {
     await using testSet = await withObject(size);
     await drop(testSet);

@@ -50,10 +50,13 @@ it.each<[string, Damage[], string, number[]]>([
   ['inline', ['no folder', 'flipped xl.meta'], 'healed: mcoo>oooo', []],
   ['parts', ['no xl.meta', 'short part'], 'healed: mcoo>oooo', []],
   ['parts', ['no part', 'no part', 'no part'], 'dangling: mmmo>mmmo', [0, 1, 2]],
-])('heals the object "%s" after the damage %j', async (key, damages, expected, changed) => {
-  const files = damaged(key, ...damages);
-  expect([await heal(key), files.changed()]).toEqual([expected, changed]);
-});
+])(
+  'an object heal repairs missing or corrupt files within the parity, and reports a version beyond it as dangling: "%s" with %j',
+  async (key, damages, expected, changed) => {
+    const files = damaged(key, ...damages);
+    expect([await heal(key), files.changed()]).toEqual([expected, changed]);
+  },
+);
 
 it('an object heal checks all shards once a rebuild has met bitrot, and reports the first state of each drive', async () => {
   const files = damaged('parts', 'no folder');
@@ -107,7 +110,7 @@ it('an object heal fails if its sources cannot be read, and ends at the signal',
   expect([await heal('parts'), files.changed()]).toEqual(['failed: mooo>mooo', [0]]);
 });
 
-it('stages again after it has created a missing bucket, and writes no data that is intact', async () => {
+it('an object heal creates a missing bucket directory and retries, and does not rewrite intact part files', async () => {
   const files = damaged('parts', 'no xl.meta');
   const { counts } = testSet.faulty[0]!.misbehave('stage', { fail: 'volume-not-found' }, 1);
   counts.clear();

@@ -138,21 +138,27 @@ describe('an upload whose parts one drive missed, and whose completion another m
   it.each([
     { fault: { fail: 'drive-faulty' }, isAcknowledged: false },
     { fault: { delayMs: 3000 }, isAcknowledged: true },
-  ] as const)('counts only the shards that are committed: $fault', async ({ fault, isAcknowledged }) => {
-    await using testSet = await TestSet.begin(4);
-    const { context, faulty } = testSet;
-    const { uploadId } = await createUpload(context, BUCKET, 'key', { versioning: 'unversioned', metaUser: new Map() });
-    const parts: PartInfo[] = [];
-    for (const slot of [0, 1]) {
-      faulty[slot]!.pretend('offline');
-      const options = { finalize: finalizeWithMd5, versioning };
-      parts.push(await putPart(context, BUCKET, 'key', uploadId, slot + 1, body(content(FULL, slot)), options));
-      await testSet.idle();
-      faulty[slot]!.behave();
-    }
-    faulty[2]!.misbehave('commit', fault);
-    const options = { finalize: () => ({ etag: 'x' }), versioning };
-    const completion = completeUpload(context, BUCKET, 'key', uploadId, parts, options);
-    expect(await completion.then(Boolean, () => false)).toBe(isAcknowledged);
-  });
+  ] as const)(
+    'is acknowledged only if enough drives commit their shards, so a slow commit counts and a failed one does not: $fault',
+    async ({ fault, isAcknowledged }) => {
+      await using testSet = await TestSet.begin(4);
+      const { context, faulty } = testSet;
+      const { uploadId } = await createUpload(context, BUCKET, 'key', {
+        versioning: 'unversioned',
+        metaUser: new Map(),
+      });
+      const parts: PartInfo[] = [];
+      for (const slot of [0, 1]) {
+        faulty[slot]!.pretend('offline');
+        const options = { finalize: finalizeWithMd5, versioning };
+        parts.push(await putPart(context, BUCKET, 'key', uploadId, slot + 1, body(content(FULL, slot)), options));
+        await testSet.idle();
+        faulty[slot]!.behave();
+      }
+      faulty[2]!.misbehave('commit', fault);
+      const options = { finalize: () => ({ etag: 'x' }), versioning };
+      const completion = completeUpload(context, BUCKET, 'key', uploadId, parts, options);
+      expect(await completion.then(Boolean, () => false)).toBe(isAcknowledged);
+    },
+  );
 });

@@ -50,12 +50,15 @@ it.each([
   [['failed ok ok'], false],
   [['skipped'], false],
   [['healable'], false],
-])('after the heal outcomes %j, the journal entry is removed: %s', async (outcomes, isRemoved) => {
-  const { heal, round, log } = journalOf('a');
-  heal.mockImplementation((_, confirm) => confirm(outcomes.map(item), new Set()));
-  expect(await round()).toEqual(isRemoved ? [] : ['1:a']);
-  expect(log.info.mock.calls.map(([, fields]) => fields as unknown)).toMatchObject(isRemoved ? [{ changes: 1 }] : []);
-});
+])(
+  'a heal journal entry is removed only once the drive has every version that can be healed: outcomes %j',
+  async (outcomes, isRemoved) => {
+    const { heal, round, log } = journalOf('a');
+    heal.mockImplementation((_, confirm) => confirm(outcomes.map(item), new Set()));
+    expect(await round()).toEqual(isRemoved ? [] : ['1:a']);
+    expect(log.info.mock.calls.map(([, fields]) => fields as unknown)).toMatchObject(isRemoved ? [{ changes: 1 }] : []);
+  },
+);
 
 it('the heal journal heals an object once for all local drives that are back, and keeps the entries of the others', async () => {
   const { drives, miss, heal, round } = journalOf('a');
@@ -184,7 +187,7 @@ describe('a missed change of a bucket', () => {
     [[undefined, gone, gone], { deleteVolume: faulty }, 'deleteVolume force', false],
     [[undefined, gone, faulty], {}, '', false],
   ] as const)(
-    'is healed to the state of at least half of the other drives (their errors: %j, failures of the healed drive: %j)',
+    'is healed by creating or deleting the bucket as at least half of the other drives have it, and stays in the journal if that fails: others %j, failures %j',
     async (others, failures, changes, isDone) => {
       const { drives, round } = journalOf('');
       others.forEach((code, index) => (drives[index && index + 1]!.failures['statVolume'] = code ? [code] : []));

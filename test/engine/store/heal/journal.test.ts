@@ -222,7 +222,7 @@ describe('a write that a drive has missed', () => {
     expect(existsSync(join(testSet.paths[1]!, BUCKET, 'gone'))).toBe(false);
   });
 
-  it('fails a listing instead of being omitted if other drives of the set are offline', async () => {
+  it('makes a listing fail with a quorum error, instead of omitting the key, if too few drives with it are online', async () => {
     await using testSet = await TestSet.begin(4);
     testSet.faulty[3]!.pretend('offline');
     await testSet.put('key', content(5000));

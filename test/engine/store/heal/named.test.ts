@@ -7,12 +7,15 @@ it.each([
   ['live-1/', ['live-1/a']],
   ['live-10', ['live-10/b']],
   ['live', ['live-1', 'live-1/a', 'live-10/b']],
-])('a heal of %s selects the exact key, or else the prefix', async (prefix, looked) => {
-  await using testSet = await TestSet.begin(4);
-  for (const key of ['live-1', 'live-1/a', 'live-10/b', 'other']) await testSet.put(key, Buffer.from(key));
-  const keys: string[] = [];
-  const options = { recursive: true, isDryRun: true, scan: 'normal', remove: false } as const;
-  for await (const { type, object } of healingOf(testSet).heal({ bucket: BUCKET, prefix }, options))
-    if (type === 'object') keys.push(object);
-  expect(keys.sort()).toEqual(looked);
-});
+])(
+  'a recursive heal selects the named key and the keys below it, and treats the name as a prefix only if no such key or directory exists: %s',
+  async (prefix, looked) => {
+    await using testSet = await TestSet.begin(4);
+    for (const key of ['live-1', 'live-1/a', 'live-10/b', 'other']) await testSet.put(key, Buffer.from(key));
+    const keys: string[] = [];
+    const options = { recursive: true, isDryRun: true, scan: 'normal', remove: false } as const;
+    for await (const { type, object } of healingOf(testSet).heal({ bucket: BUCKET, prefix }, options))
+      if (type === 'object') keys.push(object);
+    expect(keys.sort()).toEqual(looked);
+  },
+);

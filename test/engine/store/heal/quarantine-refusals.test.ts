@@ -78,7 +78,7 @@ it('the store lists a quarantine entry that has no record, so that it can be del
   expect([await quarantine.empty({ ids: new Set(['abc']) }), await quarantine.list()]).toEqual([1, []]);
 });
 
-it('the store keeps a version in the format before 2020 while another site may still send its null version', async () => {
+it("a quarantined version in the pre-2020 format is not restored while another site may still send the key's null version", async () => {
   await using testSet = await TestSet.begin(1);
   const entry = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/site-abc');
   mkdirSync(entry, { recursive: true });

@@ -7,7 +7,7 @@ it.each([
   { storageClass: 'REDUCED_REDUNDANCY', fail: 'drive-full', heals: [] },
   { storageClass: 'STANDARD', fail: 'drive-not-found', heals: [] },
 ] as const)(
-  'a $storageClass PUT during which a drive fails with $fail waits for these keys to be healed: $heals',
+  'a PUT waits for an immediate heal only if a drive went offline and left it without a spare shard: $storageClass, $fail',
   async ({ storageClass, fail, heals }) => {
     await using testSet = await TestSet.begin(4);
     const healed: string[] = [];

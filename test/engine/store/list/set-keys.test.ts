@@ -41,7 +41,7 @@ it.each([
   ['empty faulty faulty offline', 'read-quorum'],
   ['offline offline offline offline', 'read-quorum'],
 ])(
-  'an empty bucket on drives in the states "%s" gives the result "%s", so missing responses never look like an empty listing',
+  'a bucket is listed as empty only if half of the drives respond, and otherwise the listing fails with a quorum error: %s',
   async (states, expected) => {
     const drives = states.split(' ').map((state) => ({
       state: state === 'offline' ? state : 'online',

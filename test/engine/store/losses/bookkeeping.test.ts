@@ -58,7 +58,7 @@ it('the store lists lost versions over several pages, and pauses between slow co
   expect(await counted(scene)).toMatchObject({ count: 102 });
 });
 
-it('the store reports no lost versions for a minute after the list was read as empty, and then reports the count as unknown', async () => {
+it('the count of lost versions stays 0 for a minute after the list becomes unreadable, and is then unknown', async () => {
   await using scene = await lossScene();
   const summary = await counted(scene);
   failWalks(scene);
@@ -68,7 +68,7 @@ it('the store reports no lost versions for a minute after the list was read as e
   expect(await scene.losses.summary()).toEqual({ count: 0, first: [] });
 });
 
-it('the store stops reporting no lost versions once a page has shown one, and keeps the count while the list is unreadable', async () => {
+it('a cached count of 0 lost versions is discarded once a listing shows a loss, and a count above 0 is kept while the list is unreadable', async () => {
   await using scene = await lossScene();
   await counted(scene);
   await lose(scene, 'key');
@@ -179,7 +179,7 @@ it.each([
   [SYSTEM, 'config/config.json', false],
   ['data', 'mts/scanner.json', false],
 ])(
-  'decides whether a lost %s/%s is harmless because the server writes it again: %s',
+  'an unreadable object is listed as a lost version unless it is a cache that the server regenerates: %s/%s',
   async (bucket, path, isDerived) => {
     await using scene = await lossScene();
     const { testSet, store } = scene;
@@ -201,24 +201,27 @@ it.each([
   ['that are lost, until that is acknowledged', false, false, 1],
   ['never in a dry run', true, false, 0],
   ['never if their remains are harmless', false, true, 0],
-])('the store marks bucket settings as unreadable on the drives: %s', async (_, isDryRun, isRebuilding, count) => {
-  await using scene = await lossScene();
-  const { context, paths } = scene.testSet;
-  const marks = (): number[] =>
-    paths
-      .map((drive) => join(drive, SYSTEM, 'mts/unreadable'))
-      .map((directory) => (existsSync(directory) ? readdirSync(directory).length : 0));
-  await scene.store.idle();
-  scene.destroy('buckets/data', SYSTEM);
-  const set = context.deployment.pools[0]!.sets[0]!;
-  set.setHealing(set.drives[0]!, isRebuilding);
-  const subject = { context, set, volume: SYSTEM, path: 'buckets/data/.metadata.bin' };
-  const look = await survey(subject, 'normal');
-  const { lost } = await (scene.losses as LossList).assess(subject, look, { scan: 'normal', isDryRun });
-  expect([lost.size, marks()]).toEqual([isRebuilding ? 0 : 1, Array(4).fill(count)]);
-  await scene.losses.acknowledge((await scene.listed()).map(({ id }) => id));
-  expect(marks()).toEqual([0, 0, 0, 0]);
-});
+])(
+  'lost bucket settings are marked as unreadable on every drive until the loss is acknowledged, except in a dry run or if the remains are harmless: %s',
+  async (_, isDryRun, isRebuilding, count) => {
+    await using scene = await lossScene();
+    const { context, paths } = scene.testSet;
+    const marks = (): number[] =>
+      paths
+        .map((drive) => join(drive, SYSTEM, 'mts/unreadable'))
+        .map((directory) => (existsSync(directory) ? readdirSync(directory).length : 0));
+    await scene.store.idle();
+    scene.destroy('buckets/data', SYSTEM);
+    const set = context.deployment.pools[0]!.sets[0]!;
+    set.setHealing(set.drives[0]!, isRebuilding);
+    const subject = { context, set, volume: SYSTEM, path: 'buckets/data/.metadata.bin' };
+    const look = await survey(subject, 'normal');
+    const { lost } = await (scene.losses as LossList).assess(subject, look, { scan: 'normal', isDryRun });
+    expect([lost.size, marks()]).toEqual([isRebuilding ? 0 : 1, Array(4).fill(count)]);
+    await scene.losses.acknowledge((await scene.listed()).map(({ id }) => id));
+    expect(marks()).toEqual([0, 0, 0, 0]);
+  },
+);
 
 it('omits a loss record that is itself lost, but fails if an offline drive may have that record', async () => {
   await using scene = await lossScene();
@@ -238,7 +241,7 @@ it.each([
   ['read-quorum', { key: 'key' }, 'online', []],
   ['object-not-found', { bucket: 'data', key: 'key' }, 'online', []],
 ] as const)(
-  'a read that fails with %s for %j while a drive is %s requests heals of %j',
+  'a failed read requests a heal of its key only after a quorum error with all drives online: %s for %j, a drive is %s',
   async (code, about, state, heals) => {
     await using testSet = await TestSet.begin(4);
     testSet.faulty[0]!.pretend(state);

@@ -121,7 +121,7 @@ it.each<[string, Case, string?]>([
   ['HPPO', {}],
   ['HPPS', {}],
 ])(
-  'with the drive states %s and the circumstances %j, the remaining files of a version are diagnosed as: %s',
+  'a version with too few shards is diagnosed as lost, unless the heal journals show a missed deletion or an unfinished write: drives %s, %j',
   async (drives, given, expected) => {
     const found = await diagnosisOf(drives, given);
     expect(found.map((text) => text.replace(/(?<=intact).*/, ''))).toEqual(expected === undefined ? [] : [expected]);
@@ -138,15 +138,18 @@ it.each<[string, Case['disturb'], string[]]>([
   ['a write of the key is unfinished', staging(BUCKET, 'key'), []],
   ['a write of another key is unfinished', staging(BUCKET, 'other'), [LOST]],
   ['a write in another bucket is unfinished', staging('other', 'key'), [LOST]],
-])('reports a version as lost only on complete evidence: %s', async (_, disturb, expected) => {
-  expect(await diagnosisOf('H---', { disturb: disturb! })).toEqual(expected);
-});
+])(
+  'a version is reported as lost only if all drives and journals can be read and no write of its key is unfinished: %s',
+  async (_, disturb, expected) => {
+    expect(await diagnosisOf('H---', { disturb: disturb! })).toEqual(expected);
+  },
+);
 
 it.each([
   ['HB--', []],
   ['H---', [LOST]],
 ])(
-  'with the drive states %s, the diagnosis waits for a forced bucket deletion to end only if a drive lacks the bucket',
+  'the diagnosis of a loss waits for a running bucket deletion only if a drive already lacks the bucket: drives %s',
   async (drives, found) => {
     const disturb = ({ context: { locker }, paths }: TestSet): void => {
       const acquire = locker.acquire.bind(locker);
@@ -164,7 +167,7 @@ it.each([
   [4, 1n, 1],
   [6, 0n, 1],
 ])(
-  'if only two of %i drives have a version, in two erasure layouts written %i ns apart, %i losses are reported',
+  'a version whose only two copies have different erasure layouts is lost, unless they have the same time and are half of the set: %i drives, %i ns apart',
   async (size, laterNs, count) => {
     await using testSet = await TestSet.begin(size);
     const { context, paths } = testSet;
@@ -190,7 +193,7 @@ it.each<[string, boolean, number?]>([
   [`buckets/${BUCKET}/.metadata.bin`, true, 2],
   [`buckets/${BUCKET}/.metadata.bin`, false, 3],
 ])(
-  'decides whether the system document %s is lost if only one copy remains: %s (%s drives lack the bucket)',
+  'a system document with only one copy left is reported as lost, unless it is disposable or belongs to a deleted bucket: %s, lost: %s',
   async (path, isLost, lacking = 0) => {
     await using testSet = await TestSet.begin(4);
     const [{ context }, volume] = [testSet, '.minio.sys'];
@@ -208,27 +211,30 @@ it.each<[string, number]>([
   ['an earlier version', 1],
   ['a later version with another ID', 1],
   ['a damaged copy', 1],
-])('if another pool has %s, the remaining files in the first pool count as %i losses', async (copy, count) => {
-  await using pools = new TwoPools([1, 1]);
-  const first = pools.only(0);
-  await pools.store.makeBucket(BUCKET, copy.includes('another ID') ? { versioning: 'enabled' } : {});
-  const on = (pool: number): string[] => pools.paths(pool).map((drive) => join(drive, BUCKET, 'key'));
-  const write = (store = first): Promise<void> => put(store, 'key', content(300_000)).then(() => store.idle());
-  await write();
-  if (copy.includes('another ID')) await write(pools.only(1));
-  else for (const [slot, directory] of on(0).entries()) cpSync(directory, on(1)[slot]!, { recursive: true });
-  if (copy.includes('earlier')) await write();
-  if (copy.includes('damaged'))
-    for (const directory of on(1).slice(1))
-      rmSync(
-        join(
-          directory,
-          readdirSync(directory).find((name) => name !== 'xl.meta')!,
-        ),
-        { recursive: true },
-      );
-  for (const directory of on(0).slice(1)) rmSync(directory, { recursive: true });
-  const context = contextOver(pools.deployment);
-  const subject = { context, set: pools.deployment.pools[0]!.sets[0]!, volume: BUCKET, path: 'key' };
-  expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject([{ isLost: count === 1 }]);
-});
+])(
+  'a version with too few files in one pool is lost unless another pool has the same version intact: the other pool has %s',
+  async (copy, count) => {
+    await using pools = new TwoPools([1, 1]);
+    const first = pools.only(0);
+    await pools.store.makeBucket(BUCKET, copy.includes('another ID') ? { versioning: 'enabled' } : {});
+    const on = (pool: number): string[] => pools.paths(pool).map((drive) => join(drive, BUCKET, 'key'));
+    const write = (store = first): Promise<void> => put(store, 'key', content(300_000)).then(() => store.idle());
+    await write();
+    if (copy.includes('another ID')) await write(pools.only(1));
+    else for (const [slot, directory] of on(0).entries()) cpSync(directory, on(1)[slot]!, { recursive: true });
+    if (copy.includes('earlier')) await write();
+    if (copy.includes('damaged'))
+      for (const directory of on(1).slice(1))
+        rmSync(
+          join(
+            directory,
+            readdirSync(directory).find((name) => name !== 'xl.meta')!,
+          ),
+          { recursive: true },
+        );
+    for (const directory of on(0).slice(1)) rmSync(directory, { recursive: true });
+    const context = contextOver(pools.deployment);
+    const subject = { context, set: pools.deployment.pools[0]!.sets[0]!, volume: BUCKET, path: 'key' };
+    expect(await diagnose(subject, await survey(subject, 'normal'))).toMatchObject([{ isLost: count === 1 }]);
+  },
+);

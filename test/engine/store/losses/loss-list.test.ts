@@ -154,7 +154,7 @@ it('the store finishes the rebuild of most drives once the loss of the settings 
 it.each([
   ['fails the read of a policy that rebuilt drives have lost', [1, 2, 3], 'read-quorum'],
   ['lists a policy whose deletion by MinIO one drive missed, but reads it as deleted', [], 'object-not-found'],
-])('%s', async (_, rebuilt, code) => {
+])('with the policy file left on only one drive, the store %s', async (_, rebuilt, code) => {
   await using setup = await begin();
   const { set, store, testSet } = setup;
   const [objects, path] = [documentsOf(testSet.context), 'config/iam/policies/deny/policy.json'];

@@ -24,7 +24,7 @@ async function destroy(scene: LossScene, state: 'open' | 'deleted'): Promise<str
 }
 
 it.each(['is offline', 'hangs'])(
-  'the store keeps a document lost while the drive with its remains %s',
+  'a lost system document is not treated as deleted while the only drive with its remaining files %s',
   async (fault) => {
     await using scene = await lossScene();
     await write(scene);

@@ -202,12 +202,15 @@ it.each([
   [0, 0],
   [1, 0],
   [1, 1],
-])('the store finds a half-created bucket if set %i has it on %i drives', async (pool, count) => {
-  await using pools = new TwoPools([1, 1]);
-  const { store } = pools;
-  await store.makeBucket(BUCKET, {});
-  const directories = pools.paths(pool).map((drive) => join(drive, BUCKET));
-  for (const directory of directories.slice(count)) rmSync(directory, { recursive: true });
-  const [first, second] = pools.deployment.pools.map(({ sets }) => sets[0]!);
-  expect(await missingDirectories(second!, first)).toMatchObject({ incomplete: [], halfCreated: [BUCKET] });
-});
+])(
+  'a bucket is recognized as half-created if one erasure set has it and the other lacks it on most drives: set %i has it on %i drives',
+  async (pool, count) => {
+    await using pools = new TwoPools([1, 1]);
+    const { store } = pools;
+    await store.makeBucket(BUCKET, {});
+    const directories = pools.paths(pool).map((drive) => join(drive, BUCKET));
+    for (const directory of directories.slice(count)) rmSync(directory, { recursive: true });
+    const [first, second] = pools.deployment.pools.map(({ sets }) => sets[0]!);
+    expect(await missingDirectories(second!, first)).toMatchObject({ incomplete: [], halfCreated: [BUCKET] });
+  },
+);

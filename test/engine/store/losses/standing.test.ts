@@ -24,18 +24,21 @@ it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
     (scene) => scene.put('key', LOST).then(() => scene.put('key', OTHER)),
   ],
   ['the same content, which is destroyed too', true, async (scene) => scene.destroy(await scene.put('key', LOST))],
-])('decides whether a lost version stays listed after %s: %s', async (_, stays, write, etag) => {
-  await using scene = await lossScene();
-  scene.destroy(await scene.put('key', LOST, etag));
-  await scene.heal();
-  const [lost] = await scene.listed();
-  expect(lost).toMatchObject({ bucket: 'data', key: 'key', size: SIZE, isDeleteMarker: false, isCurrent: true });
-  await write(scene);
-  const listed = async (): Promise<unknown> => (await scene.listed()).filter(({ id }) => id === lost!.id);
-  expect(await listed()).toEqual(stays ? [{ ...lost, isCurrent: false }] : []);
-  await scene.heal();
-  expect(await listed()).toHaveLength(stays ? 1 : 0);
-});
+])(
+  'a lost version leaves the list of lost versions only if the same content is written again and is intact: after %s',
+  async (_, stays, write, etag) => {
+    await using scene = await lossScene();
+    scene.destroy(await scene.put('key', LOST, etag));
+    await scene.heal();
+    const [lost] = await scene.listed();
+    expect(lost).toMatchObject({ bucket: 'data', key: 'key', size: SIZE, isDeleteMarker: false, isCurrent: true });
+    await write(scene);
+    const listed = async (): Promise<unknown> => (await scene.listed()).filter(({ id }) => id === lost!.id);
+    expect(await listed()).toEqual(stays ? [{ ...lost, isCurrent: false }] : []);
+    await scene.heal();
+    expect(await listed()).toHaveLength(stays ? 1 : 0);
+  },
+);
 
 it('a version with the same content does not count as a restore if it predates the loss report', async () => {
   await using scene = await lossScene();
@@ -94,27 +97,30 @@ it.each([
   ['marker', 'marker', 0],
   ['marker', 'empty object', 1],
   ['empty object', 'marker', 1],
-])('after the loss of a %s and a new %s, %i versions are listed as lost', async (lost, next, count) => {
-  await using scene = await lossScene();
-  const write = (kind: string): Promise<unknown> =>
-    kind === 'marker' ? scene.store.delete('data', 'key', {}) : scene.put('key', content(0));
-  await scene.put('key', content(1));
-  await scene.store.idle();
-  const before = new ObjectFiles(scene.testSet, 'data', 'key');
-  await write(lost);
-  await scene.store.idle();
-  const meta = join(before.folders[0]!, 'xl.meta');
-  const newest = readFileSync(meta);
-  before.restore();
-  writeFileSync(meta, newest);
-  await scene.heal();
-  expect(await scene.listed()).toMatchObject([{ size: 0, isDeleteMarker: lost === 'marker' }]);
-  await write(next);
-  expect(await scene.listed()).toHaveLength(count);
-});
+])(
+  'a lost delete marker leaves the list of lost versions after a new delete marker, but a marker and an empty object do not restore each other: lost %s, new %s',
+  async (lost, next, count) => {
+    await using scene = await lossScene();
+    const write = (kind: string): Promise<unknown> =>
+      kind === 'marker' ? scene.store.delete('data', 'key', {}) : scene.put('key', content(0));
+    await scene.put('key', content(1));
+    await scene.store.idle();
+    const before = new ObjectFiles(scene.testSet, 'data', 'key');
+    await write(lost);
+    await scene.store.idle();
+    const meta = join(before.folders[0]!, 'xl.meta');
+    const newest = readFileSync(meta);
+    before.restore();
+    writeFileSync(meta, newest);
+    await scene.heal();
+    expect(await scene.listed()).toMatchObject([{ size: 0, isDeleteMarker: lost === 'marker' }]);
+    await write(next);
+    expect(await scene.listed()).toHaveLength(count);
+  },
+);
 
 it.each(['data', 'metadata'])(
-  'without versioning, any new content replaces an object whose %s is lost',
+  'without versioning, any overwrite removes an object whose %s is lost from the list of lost versions',
   async (part) => {
     await using scene = await lossScene('unversioned');
     const path = await scene.put('key', LOST);
@@ -145,7 +151,7 @@ it.each([
   ['flipped part', 16 * 2 ** 20, 0],
   ['flipped part', 16 * 2 ** 20 + 1, 1],
 ] as const)(
-  'after the damage "%s" to an object of %i bytes and the return of its files, %i versions are listed as lost',
+  'a lost version leaves the list when its files return, except that a corrupted one above 16 MiB is not verified by the listing: %s, %i bytes',
   async (damage, size, count) => {
     await using scene = await lossScene();
     await scene.put('key', content(size));

@@ -283,7 +283,7 @@ describe('an object that was completed while some drives had outdated shards of 
   });
 });
 
-it('the store reads a multipart object whose sample has bitrot', async () => {
+it('a multipart object is read correctly if the first bytes of one of its shards have bitrot', async () => {
   await using testSet = await TestSet.begin(4);
   const upload = await completed(testSet);
   const file = upload.fileOf(upload.slotOf(0), 1);

@@ -282,7 +282,7 @@ it.each([
   [[2, 2], 'completed'],
   [[1, 2], 'failed'],
 ])(
-  'the store continues a decommission that MinIO began: with %j sets and an upload without a recorded key, the job ends as %s',
+  'mts finishes a decommission that MinIO began, unless an upload without a recorded key would have to move from one set to several: sets %j',
   async (sets, state) => {
     await using pools = new TwoPools(sets);
     const { store, undisturbed } = pools;

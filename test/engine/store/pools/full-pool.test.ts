@@ -193,13 +193,16 @@ it.each([{}, { versionId: 'null' }])(
   },
 );
 
-it.each(MODES)('the store restores a key that is lost in a pool whose decommission has failed (%s)', async (mode) => {
-  await using pools = await begin(mode);
-  for (const path of pools.paths(0).slice(1)) writeFileSync(join(path, BUCKET, 'key/xl.meta'), 'damaged');
-  await pools.record({ isFailed: true });
-  await put(pools.store, 'key', NEW);
-  expect([pools.has(1, 'key'), await read(pools.store, 'key')]).toEqual([true, NEW]);
-});
+it.each(MODES)(
+  'a key that is lost in a pool whose decommission has failed can be written again, into the other pool (%s)',
+  async (mode) => {
+    await using pools = await begin(mode);
+    for (const path of pools.paths(0).slice(1)) writeFileSync(join(path, BUCKET, 'key/xl.meta'), 'damaged');
+    await pools.record({ isFailed: true });
+    await put(pools.store, 'key', NEW);
+    expect([pools.has(1, 'key'), await read(pools.store, 'key')]).toEqual([true, NEW]);
+  },
+);
 
 const READS = Object.entries({
   lookup: (store: Store) =>

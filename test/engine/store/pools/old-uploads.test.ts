@@ -46,29 +46,32 @@ it.each([
   ['2017-xl4', 'after'],
   ['2020-xl4', 'before'],
   ['2020-xl4', 'after'],
-])('%s: an upload moves, and is completed with a part that is sent %s the move', async (name, when) => {
-  await using old = new FixtureDeployment(name);
-  await using fresh = new FreshDeployment(4);
-  const upload = uploadOf(old);
-  const [bucket, key, uploadId] = upload;
-  const sendPart = (store: Store): Promise<unknown> =>
-    store.putPart(...upload, 2, body(content(100)), { finalize: finalizeWithMd5 });
-  const before = storeOver(old);
-  const [first] = (await before.listParts(...upload)).parts;
-  if (when === 'before') await sendPart(before);
-  await before.idle();
+])(
+  'an open upload of an old MinIO survives a decommission and can be completed: %s, last part sent %s the move',
+  async (name, when) => {
+    await using old = new FixtureDeployment(name);
+    await using fresh = new FreshDeployment(4);
+    const upload = uploadOf(old);
+    const [bucket, key, uploadId] = upload;
+    const sendPart = (store: Store): Promise<unknown> =>
+      store.putPart(...upload, 2, body(content(100)), { finalize: finalizeWithMd5 });
+    const before = storeOver(old);
+    const [first] = (await before.listParts(...upload)).parts;
+    if (when === 'before') await sendPart(before);
+    await before.idle();
 
-  const store = storeOver(await decommission(old, [fresh.drives]));
-  expect(await store.expireUploads(0)).toBe(0);
-  expect((await store.listUploads(bucket, { ...ALL, prefix: key })).uploads).toMatchObject([{ key, uploadId }]);
-  if (when === 'after') await sendPart(store);
-  await store.completeUpload(...upload, (await store.listParts(...upload)).parts, {
-    finalize: () => ({ etag: 'etag-2' }),
-  });
-  const bytes = await bytesOf(store, bucket, key);
-  expect([md5(bytes.subarray(0, -100)), bytes.subarray(-100)]).toEqual([first!.etag, content(100)]);
-  await store.idle();
-});
+    const store = storeOver(await decommission(old, [fresh.drives]));
+    expect(await store.expireUploads(0)).toBe(0);
+    expect((await store.listUploads(bucket, { ...ALL, prefix: key })).uploads).toMatchObject([{ key, uploadId }]);
+    if (when === 'after') await sendPart(store);
+    await store.completeUpload(...upload, (await store.listParts(...upload)).parts, {
+      finalize: () => ({ etag: 'etag-2' }),
+    });
+    const bytes = await bytesOf(store, bucket, key);
+    expect([md5(bytes.subarray(0, -100)), bytes.subarray(-100)]).toEqual([first!.etag, content(100)]);
+    await store.idle();
+  },
+);
 
 it('an upload that has moved can be aborted', async () => {
   await using old = new FixtureDeployment('2020-xl4');
@@ -87,16 +90,19 @@ it('an upload whose new set is unknown stays behind with a warning', async () =>
   expect((await storeOver(old).listParts(...uploadOf(old))).parts).toHaveLength(1);
 });
 
-it.each(['2017-xl4', '2020-xl4', '2025-xl4'])('%s: a new bucket does not inherit an upload', async (name) => {
-  await using old = new FixtureDeployment(name);
-  const [bucket, key, uploadId] = uploadOf(old);
-  const store = storeOver(old);
-  await store.deleteBucket(bucket, { force: true });
-  await store.makeBucket(bucket, {});
-  await expect(store.listParts(bucket, key, uploadId)).rejects.toMatchObject({ code: 'upload-not-found' });
-  const own = await store.createUpload(bucket, key, { metaUser: new Map() });
-  expect((await store.listUploads(bucket, { ...ALL, prefix: key })).uploads).toMatchObject([
-    { uploadId: own.uploadId },
-  ]);
-  await store.idle();
-});
+it.each(['2017-xl4', '2020-xl4', '2025-xl4'])(
+  'a bucket that is deleted and created again does not inherit the open uploads that MinIO began: %s',
+  async (name) => {
+    await using old = new FixtureDeployment(name);
+    const [bucket, key, uploadId] = uploadOf(old);
+    const store = storeOver(old);
+    await store.deleteBucket(bucket, { force: true });
+    await store.makeBucket(bucket, {});
+    await expect(store.listParts(bucket, key, uploadId)).rejects.toMatchObject({ code: 'upload-not-found' });
+    const own = await store.createUpload(bucket, key, { metaUser: new Map() });
+    expect((await store.listUploads(bucket, { ...ALL, prefix: key })).uploads).toMatchObject([
+      { uploadId: own.uploadId },
+    ]);
+    await store.idle();
+  },
+);

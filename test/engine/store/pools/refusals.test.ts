@@ -50,7 +50,7 @@ it.each<[string, (object | undefined)[], (moves: PoolMoves) => Promise<unknown>]
   ['/pool1 is already decommissioned', [undefined, COMPLETE], (moves) => moves.cancelDecommission(1)],
   ['No rebalance has been started', [], (moves) => moves.rebalanceStatus()],
 ])(
-  'a move between pools is refused with "%s" if the pools have the decommission records %o',
+  'a decommission or rebalance request that the state of the pools does not allow is refused and changes nothing: "%s", records %o',
   async (message, records, request) => {
     await using pools = await begin();
     await pools.record(...records);
@@ -75,7 +75,7 @@ it('the store does not assume free space in a pool whose drives cannot be measur
   await expect(moves.startDecommission([0], 'root')).rejects.toThrow('only 0 B available');
 });
 
-it('reopens the pool if the other cannot store the pool list', async () => {
+it('a decommission does not start, and its pool stays in use, if the other pool cannot store the pool list', async () => {
   await using pools = await begin();
   for (const drive of pools.faulty[1]!) {
     const stage = drive.stage.bind(drive);

@@ -26,7 +26,7 @@ it.each([
   ['2020-xl4', 1, [], []],
   ['2020-xl4', 2, [], ['from before 2021 will stay']],
 ])(
-  'a resize plan for the open uploads of the fixture %s and a target with %i sets reports the problems %j',
+  "a resize plan reports MinIO's open uploads only if the new layout has several sets: as a problem, or as a warning if they predate 2021: %s, %i sets",
   async (name, sets, problems, warnings) => {
     await using old = new FixtureDeployment(name);
     const store = storeOver(old);

@@ -63,7 +63,7 @@ describe('a resize plan', () => {
     [FAILED, 'failed', 'failed', true],
     [FAILED, 'canceled', 'failed', false],
   ])(
-    'with the decommission record %o and a %s job reports the stage %s',
+    'derives its stage (ready, moving, moved or failed) from the decommission record and the job: record %o, job %s',
     async (record, state, stage, hasJob, warnings = []) => {
       await using pools = await begin();
       await pools.record(record, undefined);
@@ -81,7 +81,7 @@ describe('a resize plan', () => {
     [RUNNING, ['is offline', 'is full']],
     [COMPLETE, ['is full']],
   ])(
-    'with the decommission record %o warns of faulty drives only if the move still needs them',
+    'warns of a full new drive, and of an offline old drive only until the move is complete: record %o',
     async (record, warnings) => {
       await using pools = await begin();
       await pools.record(record, undefined);
@@ -97,7 +97,7 @@ describe('a resize plan', () => {
     [undefined, true, 'warnings'],
     [FAILED, false, 'warnings'],
   ])(
-    'with the decommission record %o (lower tolerance accepted: %s) lists an offline target drive among its %s',
+    'treats an offline new drive as a blocking problem, unless lower tolerance is accepted or the move has begun: record %o, accepted: %s',
     async (record, allowsLowerTolerance, list) => {
       await using pools = await begin();
       await pools.record(record, undefined);
@@ -114,7 +114,7 @@ describe('a resize plan', () => {
     [true, false, 'problems'],
     [true, true, 'warnings'],
   ])(
-    'reports a lack of space (move in progress: %s, size only estimated: %s) among its %s',
+    'treats a lack of space as a blocking problem, unless the move has begun and the size is only estimated: begun: %s, estimated: %s',
     async (isMidway, isEstimate, list) => {
       await using pools = await begin();
       if (isMidway) await pools.record(FAILED, undefined);
@@ -155,7 +155,7 @@ describe('a resize plan', () => {
   it.each([
     ['running', ['Job job is running']],
     ['completed', []],
-  ])('while a %s job of another kind exists reports the problems %j', async (state, problems) => {
+  ])('reports another job as a blocking problem only while it runs: %s', async (state, problems) => {
     await using pools = await begin();
     pools.pretendJob('heal', state);
     expect(await pools.plan()).toMatchObject({ stage: 'ready', problems: containing(...problems), warnings: [] });
@@ -190,15 +190,18 @@ describe('starting a resize', () => {
     expect(await pools.store.listBuckets()).toMatchObject([{ name: BUCKET }]);
   });
 
-  it.each([RUNNING, FAILED])('reverses a move whose decommission record is %o', async (record) => {
-    await using pools = await begin();
-    await pools.record(record, undefined);
-    await put(pools.store, 'moved', content(10));
-    expect(pools.has(1, 'moved')).toBe(true);
-    await pools.start({ target: 'original' });
-    expect(await pools.ended()).toMatchObject({ state: 'completed' });
-    expect([pools.has(0, 'key'), pools.has(0, 'moved'), pools.contents(1)]).toEqual([true, true, []]);
-  });
+  it.each([RUNNING, FAILED])(
+    'towards the original drives moves the objects back if the earlier move is running or has failed: %o',
+    async (record) => {
+      await using pools = await begin();
+      await pools.record(record, undefined);
+      await put(pools.store, 'moved', content(10));
+      expect(pools.has(1, 'moved')).toBe(true);
+      await pools.start({ target: 'original' });
+      expect(await pools.ended()).toMatchObject({ state: 'completed' });
+      expect([pools.has(0, 'key'), pools.has(0, 'moved'), pools.contents(1)]).toEqual([true, true, []]);
+    },
+  );
 });
 
 describe('the check whether the data fits the new drives', () => {
@@ -260,7 +263,7 @@ describe('the check whether the data fits the new drives', () => {
       [406, 406],
     ],
     ['an unmeasured drive lacks nothing', [source], [setOf('2', 0)], []],
-  ])('%s', (_, sources, targets, missing) => {
+  ])('computes the bytes that each disk lacks: %s', (_, sources, targets, missing) => {
     expect(shortages(sources, targets, nodeOf).map(({ missingBytes }) => missingBytes)).toEqual(missing);
   });
 

@@ -40,12 +40,15 @@ it.each([
   ["another node's disks that are as full", 'b1 b2 b3 b4', 10, false],
   ['empty disks', 'a5 a6 a7 a8', 1200, true],
   ['two directories on each empty disk', 'a5 a5 a6 a6', 10, false],
-])('decides whether the data fits the new drives for %s', (_, disks, largestBytes, fits) => {
-  const source = { ...setOf('a1 a2 a3 a4', 2), contents: { ...noContents(), largestBytes } };
-  const sources = estimateByUsage([source], [source], nodeOf);
-  expect(sources[0]!.contents.bytes).toBe(1200);
-  expect(shortages(sources, [setOf(disks, 2)], nodeOf).length === 0).toBe(fits);
-});
+])(
+  'the data fits the new drives only if each disk has room for its shards and for a second copy of the largest version: %s',
+  (_, disks, largestBytes, fits) => {
+    const source = { ...setOf('a1 a2 a3 a4', 2), contents: { ...noContents(), largestBytes } };
+    const sources = estimateByUsage([source], [source], nodeOf);
+    expect(sources[0]!.contents.bytes).toBe(1200);
+    expect(shortages(sources, [setOf(disks, 2)], nodeOf).length === 0).toBe(fits);
+  },
+);
 
 it('a resize starts only if the data fits, and lowers the failure tolerance only if that was accepted', async () => {
   await using pools = new TwoPools([1, 2]);

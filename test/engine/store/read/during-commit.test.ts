@@ -81,13 +81,13 @@ describe('a read of a 12+4 set while only some drives have committed a change', 
   });
 });
 
-describe('repeating a read', () => {
+describe('a read that is repeated because a commit is in progress', () => {
   afterEach(() => void vi.useRealTimers());
 
   it.each([
     { drives: 'stay split', isChanging: false, limitMs: 2000 },
     { drives: 'keep changing', isChanging: true, limitMs: 10_000 },
-  ])('ends after $limitMs ms if the drives $drives', async ({ isChanging, limitMs }) => {
+  ])('stops retrying after $limitMs ms if the drives $drives', async ({ isChanging, limitMs }) => {
     vi.useFakeTimers();
     const startedMs = performance.now();
     let count = 0;

@@ -56,11 +56,14 @@ it.each<[string, Parameters<typeof interrupted>, string]>([
   ['all drives respond and disagree', [NEW, 1, OLD, ABSENT, ABSENT, [third]], 'dropped'],
   ['a majority agrees beside a stale drive', [NEW, 1, OLD, OLD, OLD, ABSENT, 'offline'], 'dropped'],
   ['an unreadable drive may have it', [NEW, 1, OLD, OLD, ABSENT, 'drive-faulty'], 'open'],
-])('recovery decides the outcome of a change whose writer died if %s', async (_, scenario, outcome) => {
-  const { set, drives } = interrupted(...scenario);
-  const leftovers = drives.flatMap((drive) => drive.staged.map((transaction) => ({ drive, transaction })));
-  expect(await decideOutcome(set, leftovers as never)).toBe(outcome);
-});
+])(
+  'recovery completes the change of a dead writer if a drive shows it as committed, drops it if the drives rule that out, and otherwise waits: %s',
+  async (_, scenario, outcome) => {
+    const { set, drives } = interrupted(...scenario);
+    const leftovers = drives.flatMap((drive) => drive.staged.map((transaction) => ({ drive, transaction })));
+    expect(await decideOutcome(set, leftovers as never)).toBe(outcome);
+  },
+);
 
 const nullAt = (modTimeNs: bigint, size = 10): XlVersionEntry => objectEntry(1, { versionId: 'null', modTimeNs, size });
 
@@ -76,11 +79,14 @@ it.each<[string, Held, readonly XlVersionEntry[] | Uint8Array, boolean]>([
   ['would also remove a later version', NEW, [], false],
   ['meets unreadable metadata', 'metadata-corrupt', OLD, false],
   ['is unreadable', OLD, Uint8Array.of(1), false],
-])('recovery decides whether a staged change that %s can be committed', async (_, held, target, expected) => {
-  expect(await isStillNext(scriptedSet(held).set.drives[0]!, staged(target))).toBe(expected);
-});
+])(
+  'recovery commits a staged change only if it cannot undo a later change on that drive: the change %s',
+  async (_, held, target, expected) => {
+    expect(await isStillNext(scriptedSet(held).set.drives[0]!, staged(target))).toBe(expected);
+  },
+);
 
-it('lets a read commit a decided change of its own object, where nothing has changed since', async () => {
+it('a read completes an interrupted commit of its own object, on the drives where the object has not changed since', async () => {
   const { set, drives } = interrupted(NEW, 3, NEW, OLD, [third], OLD);
   const changesAfter = async (name: typeof NAME): Promise<string[]> => {
     await completeInterrupted(set, name);
@@ -123,7 +129,7 @@ describe('recovery', () => {
     expect(await recovered(everywhere)).toMatchObject({ changes: ['commit, settle', 'settle'] });
   });
 
-  it('drops a change without a journal entry, and leaves an open one', async () => {
+  it('drops a change that no drive committed without journaling it, and keeps one that an offline drive may have committed', async () => {
     const dropped = { completed: 0, dropped: 1, changes: ['settle', '', '', ''], logged: [RECOVERED] };
     expect(await recovered(interrupted(NEW, 1, OLD, OLD, OLD, OLD))).toMatchObject(dropped);
     const open = { completed: 0, dropped: 0, changes: ['', '', '', ''], logged: [] };
@@ -209,13 +215,16 @@ describe('the numbered revisions that a metadata change writes', () => {
       [0, 0, undefined, undefined],
       [1, 2],
     ],
-  ])('on drives that hold the revisions %j are %j, and only the last has the new metadata', (held, numbers) => {
-    expect(stepsFor(held).map(({ number, version }) => [number, version])).toEqual(
-      numbers.map((number) => [number, number === numbers.at(-1) ? next : original]),
-    );
-  });
+  ])(
+    'start with steps that rewrite the old metadata if drives lag behind, and only the last has the new metadata: drives hold %j, steps %j',
+    (held, numbers) => {
+      expect(stepsFor(held).map(({ number, version }) => [number, version])).toEqual(
+        numbers.map((number) => [number, number === numbers.at(-1) ? next : original]),
+      );
+    },
+  );
 
-  it('name the unnumbered records that they replace', () => {
+  it('record the digests of the metadata without a revision number that they replace', () => {
     expect(new Set(stepsFor([1, 1, 1, 0])[0]!.replaced)).toEqual(new Set([revisionOf(original).digest, 'abc']));
   });
 });

@@ -103,7 +103,7 @@ describe('a lookup queries', () => {
     }
   });
 
-  it('as many drives as the default parity leaves', async () => {
+  it('only as many drives as there are data shards at the default parity', async () => {
     const lookup = new Lookup([markerEntry(1)]);
     expect([await lookup.find({ set: { ...lookup.set, defaultParity: 1 } }), lookup.reads]).toEqual(['1 on 3', '1110']);
   });
@@ -212,7 +212,7 @@ describe('a drive that does not respond', () => {
   });
 });
 
-describe('the conclusion that an object is absent', () => {
+describe('the conclusion that an object or version is absent', () => {
   const listed = async ({ set }: Lookup): Promise<unknown> =>
     (await agreedVersions(set, 'bucket', KEY)).map(({ header }) => header.modTimeNs);
 
@@ -232,7 +232,7 @@ describe('the conclusion that an object is absent', () => {
     expect(await listed(new Lookup(ABSENT, ABSENT, 'offline'))).toEqual([]);
   });
 
-  it('in a newer version does not rely on rebuilt drives on which the object could not be healed', async () => {
+  it('becomes a quorum error if a drive that lacks the newer version has missed writes and another drive is offline', async () => {
     const lookup = new Lookup(both, one, 'offline', one);
     expect([await lookup.find(), await listed(lookup)]).toEqual(['1 on 3', [1n]]);
     lookup.drives[1]!.missed = [{ slot: SLOTS[1]!, count: 1, isAll: false, changes: [] }];

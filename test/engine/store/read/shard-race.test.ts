@@ -16,7 +16,7 @@ it.each([
   { name: 'one hung drive of two', delaysMs: [HUNG_MS, 2], isLarge: true, hedges: 30, endMs: 102 },
   { name: 'two hung drives', delaysMs: [HUNG_MS, HUNG_MS, 2, 2], isLarge: true, hedges: 60, endMs: 502 },
 ])(
-  '$name causes $hedges extra (hedged) shard reads, and the block takes $endMs ms',
+  'extra (hedged) shard reads start for a hung drive or a slow small read, but not for large reads on busy drives: $name',
   async ({ delaysMs, isLarge, hedges, endMs }) => {
     const drives = delaysMs.map((delayMs) => ({ delayMs, drive: {} as Drive }));
     const [needed, startMs] = [drives.length / 2, performance.now()];
@@ -34,7 +34,7 @@ it.each([
 it.each([
   { name: 'no read while all disks are equally busy', readMs: [60, 60, 60, 60], hedges: 0 },
   { name: 'only the reads of a hung disk while the others are busy', readMs: [HUNG_MS, 60, 60, 60], hedges: 16 },
-])('a read starts a hedged read on another drive: $name', async ({ readMs, hedges }) => {
+])('with a queue on each disk, hedging duplicates $name', async ({ readMs, hedges }) => {
   const disks = readMs.map((ms) => ({ drive: {} as Drive, disk: { ms, queuedUntilMs: 0 } }));
   const read = vi.fn(({ disk }: (typeof disks)[number]) => {
     disk.queuedUntilMs = Math.max(disk.queuedUntilMs, performance.now()) + disk.ms;

@@ -59,12 +59,15 @@ it.each<[Response[], string[]]>([
     [[free], [objectEntry(1, { metaSys: internal(ON_TIER) })], 'absent', 'absent'],
     ['1 dangling: missing ok missing missing'],
   ],
-])('a heal derives the versions of an object, newest first (%#)', (held, expected) => {
-  const states = [...versionStates(held.map(responseOf))];
-  expect(states.map(({ versionId, kind, metas }) => `${versionId.at(-1)} ${kind}: ${metas.join(' ')}`)).toEqual(
-    expected,
-  );
-});
+])(
+  "a heal classifies each version as agreed, undecided or dangling, and each drive's copy as ok, missing, outdated or corrupt (case %#)",
+  (held, expected) => {
+    const states = [...versionStates(held.map(responseOf))];
+    expect(states.map(({ versionId, kind, metas }) => `${versionId.at(-1)} ${kind}: ${metas.join(' ')}`)).toEqual(
+      expected,
+    );
+  },
+);
 
 function surveyed(held: readonly Response[], more: Partial<SurveyedVersion> = {}): SurveyedVersion {
   return { state: [...versionStates(held.map(responseOf))][0]!, storage: 'parts', data: [], shards: [], ...more };
@@ -106,7 +109,7 @@ it('a heal treats an empty part file as present, and a part file of another wron
   ).toEqual(['ok', 'corrupt', 'missing']);
 });
 
-it("a heal writes the shard that belongs to a drive, or keeps the drive's intact shard and its numbering by slot", () => {
+it('a heal gives a drive with a corrupt inline shard the shard that the distribution assigns to it, and keeps an intact shard that is numbered by slot', () => {
   const entry = objectEntry(1, { erasure: { ...erasureOf(2, 2), distribution: [2, 3, 4, 1] } });
   const shards = [0, 1].map((source) => ({ source, inline: Uint8Array.of(10 + source) })) as never;
   const written = (more: Partial<SurveyedVersion>): unknown => {
@@ -134,7 +137,7 @@ it('a heal writes a delete marker as it is', () => {
   expect(changeFor(version, version.state as AgreedState, 2, new Map())).toEqual({ kind: 'put', entry: marker });
 });
 
-it('expects a hash in each frame of a part file, unless the file has one hash as a whole', () => {
+it('the expected size of a part file includes a 32-byte hash for each block, unless the part has a single whole-file hash', () => {
   const parts = [{ size: 10 }, { size: 10, fileHash: {} }];
   const shapes = partShapes({ erasure: erasureOf(2, 2), parts } as never);
   expect(shapes.map(({ fileSizeBytes }) => fileSizeBytes)).toEqual([32 + 5, 5]);

@@ -178,7 +178,7 @@ it.each([
   [Number.MAX_SAFE_INTEGER, 'o'],
   [1, ''],
 ])(
-  'lifecycle expiration pauses during a site join: if the join lasts until %i ms, the versions "%s" remain',
+  'lifecycle expiration deletes nothing while a site join is in progress, and resumes afterwards: join ends at %i ms',
   async (joinsUntilMs, history) => {
     const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
     await bucket.put();
@@ -199,13 +199,16 @@ it('a marker stays when an older version arrives below it during the scan', asyn
 it.each([
   [ALL_VERSIONS, 'oo'],
   [AFTER_MARKER, 'od'],
-])('%s does nothing once the bucket has object lock', async (action, history) => {
-  const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(action) });
-  await bucket.write(history);
-  await bucket.scan(() => bucket.configure({ ObjectLockConfigXML: OBJECT_LOCK_DOCUMENT }));
-  await bucket.scan();
-  expect(await bucket.history()).toBe(history);
-});
+])(
+  'a lifecycle rule that deletes all versions of a key does nothing once the bucket has object lock: %s',
+  async (action, history) => {
+    const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(action) });
+    await bucket.write(history);
+    await bucket.scan(() => bucket.configure({ ObjectLockConfigXML: OBJECT_LOCK_DOCUMENT }));
+    await bucket.scan();
+    expect(await bucket.history()).toBe(history);
+  },
+);
 
 describe('a request that began before versioning was enabled keeps the null version:', () => {
   const options = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 };
@@ -257,7 +260,7 @@ describe('the results of a scan', () => {
   });
 
   it.each(['write-quorum', 'object-locked', 'precondition-failed'] as const)(
-    'include a deletion that ends in %s only if it is a fault',
+    'report a deletion as failed after a quorum error, but not if the version is locked or has changed: %s',
     async (code) => {
       const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
       await bucket.put();
@@ -300,7 +303,7 @@ it.each<[string, string, string, (bucket: Bucket) => Promise<unknown>, string]>(
     'o',
   ],
 ])(
-  'an object that %s during the scan waits for the next one',
+  'an object that %s during the scan is not expired by that scan',
   async (_, VersioningConfigXML, action, change, after) => {
     const bucket = await Bucket.open({ VersioningConfigXML, LifecycleConfigXML: lifecycle(action) });
     await bucket.put();
@@ -338,7 +341,7 @@ it.each([
   [noncurrent(), 1],
   ['<Expiration><Days>36500</Days></Expiration>', 2],
 ])(
-  'the lifecycle action %s leaves %i of two versions that are each the newest in their own pool',
+  'if a key has versions in two pools, lifecycle rules treat only the newest of all as current: %s',
   async (action, count) => {
     await using fresh = new FreshDeployment(2);
     const { id } = fresh.deployment;

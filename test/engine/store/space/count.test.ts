@@ -22,10 +22,13 @@ const RUNNING = new AbortController().signal;
 it.each([
   [use(1000, 10), { current: use(100, 6), noncurrent: use(200, 4), parity: use(300), overhead: use(400) }],
   [use(300, 2), { current: use(50, 0), noncurrent: use(100, 2), parity: use(150), overhead: use(0) }],
-])('divides the allocated space %j by the shares of the versions', (objects, expected) => {
-  const shares = { current: use(100), noncurrent: use(200, 4), parity: use(300) };
-  expect(divided({ objects, foreign: use(1) }, shares)).toEqual({ ...expected, foreign: use(1) });
-});
+])(
+  'the space allocated to objects is split into current, noncurrent, parity and overhead, scaled down if the versions claim more: %j',
+  (objects, expected) => {
+    const shares = { current: use(100), noncurrent: use(200, 4), parity: use(300) };
+    expect(divided({ objects, foreign: use(1) }, shares)).toEqual({ ...expected, foreign: use(1) });
+  },
+);
 
 describe('a drive without a server', () => {
   it('has its share of current and noncurrent versions, of their parity, and of the files outside the buckets', async () => {
@@ -120,18 +123,21 @@ describe('the scanner', () => {
     ['it missed a part', { measured: { 0: finished } }, () => {}, 1],
     ['it missed a part', { measured: { 0: finished, 1: { ...finished, through: 'key' } } }, () => {}, 1],
     ['an older release', { sharesOf: undefined }, () => {}, 0],
-  ])('leaves a drive out of all sums, with the reason "%s"', async (reason, more, disturb, drives) => {
-    await using testSet = await TestSet.begin(2);
-    disturb(testSet);
-    const state = [countOf(more), countOf({ bucket: 'other' }), countOf({ bucket: 'deleted', measured: {} })];
-    const count = await countSpace(taskOf(testSet, { state }), [BUCKET, 'other'], testSet.context.deployment);
-    expect([count.fileSystems.length, count.uncounted.length]).toEqual([drives, 2 - drives]);
-    expect(count.uncounted.at(-1)).toEqual({
-      drive: testSet.paths[1],
-      reason: expect.stringContaining(reason) as string,
-    });
-    expect(count.buckets.map(({ tally }) => tally.overhead?.bytes ?? 0)).toEqual([10 * drives, 10 * drives]);
-  });
+  ])(
+    'leaves a drive that was not measured completely out of all totals, and gives the reason: "%s"',
+    async (reason, more, disturb, drives) => {
+      await using testSet = await TestSet.begin(2);
+      disturb(testSet);
+      const state = [countOf(more), countOf({ bucket: 'other' }), countOf({ bucket: 'deleted', measured: {} })];
+      const count = await countSpace(taskOf(testSet, { state }), [BUCKET, 'other'], testSet.context.deployment);
+      expect([count.fileSystems.length, count.uncounted.length]).toEqual([drives, 2 - drives]);
+      expect(count.uncounted.at(-1)).toEqual({
+        drive: testSet.paths[1],
+        reason: expect.stringContaining(reason) as string,
+      });
+      expect(count.buckets.map(({ tally }) => tally.overhead?.bytes ?? 0)).toEqual([10 * drives, 10 * drives]);
+    },
+  );
 
   it.each([new StorageError('aborted', 'the job has stopped'), new TypeError('a bug')])(
     'fails the whole count if a drive throws %s',
@@ -161,7 +167,7 @@ describe('the scanner', () => {
     [BUCKET, undefined, undefined],
     ['other', 'l', 'l'],
   ])(
-    'resuming at the key m of the bucket %s, a drive that was measured through %s continues after %s',
+    'continues measuring a drive after an interruption only if no keys lie between its last measured key and the checkpoint m: bucket %s, measured through %s',
     async (bucket, through, after) => {
       await using testSet = await TestSet.begin(1);
       const count = countOf({ measured: { 0: { through, tally: {} } } });

@@ -75,7 +75,7 @@ it.each<['upload' | 'bucket', number, string, number, number]>([
   ['bucket', 1, 'online', 0, 1],
   ['bucket', 0, 'offline', 1, 0],
 ])(
-  'a tier journal entry of the kind %s, whose remote object %i drives reference, with one drive %s, leads to %i deletions and leaves %i entries',
+  'the tier journal deletes a remote object only if no drive can still reference it, and keeps its entry while that is uncertain: %s entry, %i references, one drive %s',
   async (kind, holders, state, ...outcome) => {
     await using scene = await begin(kind, holders);
     DISTURBANCES[state]!(scene);
@@ -97,7 +97,7 @@ it.each([
   ['fails unexpectedly', new TypeError('a bug'), 1, 1],
   ['was removed', new StorageError('object-on-tier', 'no such tier'), 0, 0],
 ])(
-  'after a sweep of the journal for a tier that %s (%s), %i entries remain and %i failures are reported',
+  'a tier journal entry is kept unless its tier was removed, and only an unexpected error is reported: the tier %s',
   async (_, error, entries, failures) => {
     await using scene = await begin('bucket', 0);
     scene.tiers.target = () => Promise.reject(error);

@@ -97,7 +97,7 @@ it.each<[string, Options, string, string, number?]>([
   ['oe', between(15n, false), 'marker id', 'odd', 0],
   ['od', between(15n), 'marker id', 'odd', 0],
 ])(
-  'a deletion in the version history "%s" with %o returns "%s" and leaves "%s"',
+  'a deletion adds a delete marker or removes a version as the versioning state and its options require: history "%s" with %o',
   async (histories, options, result, expected, freed) => {
     const { remove, left } = await storeWith(...histories.split(' '));
     const [onRemoved, onAbsent] = [vi.fn(), vi.fn()];
@@ -141,7 +141,7 @@ it.each<[string, Options, DeleteMarker | 'remove' | 'keep', string, string, stri
   ['', LEFT_OUT, 'remove', 'missing', '', 'recordsDeletions'],
   ['n', { versioning: 'unversioned' }, 'keep', '', '', ''],
 ])(
-  'in a replicated bucket, a deletion in the version history "%s" with %o is passed to the replication recorder (case %#)',
+  'in a replicated bucket, the replication recorder is consulted for each deletion and determines whether the version is kept until it is replicated: history "%s" with %o (case %#)',
   async (histories, options, outcome, result, expected, asked) => {
     const { context, remove, left } = await storeWith(...histories.split(' '));
     const calls: string[] = [];
@@ -187,7 +187,7 @@ it.each<[Partial<Copy>, 'readXlMeta' | 'stage' | undefined, boolean, string, num
   [{ staysInPool: true }, 'readXlMeta', false, 'o o', 0],
   [{ staysInPool: true }, 'readXlMeta', true, 'o ', 0],
 ])(
-  "a write with %j removes the key's copy in another pool (failing drive call there: %s, own pool being decommissioned: %s)",
+  'a write removes the older copy of the same version in another pool, and still succeeds if that fails: %j, failing call: %s, decommissioning: %s',
   async (copy, failing, isLeaving, expected, warnings) => {
     const { context, drives, left, warn } = await storeWith('o', 'o');
     if (failing) drives[1]!.misbehave(failing, { fail: 'drive-faulty' });

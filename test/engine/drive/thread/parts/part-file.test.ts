@@ -68,7 +68,7 @@ it('concurrently written part files get their own bytes, with or without spare b
 });
 
 it.each([16, 0])(
-  'a new part file takes over the buffer of a paused file, with a pool share of %i',
+  'a new part file gets direct I/O by taking the buffer of an idle part file, and both keep the right bytes (pool share: %i)',
   async (poolShare) => {
     using folder = temporaryFolder('part-file');
     const syncs = new Syncs(new DriveRoot(folder.toString()), poolShare);

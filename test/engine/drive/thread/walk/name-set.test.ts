@@ -61,7 +61,7 @@ describe('a packed set of names', () => {
   });
 });
 
-it('a set of names looks up a name with a lone surrogate', () => {
+it('a name with a lone surrogate does not match a stored name that has the complete surrogate pair', () => {
   const names = new NameSet(1_000_000, '');
   names.add('a😀');
   expect([names.mayHave('a\ud83d'), names.mayHave('a😀')]).toEqual([false, true]);
