@@ -385,7 +385,7 @@ describe('an offline drive', () => {
     [[3], 'is acknowledged'],
     [[1, 2, 3], 'fails'],
   ] as const)(
-    'is asked to discard its part files, although the request may not arrive (drives: %j, the PUT %s)',
+    'is still asked to discard the part files of a PUT during which it failed: drives %j, the PUT %s',
     async (slots, outcome) => {
       await using own = await TestSet.begin(4);
       async function* chunks(): AsyncGenerator<Uint8Array, void> {

@@ -23,7 +23,7 @@ const roomWhere = (fault: StorageError): AdminContext =>
   }) as unknown as AdminContext;
 const request = { query: new Map(), who: { user: 'root', isRoot: true }, permission: OWNER } as unknown as AdminRequest;
 
-it('omits a bucket that is deleted concurrently, but not one that is unreadable', async () => {
+it('the account info omits a bucket that is deleted during the call, and fails if a bucket is unreadable', async () => {
   const gone = new StorageError('bucket-not-found', 'The bucket gone does not exist');
   expect(await accountInfo(roomWhere(gone), request)).toMatchObject({ json: { Buckets: [{ name: 'kept' }] } });
   const away = new StorageError('read-quorum', 'Too few drives answer');

@@ -68,7 +68,7 @@ it(
   },
 );
 
-it('simulates a request for an ARN, and refuses what cannot be a bucket', async () => {
+it('the policy simulator accepts a bucket given as an ARN, and refuses text that cannot be a bucket name', async () => {
   const server = await AccessServer.start();
   await server.addUser('ada', READ);
   const simulate = (bucket: string): Promise<Response> =>

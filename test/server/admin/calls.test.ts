@@ -295,9 +295,12 @@ it.each([
     'The specified service account is not found (Specified service account does not exist)',
   ],
   ['get-config-kv', 'key', 'there is no target'],
-])('%s reports a missing entity with the message that provisioning tools match', async (path, parameter, words) => {
-  await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);
-});
+])(
+  "the admin call %s reports an unknown name with MinIO's message, which provisioning tools match",
+  async (path, parameter, words) => {
+    await expect(admin.call('GET', path, { [parameter]: 'notify_webhook:old' })).rejects.toThrow(words);
+  },
+);
 
 it('empties the quarantine only if the age parameter is a decimal number', async () => {
   const empty = (olderThanMs: string): Promise<unknown> => admin.call('POST', 'mts/quarantine/empty', { olderThanMs });

@@ -114,7 +114,7 @@ describe('client-initiated heals', () => {
     expect(sequences.poll({}, second.token)).toMatchObject({ state: 'stopped', detail: '' });
   });
 
-  it('are identified only by their token, and discarded ten minutes after they end', async () => {
+  it('are polled only with both their bucket and their token, and are discarded ten minutes after they end', async () => {
     const { sequences, clock } = open(() => some(1));
     const { token } = await sequences.start({ bucket: 'b' }, OPTIONS, {}, false);
     await expect.poll(() => sequences.poll({ bucket: 'b' }, token).state).toBe('finished');

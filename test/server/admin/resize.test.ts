@@ -36,28 +36,31 @@ describe('the check of a new drive for a resize', () => {
     ['is in use', format(OWN, CURRENT, uuid(2)), 'link', 'one of the current drives'],
     ['is of another layout', format(OWN, uuid(2)), 'new', 'formatted for another layout'],
     ['has a damaged format.json', { 'new/.minio.sys/format.json': '{' }, 'new', 'format.json'],
-  ])('decides whether a path that %s can be used', async (_, files, name, outcome) => {
-    using folder = temporaryFolder('new-drives');
-    const at = (...names: string[]): string => join(String(folder), ...names);
-    for (const [file, text] of Object.entries(files)) {
-      mkdirSync(dirname(at(file)), { recursive: true });
-      writeFileSync(at(file), text);
-    }
-    symlinkSync(at('new'), at('link'));
-    const drives = ['self', 'other'].map((node) => ({ endpoint: node, node, path: at(name), poolSize: 2 }));
-    const [query, mark] = [{ drives, deploymentId: OWN, setIds: [CURRENT] }, at(name, '.minio.sys/mts/resizing')];
-    const isRootDevice = statSync(at()).dev === statSync('/').dev;
-    const expected =
-      typeof outcome === 'string'
-        ? { problem: expect.stringContaining(outcome) as string }
-        : { disk: { deviceId: statSync(at()).dev, isRootDevice } };
-    expect([await examineDrives('self', query), existsSync(mark)]).toMatchObject([
-      [{ endpoint: 'self', ...expected }],
-      false,
-    ]);
-    expect(await examineDrives('self', { ...query, mark: 'arguments' })).toMatchObject([expected]);
-    expect(existsSync(mark) && readFileSync(mark, 'utf8')).toBe(outcome === true && 'arguments');
-  });
+  ])(
+    'accepts an empty or missing directory, and refuses one with other data or another format.json: the path %s',
+    async (_, files, name, outcome) => {
+      using folder = temporaryFolder('new-drives');
+      const at = (...names: string[]): string => join(String(folder), ...names);
+      for (const [file, text] of Object.entries(files)) {
+        mkdirSync(dirname(at(file)), { recursive: true });
+        writeFileSync(at(file), text);
+      }
+      symlinkSync(at('new'), at('link'));
+      const drives = ['self', 'other'].map((node) => ({ endpoint: node, node, path: at(name), poolSize: 2 }));
+      const [query, mark] = [{ drives, deploymentId: OWN, setIds: [CURRENT] }, at(name, '.minio.sys/mts/resizing')];
+      const isRootDevice = statSync(at()).dev === statSync('/').dev;
+      const expected =
+        typeof outcome === 'string'
+          ? { problem: expect.stringContaining(outcome) as string }
+          : { disk: { deviceId: statSync(at()).dev, isRootDevice } };
+      expect([await examineDrives('self', query), existsSync(mark)]).toMatchObject([
+        [{ endpoint: 'self', ...expected }],
+        false,
+      ]);
+      expect(await examineDrives('self', { ...query, mark: 'arguments' })).toMatchObject([expected]);
+      expect(existsSync(mark) && readFileSync(mark, 'utf8')).toBe(outcome === true && 'arguments');
+    },
+  );
 });
 
 describe('the plan and start calls of a resize', () => {
@@ -255,7 +258,10 @@ describe('the plan and start calls of a resize', () => {
     ['/new', { quarantinedIn: [0], quarantineId: DROPPED_PREFIX }, ['restore any that you need']],
     ['/new', { losses: 3 }, ['lists 3 lost versions']],
     ['/old', { args: '/old resize-to /new', quarantinedIn: [0] }, []],
-  ])('for a resize to %s on the server %j give the warnings %j', async (wanted, server, warnings) => {
-    expect((await step('plan', wanted, server)).status).toMatchObject({ warnings: containing(warnings) });
-  });
+  ])(
+    'warn of side effects, such as an ignored set size, separate pools, or quarantined and lost versions: to %s with %j',
+    async (wanted, server, warnings) => {
+      expect((await step('plan', wanted, server)).status).toMatchObject({ warnings: containing(warnings) });
+    },
+  );
 });

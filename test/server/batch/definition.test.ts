@@ -113,8 +113,11 @@ describe('a job definition', () => {
     ['keyrotate: {apiVersion: v1, bucket: abc, encryption: {type: sse-s3, key: a}}', /require the type sse-kms/],
     ['['.repeat(20_000), /invalid YAML/],
     ['', /expected an object/],
-  ])('is refused with the reason (%#)', (text, reason) => {
-    expect(() => read(text)).toThrow(reason);
-    expect(() => read(text)).not.toThrow(/hunter2/);
-  });
+  ])(
+    'is refused with the reason, and without its secrets, if it has an unknown field, an invalid value or invalid YAML (case %#)',
+    (text, reason) => {
+      expect(() => read(text)).toThrow(reason);
+      expect(() => read(text)).not.toThrow(/hunter2/);
+    },
+  );
 });

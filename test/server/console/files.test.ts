@@ -89,7 +89,7 @@ async function walk(page: Page, input: InputMethod, bucket: string): Promise<voi
   expect(await barriers(page)).toEqual([]);
 }
 
-describe('files are uploaded, shown, shared, replaced, restored, deleted and undeleted', () => {
+describe('a user uploads, previews, shares, replaces, restores, deletes and undeletes files in the console', () => {
   it('with a mouse', async () => {
     const page = await openConsole(browser, server.url);
     await walk(page, mouse, 'mouse-wide');

@@ -89,7 +89,7 @@ const SET_UPS: Readonly<Record<string, (ports: Ports) => SetUp>> = {
 };
 
 it.each(Object.entries(SET_UPS).slice(0, scaled(1, Infinity)))(
-  '%s: a user in 300 groups logs in, uploads, downloads and shares',
+  'behind a TLS proxy, an OpenID user in 300 groups logs in, uploads, downloads and shares: %s',
   async (_, setUp) => {
     const ports = {
       public: await reservePort(),
@@ -167,7 +167,7 @@ it.each([
   'https://a:b@example.com',
   'https://example.com/a;b',
   'http://a/?b',
-])('the public URL %s is rejected', (text) => {
+])('MINIO_SERVER_URL and MINIO_BROWSER_REDIRECT_URL must be plain HTTP or HTTPS URLs: %s is refused', (text) => {
   for (const name of ['MINIO_BROWSER_REDIRECT_URL', 'MINIO_SERVER_URL'])
     expect(() => publicUrls({ [name]: text })).toThrow(`${name} is not a valid URL`);
 });

@@ -88,17 +88,20 @@ describe('deleting an object', () => {
     ['suspended', 'Suspended', '', 'permanently deleted'],
     ['excluded', 'Enabled', 't*p/', 'excluded from versioning'],
     ['versioned', 'Enabled', 'other/', 'can be restored'],
-  ])('promises recovery only if a version remains: %s', async (bucket, status, excluded, promise) => {
-    await put(`s3/${bucket}`);
-    if (status !== '') await setVersioning(bucket, status, excluded);
-    await put(`s3/${bucket}/tmp/a`, 'a');
-    await open(`files/${bucket}?object=tmp/a`);
-    await click('Delete');
-    await dialogSays(promise);
-    await confirm(page);
-    await dialogCloses();
-    expect((await get(`s3/${bucket}?versions`)).includes('<Version>')).toBe(promise === 'can be restored');
-  });
+  ])(
+    'says that it can be restored only if versioning keeps a version: bucket %s',
+    async (bucket, status, excluded, promise) => {
+      await put(`s3/${bucket}`);
+      if (status !== '') await setVersioning(bucket, status, excluded);
+      await put(`s3/${bucket}/tmp/a`, 'a');
+      await open(`files/${bucket}?object=tmp/a`);
+      await click('Delete');
+      await dialogSays(promise);
+      await confirm(page);
+      await dialogCloses();
+      expect((await get(`s3/${bucket}?versions`)).includes('<Version>')).toBe(promise === 'can be restored');
+    },
+  );
 
   it('stops if versioning was suspended while the dialog was open', async () => {
     await put('s3/changing');
@@ -165,7 +168,7 @@ it('restoring asks before it overwrites, and undeleting never deletes newer data
   await expect.poll(() => get('s3/history/a')).toBe('old');
 });
 
-describe('creating never overwrites', () => {
+describe('a create dialog never overwrites', () => {
   beforeAll(async () => {
     await put('admin/add-user?accessKey=taken', { secretKey: 'first-secret', status: 'disabled' });
     await put('admin/add-user?accessKey=joiner', { secretKey: 'first-secret' });
@@ -318,8 +321,8 @@ it('changing one setting does not enable its subsystem', async () => {
   expect(await get('admin/get-config-kv?key=compression')).toMatch(/enable=off.*extensions=.log /);
 });
 
-describe('state is shown truthfully', () => {
-  it('for filters, prefix policies and retention', async () => {
+describe('the console shows the actual state', () => {
+  it('of lifecycle filters, a bucket policy for a prefix, and the default retention', async () => {
     await put('s3/vault', '', { 'x-amz-bucket-object-lock-enabled': 'true' });
     await put(
       's3/vault?object-lock',
@@ -343,7 +346,7 @@ describe('state is shown truthfully', () => {
     await section('Default retention').getByText('Compliance mode: for 2 years').waitFor();
   });
 
-  it('for metadata that is not ASCII', async () => {
+  it('of metadata that is not ASCII', async () => {
     const values = ['Zürich West', `${'東京, '.repeat(20)}end`];
     const headers = values.map((value, index) => [`x-amz-meta-v${index}`, Buffer.from(value).toString('latin1')]);
     await put('s3/cities');
@@ -357,7 +360,7 @@ describe('state is shown truthfully', () => {
     ['files/vault?object=a', /s3\/vault\/a$/, 500, 1],
     ['', /admin\/info$/, 500, 1],
     ['cluster/healing', /admin\/mts\/quarantine|admin\/info$/, 500, 1],
-  ])('for failed requests of %s, which never look like an empty result', async (view, url, status, count) => {
+  ])('if a request fails, by an error instead of an empty result: view "%s"', async (view, url, status, count) => {
     await page.route(url, (route) => route.fulfill({ status }));
     await open(view);
     await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), WAIT).toBe(count);

@@ -76,7 +76,7 @@ it('event delivery does not wait for an event that hangs right after an outage',
   expect(seen.delivered).toHaveLength(20);
 });
 
-it('event delivery gives up on an event whose error could also mean an outage only while the target accepts other events', async () => {
+it('an event that fails with an ambiguous error becomes a dead letter only after the target has accepted other events', async () => {
   const { delivery, seen, add } = await start((record) => (record === 'a:1' ? FAILURES.ambiguous : undefined));
   await add(['a:1', 'a:2', 'b:1'], MINUTE);
   expect(delivery.state).toMatchObject({ waiting: 2, deadLetters: 0 });

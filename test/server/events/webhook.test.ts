@@ -39,11 +39,14 @@ it.each([
   [{ user: 'app:secret@', token: 'abc' }, 'Bearer abc'],
   [{ token: 'Splunk abc' }, 'Splunk abc'],
   [{ token: 'abc', isTokenVerbatim: true }, 'abc'],
-])('a webhook target sends nothing but the event, authenticated by %j', async (options, authorization) => {
-  const { requests, send } = await connect(() => undefined, options);
-  await send();
-  expect(requests).toEqual([`POST /in ${authorization} {}`]);
-});
+])(
+  "a webhook target sends a single POST, with an Authorization header from its token or else from the URL's credentials: %j",
+  async (options, authorization) => {
+    const { requests, send } = await connect(() => undefined, options);
+    await send();
+    expect(requests).toEqual([`POST /in ${authorization} {}`]);
+  },
+);
 
 it('switches to a bearer token if an audit webhook requires one', async () => {
   const { requests, send } = await connect(
@@ -98,7 +101,7 @@ it.each<[string, Handler]>([
   },
 );
 
-it('classifies the failures of a webhook', async () => {
+it('a webhook failure is classified by its status as a rejected event, an outage, or ambiguous', async () => {
   let status = 0;
   const { send } = await connect((request, response) =>
     status === 0 ? request.socket.destroy() : response.writeHead(status),
@@ -122,7 +125,7 @@ it.each([
   [503, { 'Retry-After': '1' }, true],
   [503, {}, false],
 ])(
-  'a webhook target decides whether status %d with the headers %j means that the webhook is overloaded: %s',
+  'a webhook counts as overloaded after a 429, or after a 503 with Retry-After: %d with %j',
   async (status, headers, expected) => {
     const { send } = await connect((_, response) => response.writeHead(status, headers));
     expect(await send().catch(isOverload)).toBe(expected);

@@ -42,7 +42,7 @@ it.each([
   ['an LDAP login', { ldapUser: 'ada' }, true],
   ['an OpenID login', { iss: 'https://id.example.org' }, true],
 ])(
-  'the check of delegated permissions decides whether %s may create an access key that outlives the creating credentials',
+  'only a console, LDAP or OpenID login may create an access key that expires later than its own credentials: %s',
   (_, claims, mayOutlive) => {
     const grantor = grantorWith({ claims });
     expect(() => grantor.checkNewKey({ ...OWN, expires: { ms: END_MS } })).not.toThrow();

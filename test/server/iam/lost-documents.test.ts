@@ -84,7 +84,7 @@ async function deployment() {
 }
 
 it.each([POLICY, ATTACHMENT, GROUP])(
-  'every process treats the document %s as lost until an operator acknowledges the loss',
+  'every process denies the users that the lost IAM document %s affects, until an operator acknowledges the loss',
   async (path) => {
     await using site = await deployment();
     const running = await site.start();
@@ -122,7 +122,7 @@ it('the server denies no user for a group that MinIO deleted while a drive was o
 });
 
 it.each(['remains', 'record'])(
-  'the server denies no user because of the %s of a group that mts created and MinIO deleted',
+  'the server denies no user for a group that mts created and MinIO deleted, despite its leftover %s',
   async (left) => {
     await using site = await deployment();
     for (const path of [pathOf.attachedToGroup('staff'), GROUP])

@@ -35,7 +35,7 @@ it('a process applies its own revocation that was committed but reported as fail
   expect(policies()).toEqual([]);
 });
 
-it('a process applies its own revocation at the check after a suspension, before the drives have responded', async () => {
+it('a process that resumes after a suspension applies a policy detachment that it had begun, without waiting for the drives', async () => {
   const { identities, policies } = await detach(() => new Promise(() => {}));
   await identities.reload([]);
   expect(policies()).toEqual([]);

@@ -94,7 +94,7 @@ it('the IAM cache does not track access keys that were looked up and do not exis
   expect(await identities.refresh()).toEqual([]);
 });
 
-it("loads a user's unannounced credentials before a removal, and lists all users only for an unknown one", async () => {
+it('before a user is removed, their access keys and temporary credentials are loaded from the drives, without listing all users if the user is known', async () => {
   const changes = new Changes({
     identities,
     documents,

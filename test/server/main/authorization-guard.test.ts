@@ -6,20 +6,23 @@ import { guardLocalPolicies } from '../../../src/server/main/node/authorization-
 import { ServedSettings } from '../../../src/server/main/node/served-settings.js';
 import { AccessServer, ROOT } from '../../support/servers/access-fixture.js';
 
-it.each(['policy_plugin', 'policy_opa'])('the server denies users until the stored %s is removed', async (name) => {
-  const errors: string[] = [];
-  const served = new ServedSettings({}, silentLog);
-  const check = guardLocalPolicies(served, { ...silentLog, error: (message) => errors.push(message) });
-  expect(check).toThrow('have not been read');
-  let value = 'http://127.0.0.1:1/';
-  const stored = (): Buffer => Buffer.from(JSON.stringify({ [name]: { _: [{ key: 'url', value }] } }));
-  await served.load({ read: () => Promise.resolve(stored()) });
-  expect(check).toThrow(`mts admin config reset ALIAS ${name}`);
-  expect(errors).toEqual([expect.stringContaining(name)]);
-  value = '';
-  await served.refresh();
-  expect(check).not.toThrow();
-});
+it.each(['policy_plugin', 'policy_opa'])(
+  'the server denies users while an unsupported authorization plugin is configured in the stored settings: %s',
+  async (name) => {
+    const errors: string[] = [];
+    const served = new ServedSettings({}, silentLog);
+    const check = guardLocalPolicies(served, { ...silentLog, error: (message) => errors.push(message) });
+    expect(check).toThrow('have not been read');
+    let value = 'http://127.0.0.1:1/';
+    const stored = (): Buffer => Buffer.from(JSON.stringify({ [name]: { _: [{ key: 'url', value }] } }));
+    await served.load({ read: () => Promise.resolve(stored()) });
+    expect(check).toThrow(`mts admin config reset ALIAS ${name}`);
+    expect(errors).toEqual([expect.stringContaining(name)]);
+    value = '';
+    await served.refresh();
+    expect(check).not.toThrow();
+  },
+);
 
 it('the server refuses to store the settings of an authorization plugin, and serves only the root user if a plugin is configured', async () => {
   const server = await AccessServer.start();

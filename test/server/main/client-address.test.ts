@@ -127,7 +127,7 @@ it.each([
   { proxies: ADDRESSES.proxy, consoleAddress: '', allowed: 'client' },
   { proxies: ADDRESSES.proxy, consoleAddress: '127.0.0.1:0', allowed: 'client' },
 ])(
-  'with the trusted proxies $proxies and the console address $consoleAddress, aws:SourceIp allows the address of: $allowed',
+  'aws:SourceIp grants access by a forwarded address only if the proxy is trusted: proxies $proxies, console address $consoleAddress',
   async ({ proxies, consoleAddress, allowed }) => {
     const server = await AccessServer.start(
       { MTS_TRUSTED_PROXIES: proxies, MINIO_CONSOLE_ADDRESS: consoleAddress, MTS_WEBSITE_ADDRESS: '127.0.0.1:0' },
@@ -157,7 +157,7 @@ it.each([
   { proxies: '', logged: ADDRESSES.proxy },
   { proxies: ADDRESSES.proxy, logged: ADDRESSES.client },
 ])(
-  'with the trusted proxies $proxies, audit records and events contain the address of: $logged',
+  'audit records and events have the forwarded client address only if the proxy is trusted: proxies $proxies',
   async ({ proxies, logged }) => {
     const records: string[] = [];
     const hook = createServer(

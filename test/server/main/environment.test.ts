@@ -50,7 +50,7 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
     ['"e #u"\t# a "comment"', 'e #u'],
     ['e#u', 'e#u'],
     [' # a comment', ''],
-  ])('reads the value %j as %j', async (text, value) => {
+  ])('may have a comment after a value, but # inside quotes or a word is literal: %j', async (text, value) => {
     const environment = await withFiles({ MINIO_CONFIG_ENV_FILE: file('comments', `MINIO_REGION=${text}\n`) });
     expect(environment['MINIO_REGION']).toBe(value);
   });
@@ -100,7 +100,7 @@ it('finds container secrets by their file names', async () => {
   });
 });
 
-it.each(['my admin', 'corp/admin'])('the user "%s" is accepted, as by MinIO', async (user) => {
+it.each(['my admin', 'corp/admin'])('the root user name "%s" is accepted, as by MinIO', async (user) => {
   expect(await rootKeys({ MINIO_ROOT_USER: user, MINIO_ROOT_PASSWORD: 'operator123' })).toMatchObject({
     accessKey: user,
   });
@@ -113,7 +113,9 @@ describe('splitting an environment variable into words', () => {
     ['/mnt/my\\ disk /b', ['/mnt/my disk', '/b']],
     ['/mnt/"a b"/c', ['/mnt/a b/c']],
     ['C:\\data it"s', ['C:\\data', 'it"s']],
-  ])('%s', (text, words) => expect(splitWords(text)).toEqual(words));
+  ])('honours quotes and escaped spaces, and keeps other backslashes: %s', (text, words) =>
+    expect(splitWords(text)).toEqual(words),
+  );
 
   it('does not treat a trailing comment as drives', () => {
     expect(() => driveArguments([], { MINIO_VOLUMES: '/mnt/a # main disk' })).toThrow('"# main disk"');

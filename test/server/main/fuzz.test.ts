@@ -106,107 +106,111 @@ for (const { rounds, tags } of [
   { rounds: 20, tags: [] },
   { rounds: 400, tags: ['soak'] },
 ])
-  describe(`the server neither crashes, hangs nor returns 500 for ${rounds} mutations`, { tags }, () => {
-    /** The unchanged sample must be accepted, or the mutations would test nothing. */
-    async function fuzz<T extends string | Buffer>(
-      sample: T,
-      change: (sample: T, random: Random) => Buffer,
-      send: (body: Buffer) => Promise<number>,
-    ): Promise<void> {
-      expect(await send(Buffer.from(sample)), sample.toString()).toBeLessThan(300);
-      const random = generator(rounds);
-      for (let round = 0; round < rounds; round++) {
-        const body = change(sample, random);
-        const status = await send(body);
-        expect(status < 500 || status === 501, `${status} for ${body.toString('latin1', 0, 2000)}`).toBe(true);
+  describe(
+    `the server neither crashes, hangs nor returns 500 when it gets ${rounds} randomly corrupted inputs`,
+    { tags },
+    () => {
+      /** The unchanged sample must be accepted, or the mutations would test nothing. */
+      async function fuzz<T extends string | Buffer>(
+        sample: T,
+        change: (sample: T, random: Random) => Buffer,
+        send: (body: Buffer) => Promise<number>,
+      ): Promise<void> {
+        expect(await send(Buffer.from(sample)), sample.toString()).toBeLessThan(300);
+        const random = generator(rounds);
+        for (let round = 0; round < rounds; round++) {
+          const body = change(sample, random);
+          const status = await send(body);
+          expect(status < 500 || status === 501, `${status} for ${body.toString('latin1', 0, 2000)}`).toBe(true);
+        }
       }
-    }
 
-    async function start() {
-      const server = await AccessServer.start();
-      const send = async (method: string, target: string, body: Buffer, more = {}): Promise<number> => {
-        const headers = { 'content-md5': md5(body), ...more };
-        return (await request(server.port, { method, target, body, headers, ...ROOT, timeMs: Date.now() })).status;
-      };
-      await send('PUT', '/bkt', Buffer.alloc(0));
-      return { server, send };
-    }
+      async function start() {
+        const server = await AccessServer.start();
+        const send = async (method: string, target: string, body: Buffer, more = {}): Promise<number> => {
+          const headers = { 'content-md5': md5(body), ...more };
+          return (await request(server.port, { method, target, body, headers, ...ROOT, timeMs: Date.now() })).status;
+        };
+        await send('PUT', '/bkt', Buffer.alloc(0));
+        return { server, send };
+      }
 
-    it('of policies and XML documents', async () => {
-      const { send } = await start();
-      await send('PUT', '/locked', Buffer.alloc(0), { 'x-amz-bucket-object-lock-enabled': 'true' });
-      await send('PUT', '/locked/key', Buffer.from('x'));
-      for (const [method, target, sample] of S3_DOCUMENTS)
-        await fuzz<string>(sample, mutateText, (body) => send(method, target, body));
-    });
+      it('as policies and XML documents', async () => {
+        const { send } = await start();
+        await send('PUT', '/locked', Buffer.alloc(0), { 'x-amz-bucket-object-lock-enabled': 'true' });
+        await send('PUT', '/locked/key', Buffer.from('x'));
+        for (const [method, target, sample] of S3_DOCUMENTS)
+          await fuzz<string>(sample, mutateText, (body) => send(method, target, body));
+      });
 
-    it('of admin documents and settings', async () => {
-      const { server } = await start();
-      for (const [method, path, sample] of ADMIN_DOCUMENTS)
-        await fuzz<string>(sample, mutateText, async (body) => {
-          const response = await server.admin(method, path, body.toString());
-          await response.arrayBuffer();
-          return response.status;
+      it('as admin documents and settings', async () => {
+        const { server } = await start();
+        for (const [method, path, sample] of ADMIN_DOCUMENTS)
+          await fuzz<string>(sample, mutateText, async (body) => {
+            const response = await server.admin(method, path, body.toString());
+            await response.arrayBuffer();
+            return response.status;
+          });
+      });
+
+      it('as the multipart body of a POST form upload', async () => {
+        const { server } = await start();
+        await fuzz<string>(FORM, mutateText, async (body) => {
+          const type = 'multipart/form-data; boundary=B';
+          const headers = { host: '127.0.0.1', 'content-type': type, 'content-length': String(body.length) };
+          return (await rawRequest(server.port, { method: 'POST', target: '/bkt', headers, body })).status;
         });
-    });
-
-    it('of forms', async () => {
-      const { server } = await start();
-      await fuzz<string>(FORM, mutateText, async (body) => {
-        const type = 'multipart/form-data; boundary=B';
-        const headers = { host: '127.0.0.1', 'content-type': type, 'content-length': String(body.length) };
-        return (await rawRequest(server.port, { method: 'POST', target: '/bkt', headers, body })).status;
       });
-    });
 
-    it('of tar archives', async () => {
-      const { send } = await start();
-      const extract = { 'x-amz-meta-snowball-auto-extract': 'true' };
-      await fuzz(await tarSample(), mutateTar, (body) => send('PUT', '/bkt/files.tar', body, extract));
-    });
-
-    it('of zip archives', async () => {
-      const { send } = await start();
-      const zip = writeZip([{ name: 'bkt/lifecycle.xml', bytes: Buffer.from(LIFECYCLE) }]);
-      await fuzz(zip, mutateZip, (body) => send('PUT', '/minio/admin/v3/import-bucket-metadata?bucket=', body));
-      await fuzz(zip, mutateZip, async (body) => {
-        await send('PUT', '/bkt/a.zip', body);
-        return send('HEAD', '/bkt/a.zip/bkt/lifecycle.xml', Buffer.alloc(0), { 'x-minio-extract': 'true' });
+      it('as tar archives to extract', async () => {
+        const { send } = await start();
+        const extract = { 'x-amz-meta-snowball-auto-extract': 'true' };
+        await fuzz(await tarSample(), mutateTar, (body) => send('PUT', '/bkt/files.tar', body, extract));
       });
-    });
 
-    it.each<[string, string, (text: string) => unknown]>([
-      [
-        'form policies',
-        '{"expiration":"2030-01-01T00:00:00Z","conditions":[{"key":"a"},["eq","$key","a"],["content-length-range",1,2]]}',
-        (text) => checkPolicy(Buffer.from(text).toString('base64'), new Map([['key', 'a']]), 0),
-      ],
-      [
-        'lifecycle rules in JSON',
-        '{"Rules":[{"Status":"Enabled","Filter":{"And":{"Prefix":"a","Tags":[{"Key":"k"}]}},"Expiration":{"Date":"2030-01-01"}}]}',
-        lifecycleFromJson,
-      ],
-      [
-        'config.json',
-        '{"version":"33","region":"eu","credential":{"accessKey":"a","secretKey":"b"},"storageclass":{"standard":"EC:2"},"compress":{"enabled":true,"extensions":[".txt"]},"notify":{"webhook":{"1":{"enable":true,"endpoint":"http://127.0.0.1:1"}}}}',
-        (text) => readConfigJson(text, 'config.json'),
-      ],
-    ])('of %s', async (_, sample, parse) => {
-      for (let seed = 0; seed < 10; seed++) {
-        const random = generator(seed);
-        await fuzz(
-          sample,
-          (text) => mutateText(text, random),
-          (body) => {
-            try {
-              parse(body.toString());
-              return Promise.resolve(200);
-            } catch (error) {
-              if (![S3Error, SchemaError, UsageError].some((type) => error instanceof type)) throw error;
-              return Promise.resolve(400);
-            }
-          },
-        );
-      }
-    });
-  });
+      it('as zip archives', async () => {
+        const { send } = await start();
+        const zip = writeZip([{ name: 'bkt/lifecycle.xml', bytes: Buffer.from(LIFECYCLE) }]);
+        await fuzz(zip, mutateZip, (body) => send('PUT', '/minio/admin/v3/import-bucket-metadata?bucket=', body));
+        await fuzz(zip, mutateZip, async (body) => {
+          await send('PUT', '/bkt/a.zip', body);
+          return send('HEAD', '/bkt/a.zip/bkt/lifecycle.xml', Buffer.alloc(0), { 'x-minio-extract': 'true' });
+        });
+      });
+
+      it.each<[string, string, (text: string) => unknown]>([
+        [
+          'form policies',
+          '{"expiration":"2030-01-01T00:00:00Z","conditions":[{"key":"a"},["eq","$key","a"],["content-length-range",1,2]]}',
+          (text) => checkPolicy(Buffer.from(text).toString('base64'), new Map([['key', 'a']]), 0),
+        ],
+        [
+          'lifecycle rules in JSON',
+          '{"Rules":[{"Status":"Enabled","Filter":{"And":{"Prefix":"a","Tags":[{"Key":"k"}]}},"Expiration":{"Date":"2030-01-01"}}]}',
+          lifecycleFromJson,
+        ],
+        [
+          'config.json',
+          '{"version":"33","region":"eu","credential":{"accessKey":"a","secretKey":"b"},"storageclass":{"standard":"EC:2"},"compress":{"enabled":true,"extensions":[".txt"]},"notify":{"webhook":{"1":{"enable":true,"endpoint":"http://127.0.0.1:1"}}}}',
+          (text) => readConfigJson(text, 'config.json'),
+        ],
+      ])('to its parser of %s', async (_, sample, parse) => {
+        for (let seed = 0; seed < 10; seed++) {
+          const random = generator(seed);
+          await fuzz(
+            sample,
+            (text) => mutateText(text, random),
+            (body) => {
+              try {
+                parse(body.toString());
+                return Promise.resolve(200);
+              } catch (error) {
+                if (![S3Error, SchemaError, UsageError].some((type) => error instanceof type)) throw error;
+                return Promise.resolve(400);
+              }
+            },
+          );
+        }
+      });
+    },
+  );

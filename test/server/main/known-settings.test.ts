@@ -14,7 +14,7 @@ describe('settings of MinIO', () => {
     ['promises a record by an old name', { MINIO_AUDIT_LOGGER_HTTP_ENDPOINT_main: 'http://127.0.0.1:1/' }],
     ['keeps to one device', { MINIO_INTERFACE: 'eth1' }],
     ['is asked from elsewhere', { MINIO_REGION: 'env://127.0.0.1:1/region' }],
-  ])('are refused if one %s', (_, environment) => {
+  ])('prevent startup if ignoring them would be unsafe, as with a variable that %s', (_, environment) => {
     expect(() => validate(environment)).toThrow(Object.keys(environment)[0]!);
   });
 

@@ -108,26 +108,29 @@ const WRITERS: Record<string, Writer> = {
   },
 };
 
-it.each(Object.entries(WRITERS))('%s commits nothing after losing its lock', async (_name, writer) => {
-  const [server, remote] = [await AccessServer.start(), await AccessServer.start()];
-  const aliasOf = ({ url }: AccessServer): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
-  for (const line of writer.given) {
-    const words = line.replace('REMOTE', remote.url).split(' ');
-    const { code, stderr } = await runMts(words, { MC_HOST_t: aliasOf(server), MC_HOST_r: aliasOf(remote) });
-    expect(code, stderr).toBe(0);
-  }
-  const path = join(server.drive, '.minio.sys', writer.document, 'xl.meta');
-  const stored = (): string | undefined => (existsSync(path) ? readFileSync(path, 'hex') : undefined);
-  const before = stored();
+it.each(Object.entries(WRITERS))(
+  'a write of a system document returns 503 and changes nothing if it has lost its lock: %s',
+  async (_name, writer) => {
+    const [server, remote] = [await AccessServer.start(), await AccessServer.start()];
+    const aliasOf = ({ url }: AccessServer): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
+    for (const line of writer.given) {
+      const words = line.replace('REMOTE', remote.url).split(' ');
+      const { code, stderr } = await runMts(words, { MC_HOST_t: aliasOf(server), MC_HOST_r: aliasOf(remote) });
+      expect(code, stderr).toBe(0);
+    }
+    const path = join(server.drive, '.minio.sys', writer.document, 'xl.meta');
+    const stored = (): string | undefined => (existsSync(path) ? readFileSync(path, 'hex') : undefined);
+    const before = stored();
 
-  loseLock(writer);
-  expect(await writer.write(server)).toBe(503);
-  expect(stored()).toBe(before);
+    loseLock(writer);
+    expect(await writer.write(server)).toBe(503);
+    expect(stored()).toBe(before);
 
-  vi.restoreAllMocks();
-  expect(await writer.write(server)).toBeLessThan(300);
-  expect(stored()).not.toBe(before);
-});
+    vi.restoreAllMocks();
+    expect(await writer.write(server)).toBeLessThan(300);
+    expect(stored()).not.toBe(before);
+  },
+);
 
 it('an import for an older client reports how many entries failed', async () => {
   const server = await AccessServer.start();

@@ -11,7 +11,7 @@ it.each([
   ['&node=a:443', 412],
   ['&node=balancer:9000', 412],
 ])(
-  'the health probe with maintenance=true%s returns %i on the only node that can be stopped',
+  'the health probe with maintenance=true succeeds only if it asks about the one node that can be stopped: "%s" gives %i',
   async (query, expected) => {
     const names = ['a:9000', 'b:9000', 'c:9000', 'd:9000'];
     const drives = names.map((node, slot) => ({ endpoint: node, node, isOnline: slot > 0 }));

@@ -50,7 +50,7 @@ it('a start undoes manual changes, but restores a removed account only once the 
 });
 
 it.each(['info', 'remove'])(
-  'after "group %s", restores the group membership of a removed user who has a new secret key, but not of another removed user',
+  'a start restores the group membership of a removed user only if the provisioning file gives them a new secret key: after "group %s"',
   async (verb) => {
     using folder = temporaryFolder('provisioning');
     const restart = restarting(String(folder));

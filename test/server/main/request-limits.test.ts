@@ -12,19 +12,25 @@ const limitsOf = (machine: Partial<typeof MACHINE>, environment = {}) =>
 it.each([
   ['1600', 400],
   ['2', 1],
-])('divides a requests_max of %s among four nodes', (MINIO_API_REQUESTS_MAX, runningMax) => {
-  const limits = limitsOf({ nodeCount: 4 }, { MINIO_API_REQUESTS_MAX, MINIO_API_REQUESTS_DEADLINE: '2m' });
-  expect(limits).toMatchObject({ runningMax, waitMs: 120_000 });
-});
+])(
+  'each of four nodes gets a quarter of requests_max, and at least one request: %s',
+  (MINIO_API_REQUESTS_MAX, runningMax) => {
+    const limits = limitsOf({ nodeCount: 4 }, { MINIO_API_REQUESTS_MAX, MINIO_API_REQUESTS_DEADLINE: '2m' });
+    expect(limits).toMatchObject({ runningMax, waitMs: 120_000 });
+  },
+);
 
-it.each([256, 1024, 20_000])('divides %i open files without exceeding them', (filesMax) => {
-  for (const setSize of [1, 4, 16]) {
-    const limits = fileLimits({ ...MACHINE, filesMax, setSize, ownDriveCount: setSize });
-    expect(limits.openMax + limits.partFiles + setSize * limits.filesPerDrive).toBeLessThan(filesMax - 40);
-    expect(limits.openMax).toBeGreaterThan(limits.busyMax);
-    expect(limits.partFiles / setSize).toBeGreaterThan(filesMax === 20_000 ? 350 : 1);
-  }
-});
+it.each([256, 1024, 20_000])(
+  'the limits for connections, part files and drives together stay below an open file limit of %i',
+  (filesMax) => {
+    for (const setSize of [1, 4, 16]) {
+      const limits = fileLimits({ ...MACHINE, filesMax, setSize, ownDriveCount: setSize });
+      expect(limits.openMax + limits.partFiles + setSize * limits.filesPerDrive).toBeLessThan(filesMax - 40);
+      expect(limits.openMax).toBeGreaterThan(limits.busyMax);
+      expect(limits.partFiles / setSize).toBeGreaterThan(filesMax === 20_000 ? 350 : 1);
+    }
+  },
+);
 
 it('the server has room for thousands of connections and uploads with the usual limits', () => {
   const { busyMax, partFiles } = fileLimits({ ...MACHINE, filesMax: 65_536, setSize: 16, ownDriveCount: 16 });
@@ -62,7 +68,10 @@ it.each([
   [368, '/shelf{a...c}/d{1...30}', Infinity],
   [1024, '/d{1...1000}', Infinity],
   [50, '/d{1...16}', 200],
-])('the server starts %i pool threads for %s with a task limit of %d', (size, line, tasksMax) => {
-  expect(threadPoolSize(line.split(' '), {}, tasksMax)).toBe(size);
-  expect(threadPoolSize([], { MINIO_VOLUMES: line }, tasksMax)).toBe(size);
-});
+])(
+  "the size of the thread pool grows with the node's own drives, within the task limit: %i threads for %s",
+  (size, line, tasksMax) => {
+    expect(threadPoolSize(line.split(' '), {}, tasksMax)).toBe(size);
+    expect(threadPoolSize([], { MINIO_VOLUMES: line }, tasksMax)).toBe(size);
+  },
+);

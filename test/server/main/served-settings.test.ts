@@ -37,14 +37,17 @@ it('the server gives a worker that starts later the settings that its node start
 it.each([
   ['no JSON', /are invalid and are ignored/],
   ['{"api":{"_":[{"key":"stale_uploads_expiry","value":"soon"}]}}', /stale_uploads_expiry is "soon"/],
-])('a server starts with any stored settings, and reports the invalid ones: %s', async (document, complaint) => {
-  const { served, logged, documents, store } = open({ MINIO_SITE_REGION: 'eu-1' });
-  store(document);
-  await served.load(documents);
-  expect(served.latest.text('site.region')).toBe('eu-1');
-  expect(served.latest.milliseconds('api.stale_uploads_expiry')).toBe(24 * 3_600_000);
-  expect(logged).toEqual([expect.stringMatching(complaint)]);
-});
+])(
+  'a server starts even if its stored settings are invalid, uses the defaults, and logs the problem: %s',
+  async (document, complaint) => {
+    const { served, logged, documents, store } = open({ MINIO_SITE_REGION: 'eu-1' });
+    store(document);
+    await served.load(documents);
+    expect(served.latest.text('site.region')).toBe('eu-1');
+    expect(served.latest.milliseconds('api.stale_uploads_expiry')).toBe(24 * 3_600_000);
+    expect(logged).toEqual([expect.stringMatching(complaint)]);
+  },
+);
 
 it('the server does not report the settings as loaded if a refresh runs before the first load', async () => {
   const { served } = open();

@@ -71,7 +71,7 @@ describe('the default number of request workers', () => {
     { cores: 64, gib: 16, drives: 60, tasks: Infinity, count: 4 },
     { cores: 64, gib: 256, drives: 4, tasks: 512, count: 3 },
   ])(
-    'is $count for $cores cores, $gib GiB, $drives drives and $tasks tasks',
+    'grows with the cores, and is limited by memory, drives and the task limit: $cores cores, $gib GiB, $drives drives, $tasks tasks',
     ({ cores, gib, drives, tasks, count }) => {
       expect(defaultWorkerCount({ cores, memoryBytes: gib * GIB, tasks }, drives)).toBe(count);
     },

@@ -26,7 +26,7 @@ it.each([
   // mts compares the time of the deletion itself.
   ['mts', 'unknown', 'denied', 'deleted'],
 ] as const)(
-  'replicates a deletion to %s, whose null version is %s and whose version listing is %s: the version is %s',
+  "a replicated deletion removes the target's null version only if that cannot be a later write: target %s, null version %s, listing %s",
   async (server, kind, shown, expected) => {
     const reply: Reply = (asked, response) => {
       const body = asked.method === 'GET' ? LISTINGS[shown] : '';
@@ -56,7 +56,7 @@ it.each([
   ['its own, written before the deleted one', {}, 0, true],
   ['a replica', { 'x-amz-replication-status': 'REPLICA' }, -5000, true],
 ])(
-  "a replicated deletion decides by time and origin whether to delete the target's null version if that version is %s",
+  "a replicated deletion keeps the target's null version only if the target wrote it after the deleted one: the version is %s",
   async (_, headers, writtenMs, isDeleted) => {
     const reply: Reply = (asked, response) => {
       const status = asked.url.includes('versionId') && asked.method === 'HEAD' ? 404 : 200;

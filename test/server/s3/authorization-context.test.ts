@@ -56,7 +56,7 @@ it.each([
   ['/b/k?AWSAccessKeyId=ada&X-Amz-Signature=1', {}, 'REST-QUERY-STRING', 'AWS'],
   ['/b/k', { authorization: 'AWS4-HMAC-SHA256' }, 'REST-HEADER', 'AWS4-HMAC-SHA256'],
 ])(
-  'the server derives the authentication type and signature version of %s with the headers %j',
+  's3:authType and s3:signatureversion reflect how a request is signed: %s with the headers %j',
   (url, headers, authType, version) => {
     expect([valuesOf('authType', url, headers), valuesOf('signatureversion', url, headers)]).toEqual([
       [authType],
@@ -301,7 +301,7 @@ it.each([
   { NumericLessThan: { 's3:object-lock-remaining-retention-days': 30 } },
   { NumericGreaterThan: { 's3:object-lock-remaining-retention-days': 100_000 } },
   { DateLessThan: { 's3:object-lock-retain-until-date': '2100-01-01T00:00:00Z' } },
-])('the server applies a Deny with %j to the removal of a retention', async (Condition) => {
+])('a Deny with a condition on the retention period also denies removing the retention: %j', async (Condition) => {
   const server = await AccessServer.start();
   await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   await server.status(ROOT, 'PUT', '/files/a', { body: 'x' });
@@ -323,8 +323,11 @@ it.each([
   [{ username: 'olga' }, 'olga'],
   [{ username: ['olga'] }, 'generated'],
   [{ ldapUsername: 'anna' }, 'anna'],
-])('the server takes aws:username from the claims %j', (claims, name) => {
-  const who = { user: 'generated', groups: [], claims } as unknown as Requester;
-  const request = { message: { headers: {} }, target: parseTarget('/') } as RawRequest;
-  expect(new AuthorizationContext(request, who, { now: () => 0 }).commonValues('username')).toEqual([name]);
-});
+])(
+  'aws:username is the username or ldapUsername claim if that is a string, and otherwise the account name: %j',
+  (claims, name) => {
+    const who = { user: 'generated', groups: [], claims } as unknown as Requester;
+    const request = { message: { headers: {} }, target: parseTarget('/') } as RawRequest;
+    expect(new AuthorizationContext(request, who, { now: () => 0 }).commonValues('username')).toEqual([name]);
+  },
+);

@@ -235,7 +235,7 @@ describe('CORS requests', () => {
   });
 
   it.each(['OPTIONS / HTTP/1.0\r\n\r\n', 'OPTIONS * HTTP/1.0\r\n\r\n'])(
-    "are not the only OPTIONS requests: a load balancer's probe gets a response (%j)",
+    "are distinguished from a load balancer's OPTIONS probe, which gets 200: %j",
     async (text) => {
       expect(await exchange(api.port, Buffer.from(text))).toMatchObject({ status: 200, body: '' });
     },

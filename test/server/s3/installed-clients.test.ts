@@ -45,11 +45,16 @@ it('blocks a public ACL in the query', async () => {
   expect((await follow('PUT', hoisted)).status).toBe(403);
 });
 
-it.each(['0', '3'])('the server does not let a chunked body replace a signed length of %s', async (length) => {
-  const signedHeaders = { 'content-length': length };
-  const target = presign({ method: 'PUT', path: '/photos/a', query: `content-length=${length}`, signedHeaders });
-  expect((await follow('PUT', target, { 'transfer-encoding': 'chunked' }, '4\r\nlong\r\n0\r\n\r\n')).status).toBe(403);
-});
+it.each(['0', '3'])(
+  'a presigned PUT with a signed Content-Length of %s is refused if it sends a chunked body instead',
+  async (length) => {
+    const signedHeaders = { 'content-length': length };
+    const target = presign({ method: 'PUT', path: '/photos/a', query: `content-length=${length}`, signedHeaders });
+    expect((await follow('PUT', target, { 'transfer-encoding': 'chunked' }, '4\r\nlong\r\n0\r\n\r\n')).status).toBe(
+      403,
+    );
+  },
+);
 
 it('the server verifies a presigned URL beside a foreign Authorization header', async () => {
   const foreign = { authorization: 'Bearer application' };
@@ -95,7 +100,10 @@ it.each([
   ['<Version>1</Version>', 400],
   ['<VersonId>1</VersonId>', 400],
   ['<Etag>1</Etag>', 400],
-])('responds to a DeleteObjects entry with %s with %d', async (elements, status) => {
-  const body = `\n <?xml version="1.0"?><Delete><Object><Key>gone</Key>${elements}</Object></Delete>`;
-  expect((await send('POST', '/photos?delete', body, { 'content-md5': md5(body) })).status).toBe(status);
-});
+])(
+  'DeleteObjects ignores the listing fields in an entry, and refuses a misspelt VersionId or ETag: %s',
+  async (elements, status) => {
+    const body = `\n <?xml version="1.0"?><Delete><Object><Key>gone</Key>${elements}</Object></Delete>`;
+    expect((await send('POST', '/photos?delete', body, { 'content-md5': md5(body) })).status).toBe(status);
+  },
+);

@@ -71,15 +71,18 @@ describe('the router', () => {
     ['DELETE', '/b?uploadId=u', 501],
     ['PUT', '/', 405],
     ['TRACE', '/b/k', 405],
-  ])('refuses %s %s', (method, url, status) => {
-    try {
-      routed(method, url);
-      expect.unreachable();
-    } catch (error) {
-      expect(error).toBeInstanceOf(S3Error);
-      expect((error as S3Error).status).toBe(status);
-    }
-  });
+  ])(
+    'refuses an unsupported subresource or method instead of treating it as another operation: %s %s',
+    (method, url, status) => {
+      try {
+        routed(method, url);
+        expect.unreachable();
+      } catch (error) {
+        expect(error).toBeInstanceOf(S3Error);
+        expect((error as S3Error).status).toBe(status);
+      }
+    },
+  );
 
   it('takes bucket and key from the decoded path', () => {
     expect(parseTarget('/b/a%2Fb/%E4%BD%A0+?x=1+2&y&=z')).toMatchObject({

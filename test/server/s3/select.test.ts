@@ -77,7 +77,7 @@ it.each([
   [{ Start: TABLE.length - 16 }, '19999\n'],
   [{ End: 33 }, '19998\n19999\n'],
   [{ Start: 10 * TABLE.length }, ''],
-])('selects the records that start in %j', async (ScanRange, rows) => {
+])('S3 Select with a ScanRange returns the records that start inside the range: %j', async (ScanRange, rows) => {
   expect(await select('SELECT id FROM S3Object', { ScanRange })).toMatchObject({ rows });
 });
 

@@ -52,9 +52,12 @@ describe('real-world files', () => {
     [Buffer.from('a,b\nx,ü\n', 'latin1'), ALL, /Line 2: .* is not valid UTF-8/],
     [gzipSync(TABLE), ALL, /compressed with gzip/],
     [Buffer.from('89504e470d0a1a0a', 'hex'), ALL, /PNG image/],
-  ])('explains what is wrong with %j', async (content, expression, message) => {
-    await expect(query(expression, content)).rejects.toThrow(message);
-  });
+  ])(
+    'names the likely cause if a file cannot be read as CSV, such as another delimiter, encoding or format: %j',
+    async (content, expression, message) => {
+      await expect(query(expression, content)).rejects.toThrow(message);
+    },
+  );
 
   it('does not decode the fields that a query does not use', async () => {
     expect(await query('SELECT SUM(total) FROM S3Object', Buffer.from(TABLE, 'latin1'))).toBe('520\n');

@@ -97,7 +97,7 @@ describe('values', () => {
     ["CAST('0x10' AS INT)", '"0x10" cannot be cast to INT'],
     ["TO_TIMESTAMP('2023-02-29')", 'is not a timestamp'],
     ['DATE_ADD(year, 1e18, `2010T`)', 'outside the years'],
-  ])('%s is an error', async (expression, message) => {
+  ])('an overflow, a division by zero or an invalid cast fails with the reason: %s', async (expression, message) => {
     await expect(valueOf(expression)).rejects.toThrow(message);
   });
 
@@ -192,7 +192,7 @@ describe('queries', () => {
     ['SELECT SUM(COUNT(*)) FROM S3Object', 'cannot be nested'],
     ['SELECT s.name FROM S3Object', '"s" is not the table alias'],
     ['SELECT CAST(name AS INT) FROM S3Object', 'Line 2: "Ada" cannot be cast to INT'],
-  ])('%s is refused', async (expression, message) => {
+  ])('an invalid query is refused with a message that names its mistake: %s', async (expression, message) => {
     await expect(query(expression, PEOPLE)).rejects.toThrow(message);
   });
 });

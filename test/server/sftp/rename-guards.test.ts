@@ -31,7 +31,7 @@ function loseLock(): void {
 it.each([
   ['does not copy a source that was replaced', replaceBeforeCopy, ['a']],
   ['does not delete its source after losing its lock', loseLock, ['a', 'b']],
-])('a rename %s', async (_title, disturb, names) => {
+])('an SFTP rename that is disturbed midway fails without losing data: it %s', async (_title, disturb, names) => {
   const server = await startSftp();
   await server.status(ROOT, 'PUT', '/docs/a', { body: 'old' });
   const session = await Session.open(server);

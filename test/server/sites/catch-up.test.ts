@@ -110,8 +110,11 @@ it.each<[string, Partial<Listed>, RegExp | undefined]>([
   ['a key that is excluded from versioning', { key: 'tmp/key' }, undefined],
   ['a version from a fast clock', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS) }, /waiting for "new"/],
   ['a version from after the link', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS + 1) }, undefined],
-])('decides whether a bucket that is catching up must wait for %s', async (_, listed, wait) => {
-  const bucket = new Bucket([{ key: 'key', versionId: 'null', ...listed }]);
-  bucket.arrived.push({ key: 'key', versionId: 'null' }, { key: 'dir/', versionId: 'null' });
-  expect(await bucket.check()).toEqual(wait && expect.stringMatching(wait));
-});
+])(
+  'a bucket that is catching up waits only for versions from before the join that have not arrived: %s',
+  async (_, listed, wait) => {
+    const bucket = new Bucket([{ key: 'key', versionId: 'null', ...listed }]);
+    bucket.arrived.push({ key: 'key', versionId: 'null' }, { key: 'dir/', versionId: 'null' });
+    expect(await bucket.check()).toEqual(wait && expect.stringMatching(wait));
+  },
+);

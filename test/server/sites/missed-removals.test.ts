@@ -120,13 +120,16 @@ it('learns from a returning MinIO site that this site was removed, and remembers
   for (const pauseMs of [3000, 60_000]) expect((await group.check(pauseMs))[0]).toEqual(REMOVED);
 });
 
-it.each([false, true])('a site accepts a site again once the third site lists it (mts: %s)', async (isMts) => {
-  const group = new Group(isMts);
-  group.removeSelf(JOINED_MS + 1);
-  expect(await group.check()).toEqual([REMOVED, 0]);
-  group.list = { peers: sites, updatedAt: wireTime(JOINED_MS) };
-  expect(await group.check()).toEqual([undefined, 0]);
-});
+it.each([false, true])(
+  'a site stops treating itself as removed once a third site lists it as a member again (third site runs mts: %s)',
+  async (isMts) => {
+    const group = new Group(isMts);
+    group.removeSelf(JOINED_MS + 1);
+    expect(await group.check()).toEqual([REMOVED, 0]);
+    group.list = { peers: sites, updatedAt: wireTime(JOINED_MS) };
+    expect(await group.check()).toEqual([undefined, 0]);
+  },
+);
 
 it("a site ignores a member list that is older than this site's join, and forgets a known removal when this site joins again", async () => {
   const group = new Group();

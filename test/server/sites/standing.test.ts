@@ -42,7 +42,7 @@ const backup = afterChanges(leading(NO_STANDING, termOf(1, 'a')), 'first', 2);
 const later = counted(backup, 'subject', undefined);
 
 it.each([0, 1, 5])(
-  'a primary that was restored from a backup detects that after %i further changes, and so does its follower',
+  'both a primary that was restored from a backup and its follower detect the restore, even after %i further changes',
   (count) => {
     const restored = seeing(count === 0 ? backup : afterChanges(backup, 'second', count), 'a', 'b', copyOf(later));
     expect([restored.doubt, seeing(copyOf(later), 'b', 'a', restored).doubt]).toEqual(['restored', 'restored']);

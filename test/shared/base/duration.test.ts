@@ -68,20 +68,23 @@ it.each([
   ['commandLine', parseDurationMs, anyUnitMs],
   ['batchJob', jobDurationMs, anyUnitMs],
   ['setting', parseGoDurationMs, (text: string) => (text.startsWith('-') ? -sum(text) : sum(text))],
-] as const)('%s accepts and refuses the same durations as released versions', (location, parse, valueOf) => {
-  expect(TEXTS.filter((text) => RELEASED[location].test(text)).length).toBeGreaterThan(1000);
-  expect(TEXTS.filter((text) => parse(text) !== (RELEASED[location].test(text) ? valueOf(text) : undefined))).toEqual(
-    [],
-  );
-});
+] as const)(
+  'the duration parser accepts and refuses the same texts as earlier releases did in this context: %s',
+  (location, parse, valueOf) => {
+    expect(TEXTS.filter((text) => RELEASED[location].test(text)).length).toBeGreaterThan(1000);
+    expect(TEXTS.filter((text) => parse(text) !== (RELEASED[location].test(text) ? valueOf(text) : undefined))).toEqual(
+      [],
+    );
+  },
+);
 
-it('the duration parser keeps the values of resync ages and environment variables', () => {
+it('resync ages and environment variables that earlier releases accepted still parse to the same durations', () => {
   const accepted = TEXTS.filter((text) => RELEASED.resyncAndEnvironment.test(text));
   expect(accepted.length).toBeGreaterThan(500);
   expect(accepted.filter((text) => parseGoDurationMs(text) !== sum(text))).toEqual([]);
 });
 
-it('the duration parser keeps the values of durations in admin API queries', () => {
+it('durations in admin API queries parse to the same values as in earlier releases', () => {
   const accepted = [
     ...TEXTS.filter((text) => RELEASED.setting.test(text.trim())),
     '5sec',

@@ -16,6 +16,6 @@ it.each([
     /function\*? (forEachParallel|mapParallel|mapInOrder)\b|Promise\.all\(\w+\.slice\(\w+, \w+ \+/,
   ],
   ['src/shared/base/pause.ts', /new Promise<never>\(\(_, reject\) => \{\s+timer = setTimeout/],
-])('no other source file duplicates the job of %s', (owner, pattern) => {
+])('the helper in %s is not implemented again in any other source file', (owner, pattern) => {
   expect(sources.filter(({ text }) => pattern.test(text)).map(({ path }) => path)).toEqual([owner]);
 });

@@ -27,9 +27,12 @@ test.each([
   ['--print Enable', '--print Enable'],
   ['--print --state=ENABLE', '--print --state=ENABLE'],
   ['-- --state ENABLE', '-- --state ENABLE'],
-])('the flags %s are interpreted as %s', (typed, meant) => {
-  expect(spellValues(typed.split(' '), flags).join(' ')).toBe(meant);
-});
+])(
+  "flag values in mc's spelling, such as --force=false or another letter case, are normalized: %s becomes %s",
+  (typed, meant) => {
+    expect(spellValues(typed.split(' '), flags).join(' ')).toBe(meant);
+  },
+);
 
 test.each(['--force=maybe', '--force=', '-r=no'])('the invalid flag value in %s is refused', (typed) => {
   expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);

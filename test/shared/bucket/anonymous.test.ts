@@ -18,7 +18,7 @@ const EVERYBODY = { AWS: ['*'] };
 
 describe('anonymous access', () => {
   it.each(['download', 'upload', 'public'])(
-    'is %s once set, and leaves no policy when it is private again',
+    'reads back as %s after it is set for a bucket or prefix, and setting it to private removes the policy',
     (access) => {
       for (const prefix of ['', 'site/']) {
         const policy = after([`${prefix}=${access}`]);

@@ -61,7 +61,7 @@ describe('lifecycle rules in JSON', () => {
   });
 
   it.each(['2030-01-02', '2030-01-02 00:00:00Z', '2030-01-02T00:00:00', '2030-01-02T01:00:00.000+0100'])(
-    'take the date %s',
+    'accept midnight UTC in several date formats: %s',
     (date) => {
       const { rules } = lifecycleFromJson(document(`"Expiration": {"Date": "${date}"}`));
       expect(rules[0]?.expiration?.dateMs).toBe(Date.UTC(2030, 0, 2));

@@ -90,7 +90,7 @@ describe('object lock and versioning', () => {
     versioning('Suspended'),
     versioning('Enabled', xml('ExcludedPrefixes/Prefix', 'tmp/')),
     versioning('Enabled', xml('ExcludeFolders', 'true')),
-  ])('exclude each other with the versioning "%s"', (partial) => {
+  ])('are refused together unless versioning is enabled for all keys: "%s"', (partial) => {
     expect(change(false, partial, undefined, OBJECT_LOCK_DOCUMENT)).toThrow(withCode('bucket-locked'));
     expect(change(false, ENABLED, partial, OBJECT_LOCK_DOCUMENT)).toThrow(withCode('bucket-locked'));
     expect(change(true, ENABLED, partial)).toThrow(withCode('bucket-locked'));
@@ -99,7 +99,7 @@ describe('object lock and versioning', () => {
     expect(change(false, ENABLED, partial, '')).not.toThrow();
   });
 
-  it('can be enabled in this order only, and object lock stays enabled', () => {
+  it('require versioning to be enabled first, and object lock cannot be disabled afterwards', () => {
     expect(change(false, undefined, undefined, OBJECT_LOCK_DOCUMENT)).toThrow(withCode('bucket-locked'));
     expect(change(false, ENABLED, undefined, OBJECT_LOCK_DOCUMENT)).not.toThrow();
     expect(change(true, ENABLED, ENABLED, OBJECT_LOCK_DOCUMENT)).not.toThrow();
@@ -147,10 +147,13 @@ describe('the lock of a version', () => {
     [{ retention: governance(1) }, true, false],
     [{ retention: compliance(0) }, true, true],
     [{ retention: compliance(-1) }, false, false],
-  ])('%j blocks a deletion: %s, and blocks it with a governance bypass: %s', (lock, protects, despiteBypass) => {
-    expect(isLocked(lock, { nowMs: NOW_MS })).toBe(protects);
-    expect(isLocked(lock, { nowMs: NOW_MS, mayBypass: true })).toBe(despiteBypass);
-  });
+  ])(
+    'blocks a deletion during a legal hold or retention, and a bypass overrides only a governance retention: %j',
+    (lock, protects, despiteBypass) => {
+      expect(isLocked(lock, { nowMs: NOW_MS })).toBe(protects);
+      expect(isLocked(lock, { nowMs: NOW_MS, mayBypass: true })).toBe(despiteBypass);
+    },
+  );
 
   it.each<[Retention, Retention | undefined, 'always' | 'with a bypass' | 'never']>([
     [compliance(5), compliance(6), 'always'],
@@ -161,15 +164,18 @@ describe('the lock of a version', () => {
     [compliance(5), undefined, 'never'],
     [governance(5), governance(4), 'with a bypass'],
     [governance(5), undefined, 'with a bypass'],
-  ])('may change from the retention %j to %j: %s', (before, retention, when) => {
-    for (const bypass of [{}, { mayBypass: true }]) {
-      const change = (): VersionLock =>
-        changedLock({ retention: before, legalHold: 'ON' }, { retention }, { nowMs: NOW_MS, ...bypass });
-      if (when === 'never' || (when === 'with a bypass' && !('mayBypass' in bypass)))
-        expect(change).toThrow(withCode('object-locked'));
-      else expect(change()).toEqual({ retention, legalHold: 'ON' });
-    }
-  });
+  ])(
+    'can always be extended, is shortened in governance mode only with a bypass, and in compliance mode never: %j to %j',
+    (before, retention, when) => {
+      for (const bypass of [{}, { mayBypass: true }]) {
+        const change = (): VersionLock =>
+          changedLock({ retention: before, legalHold: 'ON' }, { retention }, { nowMs: NOW_MS, ...bypass });
+        if (when === 'never' || (when === 'with a bypass' && !('mayBypass' in bypass)))
+          expect(change).toThrow(withCode('object-locked'));
+        else expect(change()).toEqual({ retention, legalHold: 'ON' });
+      }
+    },
+  );
 
   it('keeps its retention when the legal hold changes, and takes no retention in the past', () => {
     const current = { retention: compliance(5) };

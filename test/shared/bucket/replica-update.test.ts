@@ -16,7 +16,7 @@ const VERSION = { versionId: 'one', modTimeNs: MOD_TIME_NS, metaUser: new Map<st
 it.each([
   ['in the same millisecond', MOD_TIME_NS + 5_000_000_000n],
   ["with clocks that are behind the version's time", MOD_TIME_NS - 5_000_000_000n],
-])('sites agree on tags that they change %s', (_, nowNs) => {
+])('two sites end with the same tags after both change them %s', (_, nowNs) => {
   const replicated = { ...VERSION, metaSys: markedAsReplica(new Map(), MOD_TIME_NS) };
   const tagged = (tags: string) => ({
     ...replicated,
@@ -74,15 +74,18 @@ it.each([
   ['the same write applies, although a listing has truncated its time', 'null', -1n, ['sent', 'sent']],
   ['a later write applies', 'null', 1_000_000n, ['sent', 'sent']],
   ['a version with an ID applies, whatever its time', 'one', -1_000_000n, ['sent', 'sent']],
-])('replicated metadata of %s', (_, versionId, offsetNs, expected) => {
-  const modTimeNs = MOD_TIME_NS + 500_000n;
-  const names = ['X-Amz-Meta-State', 'X-Amz-Tagging'];
-  const update = { metaUser: new Map([['X-Amz-Meta-State', 'sent']]), tags: 'sent', lock: {}, changeTimesNs: {} };
-  const { metaUser } = updatedReplica(
-    { versionId, modTimeNs, metaUser: new Map(names.map((name) => [name, 'new'])), metaSys: new Map() },
-    { ...update, writtenNs: modTimeNs + offsetNs },
-    { nowMs: 0, mayBypass: false },
-    MOD_TIME_NS,
-  );
-  expect(names.map((name) => metaUser.get(name))).toEqual(expected);
-});
+])(
+  'a replicated metadata update is ignored only if it belongs to an earlier write of a null version: %s',
+  (_, versionId, offsetNs, expected) => {
+    const modTimeNs = MOD_TIME_NS + 500_000n;
+    const names = ['X-Amz-Meta-State', 'X-Amz-Tagging'];
+    const update = { metaUser: new Map([['X-Amz-Meta-State', 'sent']]), tags: 'sent', lock: {}, changeTimesNs: {} };
+    const { metaUser } = updatedReplica(
+      { versionId, modTimeNs, metaUser: new Map(names.map((name) => [name, 'new'])), metaSys: new Map() },
+      { ...update, writtenNs: modTimeNs + offsetNs },
+      { nowMs: 0, mayBypass: false },
+      MOD_TIME_NS,
+    );
+    expect(names.map((name) => metaUser.get(name))).toEqual(expected);
+  },
+);

@@ -26,9 +26,12 @@ describe('a new document', () => {
       'did you mean "NewerNoncurrentVersions"?',
     ],
     [xml('AllVersionsExpiration/Days', '1'), 'Rule[1]/AllVersionsExpiration is not supported'],
-  ])('with the lifecycle rule %s is refused', (inner, message) => {
-    expect(() => bucket.parseLifecycle(lifecycle(inner))).toThrow(message);
-  });
+  ])(
+    'is refused with the path of the mistake if a lifecycle rule has a misspelt, misplaced or unsupported element: %s',
+    (inner, message) => {
+      expect(() => bucket.parseLifecycle(lifecycle(inner))).toThrow(message);
+    },
+  );
 
   it.each([
     xml('Expiration', xml('Days', '1') + xml('ExpiredObjectDeleteMarker', 'false')),
@@ -62,9 +65,12 @@ describe('a new document', () => {
       'SSE-C',
       'not supported',
     ],
-  ])('of another kind is refused (%#)', (parse, path, inner, message) => {
-    expect(() => parse(bytes(path, inner))).toThrow(message);
-  });
+  ])(
+    'for a setting other than lifecycle is also refused if it has a misspelt, misplaced or unsupported element (case %#)',
+    (parse, path, inner, message) => {
+      expect(() => parse(bytes(path, inner))).toThrow(message);
+    },
+  );
 });
 
 describe('a stored document', () => {

@@ -14,7 +14,7 @@ it.each<[versions: string[], metainfo: object, replicatesExpiry: boolean, outcom
   [['DEVELOPMENT.GOGET'], CURRENT, true, /^joins$/],
   [['DEVELOPMENT.GOGET'], {}, false, /an unknown release/],
 ])(
-  'decides whether a server with the node versions %j and the site info %j may join (replicating expiration: %s)',
+  'a MinIO site may join only if all its nodes run a release that supports the requested replication: versions %j, site info %j, expiration: %s',
   async (versions, metainfo, replicatesExpiry, outcome) => {
     const request = ({ plainPath = '' }: S3Request): object => {
       const body = plainPath.endsWith('/info') ? { servers: versions.map((version) => ({ version })) } : metainfo;

@@ -43,7 +43,7 @@ test.each([
   ['s3.amazonaws.com', 400, 'IllegalLocationConstraintException', 'af-south-1', 'data.s3.af-south-1.amazonaws.com'],
   [PRIVATE_LINK, 301, 'PermanentRedirect', 'us-west-2', PRIVATE_LINK],
 ])(
-  "at %s, the response %i %s corrects the bucket's host and region for every request that failed with it",
+  "a region redirect from Amazon S3 corrects the bucket's host, and all requests that got it are retried: %s, status %i %s",
   (host, status, Code, Region, expected) => {
     const routes = routesOf(host);
     const failed = routes.of('data');
@@ -64,15 +64,19 @@ const refusal = answer(
 test.each([
   ['bytes', data],
   ['a stream', { sizeBytes: data.length, open: () => Readable.from([data]) }],
-])('a bucket that requires a checksum gets one for %s, after one refusal', async (_kind, body) => {
-  const locked: Reply = (asked, response) => ('content-md5' in asked.headers ? answer(200) : refusal)(asked, response);
-  await withServer([locked], async (s3, asked) => {
-    await s3.request({ method: 'PUT', bucket: 'vault', key: 'a', body, attempts: 1 });
-    await s3.uploadPart('vault', 'b', 'id', 1, body);
-    const md5 = hash('md5', data, 'base64');
-    expect(asked.map(({ headers }) => headers['content-md5'])).toEqual([undefined, md5, md5]);
-  });
-});
+])(
+  'an upload that is refused for lack of Content-MD5 is repeated with it, and later uploads to the bucket send it at once: %s',
+  async (_kind, body) => {
+    const locked: Reply = (asked, response) =>
+      ('content-md5' in asked.headers ? answer(200) : refusal)(asked, response);
+    await withServer([locked], async (s3, asked) => {
+      await s3.request({ method: 'PUT', bucket: 'vault', key: 'a', body, attempts: 1 });
+      await s3.uploadPart('vault', 'b', 'id', 1, body);
+      const md5 = hash('md5', data, 'base64');
+      expect(asked.map(({ headers }) => headers['content-md5'])).toEqual([undefined, md5, md5]);
+    });
+  },
+);
 
 test('a request that is refused with a checksum too fails', async () => {
   await withServer([refusal], async (s3, asked) => {

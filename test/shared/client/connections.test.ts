@@ -45,7 +45,7 @@ const OPERATIONS: Readonly<Record<string, (s3: S3) => Promise<unknown>>> = {
 };
 
 describe('a response releases its connection', () => {
-  it('covers every operation', () => {
+  it('in every operation of the client, as the list in this test is complete', () => {
     const names = [S3, Object.getPrototypeOf(S3) as typeof S3].flatMap((one) =>
       Object.getOwnPropertyNames(one.prototype),
     );
@@ -53,7 +53,7 @@ describe('a response releases its connection', () => {
   });
 
   const STATUSES = [200, 204, 206, 301, 304, 307, 400, 401, 403, 404, 405, 409, 412, 416, 429, 500, 501, 503];
-  it.concurrent.for(STATUSES)('with status %i', async (status, { expect }) => {
+  it.concurrent.for(STATUSES)('in every operation if its status is %i', async (status, { expect }) => {
     // The server asks to close each connection, which the client does when it has read the response.
     const open = new Set<Socket>();
     const body = status === 204 || status === 304 ? '' : 'x'.repeat(100_000);
@@ -175,7 +175,7 @@ describe('response headers', () => {
     ['repeated', [LENGTH, VERSION, VERSION], 'data'],
     ['repeated, including the length', [LENGTH, VERSION, LENGTH, VERSION], 'data'],
     ['both a length and chunks', [LENGTH, VERSION, 'Transfer-Encoding: chunked'], '4\r\ndata\r\n0\r\n\r\n'],
-  ])('may be %s', async (_, lines, body) => {
+  ])('are accepted even if they are %s', async (_, lines, body) => {
     expect(await get(lines.join('\r\n'), body)).toEqual({ versionId: 'v1', text: 'data' });
   });
 

@@ -40,16 +40,19 @@ it.each([
     { method: 'PUT', ...photo, headers: { 'x-amz-copy-source': '/mine/a%20b?versionId=1' } },
     { [SSE]: 'AES256', ...named('x-amz-copy-source-server-side-encryption') },
   ],
-])('%s gets the encryption configured for its prefix', (_, request, headers) => {
-  expect(encryption.headers('a', true, request)).toEqual(headers);
-});
+])(
+  'a request gets the encryption headers that are configured for its prefix, if its operation takes them: %s',
+  (_, request, headers) => {
+    expect(encryption.headers('a', true, request)).toEqual(headers);
+  },
+);
 
 it('a customer key is never sent over plain HTTP', () => {
   expect(() => encryption.headers('a', false, { method: 'GET', ...own })).toThrow(/secure connection/);
   expect(encryption.headers('a', false, { method: 'PUT', ...photo })).toEqual({ [SSE]: 'AES256' });
 });
 
-it('an upload with different encryption is a different upload', () => {
+it('the identity of a resumable upload changes with its encryption, and does not contain the SSE-C key', () => {
   const stamps = ['cat.jpg', 'secret/a', 'secret/own/a'].map((name) => encryption.stampOf('a', 'photos', name));
   expect(new Set([...stamps, encryption.stampOf('a', 'other', 'k')]).size).toBe(4);
   expect(stamps.join()).not.toContain(customer.key);

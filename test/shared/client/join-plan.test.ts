@@ -9,7 +9,7 @@ it.each([
   ['versionsQuarantined', 'doubtful', true, false],
   ['accessRevoked', 'returning', true, false],
 ] as const)(
-  'decides whether a join may exceed the confirmed count of %s on a %s site (with --yes: %s): %s',
+  'a join may exceed a confirmed count only with --yes, and only for versions that it quarantines on a returning site: %s, %s site, --yes: %s',
   (effect, site, isUnattended, isAllowed) => {
     const shown = new JoinPlan(['doubtful']);
     shown.note(site, effect, 'first');

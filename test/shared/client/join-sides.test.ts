@@ -55,6 +55,9 @@ it.each<[string, Record<string, Facts>]>([
   ],
   ['remove b --all', { a: { peers: { b: 'stayed' } }, b: { group: 'ab' } }],
   ['one site at a time', { a: {}, b: {}, c: {} }],
-])('refuses a join with "%s" (%#)', (reason, facts) => {
-  expect(() => sidesOf(facts)).toThrow(reason);
-});
+])(
+  'a join is refused if the roles of its sites are unclear or unsupported, with an error that contains "%s" (case %#)',
+  (reason, facts) => {
+    expect(() => sidesOf(facts)).toThrow(reason);
+  },
+);

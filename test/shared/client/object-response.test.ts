@@ -28,16 +28,19 @@ describe('a range', () => {
     [{ range: { first: 0, last: 9 } }, whole, 0, DATA],
     [{ range: { first: 7 }, acceptsWholeObject: true }, whole, 0, DATA],
     [{ partNumber: 2 }, partial('5-9/10', '56789'), 5, '56789'],
-  ])('is returned for %j', async (options, reply, firstByte, expected) => {
-    await withServer([reply], async (s3) => {
-      const object = await s3.get('bkt', 'k', options);
-      expect([object.firstByte, object.bodyBytes, await text(object.body)]).toEqual([
-        firstByte,
-        expected.length,
-        expected,
-      ]);
-    });
-  });
+  ])(
+    'is returned with its offset and length if the response matches the request: %j',
+    async (options, reply, firstByte, expected) => {
+      await withServer([reply], async (s3) => {
+        const object = await s3.get('bkt', 'k', options);
+        expect([object.firstByte, object.bodyBytes, await text(object.body)]).toEqual([
+          firstByte,
+          expected.length,
+          expected,
+        ]);
+      });
+    },
+  );
 
   it.each<[string, GetOptions, Reply]>([
     ['ignored', { range: { first: 7 } }, whole],
@@ -61,11 +64,14 @@ describe('content coding', () => {
       void response.writeHead(200, headers).end(body);
   const GZIP = { 'content-encoding': 'gzip', etag: '"a"' };
 
-  it.each([{ 'content-length': String(PACKED.length) }, {}])('of a stored object is kept with %j', async (length) => {
-    await withServer([sending(PACKED, { ...GZIP, ...length })], async (s3) => {
-      expect(await buffer((await s3.get('bkt', 'k')).body)).toEqual(PACKED);
-    });
-  });
+  it.each([{ 'content-length': String(PACKED.length) }, {}])(
+    'of an object that is stored with gzip is not decoded, with or without Content-Length: %j',
+    async (length) => {
+      await withServer([sending(PACKED, { ...GZIP, ...length })], async (s3) => {
+        expect(await buffer((await s3.get('bkt', 'k')).body)).toEqual(PACKED);
+      });
+    },
+  );
 
   it.each([
     ['compressed', [sending(PACKED, GZIP), whole]],

@@ -92,7 +92,7 @@ describe('a listing is complete or fails', () => {
       'continuation-token=t',
       'a,b',
     ],
-  ] as const)('%s: continues after the previous page', async (_, list, name, first, second, asks, expected) => {
+  ] as const)('by continuing after a truncated page: %s', async (_, list, name, first, second, asks, expected) => {
     const page = (text: string): Reply => answer(200, `<${name}>${text}</${name}>`);
     await withServer([page(MORE + first), page(second)], async (s3, asked) => {
       expect((await list(s3)).join()).toBe(expected);
@@ -113,7 +113,7 @@ describe('a listing is complete or fails', () => {
     ],
     ['a page of the web', [answer(200, '<html><body/></html>')], /but received <html>/],
     ['half a document', [answer(200, `<ListBucketResult>${row('a')}<Contents>`)], /begins with/],
-  ])('%s: is refused', async (_, replies, words) => {
+  ])("with the reason if the server's response is unusable: %s", async (_, replies, words) => {
     await withServer(replies, async (s3) => void (await expect(objects(s3)).rejects.toThrow(words)));
   });
 
@@ -184,7 +184,7 @@ describe('keys are decoded in the encoding that the server declares', () => {
     ['as they are', '', ['a+b', 'c%41', 'd e'], ['a+b', 'c%41', 'd e']],
     ['as Amazon encodes them', URL_ENCODED, ['a%2Bb', 'c%2541', 'd+e'], ['a+b', 'c%41', 'd e']],
     ['with %20 for a blank', URL_ENCODED, ['a+b', 'c%2541', 'd%20e'], ['a+b', 'c%41', 'd e']],
-  ])('%s', async (_, encoding, sent, keys) => {
+  ])('in listings and bulk deletions: %s', async (_, encoding, sent, keys) => {
     const folders = sent.map((name) => `<CommonPrefixes><Prefix>${name}/</Prefix></CommonPrefixes>`);
     await withServer([listing(encoding, ...sent.map((key) => row(key)), ...folders)], async (s3) => {
       const page = await s3.listObjects('bkt');
@@ -208,7 +208,7 @@ describe('a completed operation whose response was lost is not reported as faile
     ['rb', (s3: S3) => s3.deleteBucket('bkt'), 'NoSuchBucket'],
     ['rm', (s3: S3) => s3.delete('bkt', 'k'), 'NoSuchKey'],
     ['the end of an upload given up', (s3: S3) => s3.abortUpload('bkt', 'k', 'u'), 'NoSuchUpload'],
-  ])('%s', async (_, work, code) => {
+  ])('if its retry finds it already done: %s', async (_, work, code) => {
     await withServer([broken, refusal(404, code)], async (s3) => void (await work(s3)));
     await withServer([refusal(404, code)], async (s3) => void (await expect(work(s3)).rejects.toMatchObject({ code })));
   });
@@ -230,19 +230,22 @@ test('a completion or copy that fails after its 200 is retried', async () => {
 test.each([
   ['by its ETag', { etag: `"${compositeEtag(['aa'])}"` }],
   ['by its length and age', { etag: '"other"', 'content-length': '7' }],
-])('a completion whose response was lost is recognized %s', async (_, headers) => {
-  const finish = (s3: S3) => s3.completeUpload('bkt', 'k', 'u', [{ partNumber: 1, etag: 'aa' }], { sizeBytes: 7 });
-  const fresh = answer(200, '', { ...headers, 'last-modified': new Date().toUTCString() });
-  await withServer([broken, refusal(404, 'NoSuchUpload'), fresh], async (s3) => {
-    expect((await finish(s3)).etag).toBe(headers.etag.replaceAll('"', ''));
-  });
-  const old = { 'content-length': '7', 'last-modified': 'Thu, 01 Jan 2026 00:00:00 GMT' };
-  const other = { ...old, 'last-modified': new Date().toUTCString(), etag: `"${compositeEtag(['bb'])}"` };
-  for (const there of [answer(404), answer(200, '', old), answer(200, '', other)])
-    await withServer([refusal(404, 'NoSuchUpload'), there], async (s3) => {
-      await expect(finish(s3)).rejects.toMatchObject({ code: 'NoSuchUpload' });
+])(
+  'a CompleteMultipartUpload whose response was lost counts as successful if the object is recognized %s',
+  async (_, headers) => {
+    const finish = (s3: S3) => s3.completeUpload('bkt', 'k', 'u', [{ partNumber: 1, etag: 'aa' }], { sizeBytes: 7 });
+    const fresh = answer(200, '', { ...headers, 'last-modified': new Date().toUTCString() });
+    await withServer([broken, refusal(404, 'NoSuchUpload'), fresh], async (s3) => {
+      expect((await finish(s3)).etag).toBe(headers.etag.replaceAll('"', ''));
     });
-});
+    const old = { 'content-length': '7', 'last-modified': 'Thu, 01 Jan 2026 00:00:00 GMT' };
+    const other = { ...old, 'last-modified': new Date().toUTCString(), etag: `"${compositeEtag(['bb'])}"` };
+    for (const there of [answer(404), answer(200, '', old), answer(200, '', other)])
+      await withServer([refusal(404, 'NoSuchUpload'), there], async (s3) => {
+        await expect(finish(s3)).rejects.toMatchObject({ code: 'NoSuchUpload' });
+      });
+  },
+);
 
 test('a lost completion is recognized by the time of the first attempt', async () => {
   const minuteAgo = Date.now() - 60_000;
@@ -284,7 +287,7 @@ describe('an ETag is treated as an MD5 only if it is known to be one', () => {
     ["under a customer's key", MD5, { 'x-amz-server-side-encryption-customer-algorithm': 'AES256' }, undefined],
     ['by MinIO with --no-compat', `${MD5}-1`, {}, undefined],
     ['by a cloud with tags of its own', 'CKih16GjycICEAE=', {}, undefined],
-  ])('%s', (_, etag, headers, md5) => expect(md5OfEtag(etag, headers)).toBe(md5));
+  ])('for an object that is stored %s', (_, etag, headers, md5) => expect(md5OfEtag(etag, headers)).toBe(md5));
 });
 
 test('keys are deleted one by one if the server lacks DeleteObjects', async () => {

@@ -58,7 +58,7 @@ describe('a policy that MinIO stores differently', () => {
     ['named', undefined],
     ['edited key', OLD],
     ['new key', undefined],
-  ] as const)('is undone if it grants more (%s, %#)', async (writer, before) => {
+  ] as const)('is undone if the stored form grants more than was sent: %s policy (case %#)', async (writer, before) => {
     expect(await write(writer, before, WIDER)).toEqual({
       stored: before,
       error: expect.stringContaining('undone') as string,
@@ -107,7 +107,7 @@ describe('an archive for MinIO', () => {
     [{ Condition: { 'ForAllValues:NumericLessThan': { 's3:max-keys': '5' } } }, 'remove ForAllValues'],
     [{ Action: ['admin:ForceUnlock'] }, 'RELEASE.2023-08-23 does not support the action admin:ForceUnlock'],
     [{ Action: ['s3:*Cors'] }, 'it needs RELEASE.2024-08-17 or later'],
-  ])('is refused if a statement has %j', (fields, message) =>
+  ])('is refused if MinIO would ignore or not support part of a statement: %j', (fields, message) =>
     withServer([answer(200, '{"servers": [{"version": "2023-08-23T10:07:06Z"}]}', MINIO)], async (s3) => {
       await expect(withStorablePolicies(s3, archiveOf(policyOf({ ...READS, ...fields })))).rejects.toThrow(message);
     }),

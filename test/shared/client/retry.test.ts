@@ -31,13 +31,16 @@ describe('withRetry', () => {
     expect(await attemptsOf(denied, (fail) => withRetry(fail, undefined, quick))).toBe(1);
   });
 
-  it.each([1, 2, 4])('counts the %i attempts of a nested retry, also if its error is wrapped', async (attempts) => {
-    const nested = (fail: () => Promise<never>): Promise<void> =>
-      withRetry(fail, undefined, { ...quick, attempts }).catch((cause: unknown) => {
-        throw new Error('wrapped', { cause });
-      });
-    expect(await attemptsOf(reset, (fail) => withRetry(() => nested(fail), undefined, quick))).toBe(4);
-  });
+  it.each([1, 2, 4])(
+    'counts the attempts of a nested retry towards its own limit, even if the error is wrapped: %i nested attempts',
+    async (attempts) => {
+      const nested = (fail: () => Promise<never>): Promise<void> =>
+        withRetry(fail, undefined, { ...quick, attempts }).catch((cause: unknown) => {
+          throw new Error('wrapped', { cause });
+        });
+      expect(await attemptsOf(reset, (fail) => withRetry(() => nested(fail), undefined, quick))).toBe(4);
+    },
+  );
 
   it('sends a request of a transfer five times in all', async () => {
     await withServer(

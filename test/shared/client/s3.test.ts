@@ -287,7 +287,7 @@ test('an upload that starts while its command is interrupted is aborted', async 
   });
 });
 
-test('handles a response that is not XML or is nested too deeply', async () => {
+test('an error response keeps its status if its body is not XML or is nested too deeply', async () => {
   await withServer([answer(500, 'oops'), answer(502, '<a>'.repeat(5000))], async (s3) => {
     await expect(s3.request({ method: 'GET', attempts: 1 })).rejects.toMatchObject({ status: 500 });
     await expect(s3.request({ method: 'GET', attempts: 1 })).rejects.toMatchObject({ status: 502 });

@@ -20,7 +20,7 @@ it.each<[number, string, string, Feature, string, string]>([
   [400, 'InvalidRequest', '', 'conditional writes', 'conditional writes', 'conditional writes'],
   [403, 'AccessDenied', 'Access Denied', 'storage class', 'storage class', ''],
 ])(
-  'after the error %i %s "%s" for the optional feature %s, retries without "%s" and remembers "%s" for the bucket',
+  'a request is retried without an optional feature that the server rejects, and the bucket is remembered as lacking it unless access was denied: %i %s "%s" for %s',
   async (status, Code, Message, refused, left, learned) => {
     const support = new Support();
     const { omitted } = await support.attempt('b', WANTED, (without) =>
@@ -38,7 +38,7 @@ it.each([
   [404, 'NoSuchBucket', 1],
   [503, 'SlowDown', 1],
 ])(
-  'the error %i %s, which no optional feature has caused, fails after %i attempts and marks no feature as unsupported',
+  'an error that no optional feature has caused is passed on, and marks no feature as unsupported: %i %s',
   async (status, Code, count) => {
     const [support, error] = [new Support(), new S3Error(status, { Code, Message: '' } as never)];
     let attempts = 0;

@@ -108,9 +108,12 @@ describe('the displayed configuration', () => {
     expect(new Settings({}, set(text)).text('notify_webhook.comment' as never, 'a')).toBe('two words');
   });
 
-  it.each(['site', 'site:', 'site:_'])('shows the unnamed target: %s', (configTarget) => {
-    expect(shown({}, configTarget)).toBe('site name= region= \n');
-  });
+  it.each(['site', 'site:', 'site:_'])(
+    "shows a subsystem's default target for each way to name it: %s",
+    (configTarget) => {
+      expect(shown({}, configTarget)).toBe('site name= region= \n');
+    },
+  );
 
   it("begins with the environment's overrides", () => {
     expect(shown({}, 'site', { MINIO_SITE_REGION: 'eu-1' })).toBe('# MINIO_SITE_REGION=eu-1\nsite name= region= \n');
@@ -149,7 +152,7 @@ describe('the effective value', () => {
   });
 
   it.each(['', 'no JSON', '[]', '{"api":5,"site":{"_":[5,{"key":"region"}],"x":null}}'])(
-    'survives a document like %j',
+    'is the default if the stored document is malformed: %j',
     (text) => {
       expect(new Settings({}, openStored(Buffer.from(text)) ?? {}).text('site.region')).toBe('');
     },

@@ -20,18 +20,24 @@ describe('sizes of shard files', () => {
     ['one byte', 1, MIB, 4, 1],
     ['one block', MIB, MIB, 3, 349_526],
     ['one block and a byte', MIB + 1, MIB, 3, 349_527],
-  ])('without hashes: %s', (_, partSize, blockSizeBytes, dataShards, size) => {
-    expect(shardFileSize(partSize, { dataShards, blockSizeBytes })).toBe(size);
-  });
+  ])(
+    "are the sum of each block's size divided by the data shards and rounded up, if the file has no hashes: %s",
+    (_, partSize, blockSizeBytes, dataShards, size) => {
+      expect(shardFileSize(partSize, { dataShards, blockSizeBytes })).toBe(size);
+    },
+  );
 
   it.each([
     ['2020', 10_509_257, 10 * MIB, 2, 5_254_693],
     ['2025', 10_491_019, MIB, 2, 5_245_862],
     ['empty', 0, MIB, 2, 0],
     ['one byte', 1, MIB, 2, 33],
-  ])('with hashes: %s', (_, partSize, blockSizeBytes, dataShards, size) => {
-    expect(framedFileSize(partSize, { dataShards, blockSizeBytes })).toBe(size);
-  });
+  ])(
+    'include a 32-byte hash for each block, if the file has hashes: %s',
+    (_, partSize, blockSizeBytes, dataShards, size) => {
+      expect(framedFileSize(partSize, { dataShards, blockSizeBytes })).toBe(size);
+    },
+  );
 
   it('rounds the shard size of a block up', () => {
     expect(shardSize(MIB, 3)).toBe(349_526);

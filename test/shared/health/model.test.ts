@@ -72,7 +72,7 @@ describe('stopping a node', () => {
     [['n0', 'n2', 'n3', 'n4'], []],
     [['n0', 'n2', 'n4'], ['n1 is running but did not report which drives it can use']],
   ])(
-    'depends on who can still reach a node that did not report: if %j cannot, the reasons to refuse are %j',
+    'is refused if a node that sent no report is still reachable from another node: unreachable from %j',
     (viewers, expected) => {
       const views = viewers.map((name): [string, Partial<NodeFacts>] => [name, { unreachableNodes: ['n1'] }]);
       const nodes = { ...Object.fromEntries(views), n1: { isOnline: false, unreported: 'missed writes' } };

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { discardBody, MessageReader } from '../../../src/shared/http/index.js';
 
-it('reclaims a buffer when the next one is requested', async () => {
+it('the reader of an HTTP body frees each buffer when the next one is requested', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const client = request({ port: (server.address() as AddressInfo).port, method: 'PUT' });
@@ -31,22 +31,25 @@ it('reclaims a buffer when the next one is requested', async () => {
 it.each([
   ['has arrived', 'abc'],
   ['is incomplete', 'a'],
-])('a reader fails if its body is discarded and %s, so that the data is not taken for complete', async (_, sent) => {
-  const server = createServer().listen(0, '127.0.0.1');
-  onTestFinished(() => server.close().closeAllConnections());
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  const client = request({ port, method: 'PUT', headers: { 'content-length': 3 } });
-  client.on('error', () => undefined).write(sent);
-  const [message] = (await once(server, 'request')) as [IncomingMessage];
-  const reader = new MessageReader(message, () => new Error('interrupted'));
-  await once(message, sent.length === 3 ? 'end' : 'data');
-  discardBody(message);
-  await expect(reader.next()).rejects.toThrow('interrupted');
-  // A late end of the reader does not stop the flow.
-  await reader.return();
-  expect(message.isPaused()).toBe(false);
-});
+])(
+  'the reader of an HTTP body fails, instead of ending normally, if the body is discarded when it %s',
+  async (_, sent) => {
+    const server = createServer().listen(0, '127.0.0.1');
+    onTestFinished(() => server.close().closeAllConnections());
+    await once(server, 'listening');
+    const { port } = server.address() as AddressInfo;
+    const client = request({ port, method: 'PUT', headers: { 'content-length': 3 } });
+    client.on('error', () => undefined).write(sent);
+    const [message] = (await once(server, 'request')) as [IncomingMessage];
+    const reader = new MessageReader(message, () => new Error('interrupted'));
+    await once(message, sent.length === 3 ? 'end' : 'data');
+    discardBody(message);
+    await expect(reader.next()).rejects.toThrow('interrupted');
+    // A late end of the reader does not stop the flow.
+    await reader.return();
+    expect(message.isPaused()).toBe(false);
+  },
+);
 
 it('the reader of an HTTP body stops reading ahead of its reader, however small the chunks are', async () => {
   const server = createServer().listen(0, '127.0.0.1');

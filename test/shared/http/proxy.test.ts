@@ -37,9 +37,12 @@ test.each([
   ['', 'https://127.8.9.1', false],
   ['', 'https://[::1]', false],
   ['', 'https://127.example.com', true],
-])('with NO_PROXY=%s, %s uses the proxy: %s', (exceptions, url, isProxied) => {
-  vi.stubEnv('HTTPS_PROXY', 'proxy:3128');
-  vi.stubEnv('NO_PROXY', exceptions);
-  vi.stubEnv('no_proxy', '');
-  expect(proxyFor(new URL(url)) !== undefined).toBe(isProxied);
-});
+])(
+  'a request bypasses the proxy if its host matches NO_PROXY or is a loopback address: NO_PROXY="%s", %s',
+  (exceptions, url, isProxied) => {
+    vi.stubEnv('HTTPS_PROXY', 'proxy:3128');
+    vi.stubEnv('NO_PROXY', exceptions);
+    vi.stubEnv('no_proxy', '');
+    expect(proxyFor(new URL(url)) !== undefined).toBe(isProxied);
+  },
+);

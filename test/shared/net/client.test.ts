@@ -44,11 +44,11 @@ describe('behind a trusted proxy', () => {
     [{ 'x-forwarded-for': '192.0.2.1, unknown' }, ''],
     [{ 'x-forwarded-for': `${'192.0.2.1,'.repeat(500)}203.0.113.9` }, '203.0.113.9'],
     [{ forwarded: 'for=192.0.2.1, For="[2001:db8::1]:4711";proto=https' }, '2001:db8::1'],
-  ])('takes the last address that is not a proxy (%#)', (headers, address) => {
+  ])('the client address is the last forwarded address that is not a trusted proxy (case %#)', (headers, address) => {
     expect(behind(headers)).toMatchObject({ address, unverifiedAddresses: [] });
   });
 
-  it('keeps both addresses if the proxy sets one header and passes another through', () => {
+  it('if X-Forwarded-For and X-Real-IP disagree, the first gives the client address and the second is kept as an unverified one', () => {
     const { address, unverifiedAddresses } = behind({ 'x-forwarded-for': '192.0.2.1', 'x-real-ip': '203.0.113.9' });
     expect([address, ...unverifiedAddresses]).toEqual(['192.0.2.1', '203.0.113.9']);
   });
@@ -58,11 +58,17 @@ describe('behind a trusted proxy', () => {
     ['203.0.113.9', 'https, http', false],
     ['203.0.113.9, 10.0.0.2', 'https, http', true],
     ['203.0.113.9', 'gopher', false],
-  ])('takes the scheme that the first proxy saw: %s over %s', (chain, proto, isSecure) => {
-    expect(behind({ 'x-forwarded-for': chain, 'x-forwarded-proto': proto }).isSecure).toBe(isSecure);
-  });
+  ])(
+    'the scheme is the one in X-Forwarded-Proto that the outermost trusted proxy saw: X-Forwarded-For %s, X-Forwarded-Proto %s',
+    (chain, proto, isSecure) => {
+      expect(behind({ 'x-forwarded-for': chain, 'x-forwarded-proto': proto }).isSecure).toBe(isSecure);
+    },
+  );
 });
 
-it.each(['proxy.example.com', '10.0.0.0/33', '10.0.0.0/', '::/129'])('the server refuses %s as a proxy', (network) => {
-  expect(() => new TrustedProxies([network])).toThrow('is not an IP address or a CIDR range');
-});
+it.each(['proxy.example.com', '10.0.0.0/33', '10.0.0.0/', '::/129'])(
+  'a trusted proxy must be an IP address or a CIDR range: %s is refused',
+  (network) => {
+    expect(() => new TrustedProxies([network])).toThrow('is not an IP address or a CIDR range');
+  },
+);

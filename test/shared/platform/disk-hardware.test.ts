@@ -40,6 +40,9 @@ it.each([
   ['a logical volume', 253, 0, { device: '/dev/mapper/vg-data', model: 'ST8000NM', serial: 'ZA1234' }],
   ['a RAID of two disks', 9, 0, { device: '/dev/md0' }],
   ['a file system without a device', 0, 40, {}],
-])('names the hardware of %s', async (_, major, minor, hardware) => {
-  expect(await hardwareOf(major * 256 + minor, sysfs)).toEqual(hardware);
-});
+])(
+  'the device, model and serial number of a drive are read from sysfs, as far as they exist: %s',
+  async (_, major, minor, hardware) => {
+    expect(await hardwareOf(major * 256 + minor, sysfs)).toEqual(hardware);
+  },
+);

@@ -29,4 +29,6 @@ it.each([
   ['/mnt/two', 'btrfs:/dev/sdb'],
   ['/tank/ab', undefined],
   ['/other/drive', undefined],
-])('the path %s shares the free space of %s', (path, diskId) => expect(diskIdOf(path, MOUNTS)).toBe(diskId));
+])('paths on one ZFS pool or Btrfs device are recognized as sharing their free space: %s', (path, diskId) =>
+  expect(diskIdOf(path, MOUNTS)).toBe(diskId),
+);

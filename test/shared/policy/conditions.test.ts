@@ -47,7 +47,7 @@ it.each<[string, string, unknown, string[], boolean]>([
   ['ForAllValues:StringLike', SOURCE, 'docs/*', ['/logs/a', 'logs/a'], false],
   ['ForAllValues:StringLike', SOURCE, 'docs/*', [], true],
 ])(
-  'the operator %s on the key %s with the policy values %j and the request values %j evaluates to %s',
+  "a condition holds or fails alike in an Allow and a Deny, by its operator's rules: %s on %s, policy values %j, request values %j",
   (operator, key, wanted, values, holds) => {
     for (const rules of ['aws', 'minio'] as const)
       expect(decision([statement('Allow', operator, key, wanted)], values, rules)).toBe(holds ? 'allowed' : 'open');
@@ -79,15 +79,18 @@ it.each<[string, string, unknown, string]>([
   ['StringSimilarIfExists', 'aws:username', 'a', 'unknown condition operator'],
   ['ArnLike', 'aws:username', 'a', 'unknown condition operator'],
   ['StringEquals', 'aws:SourceArn', 'a', 'unknown condition key'],
-])('refuses the condition operator %s on the key %s with the values %j', (operator, key, wanted, message) => {
-  expect(() => parsePolicy({ Statement: [statement('Allow', operator, key, wanted)] })).toThrow(message);
-});
+])(
+  'a policy is refused if a condition has an unknown operator or key, or values of the wrong form: %s on %s with %j',
+  (operator, key, wanted, message) => {
+    expect(() => parsePolicy({ Statement: [statement('Allow', operator, key, wanted)] })).toThrow(message);
+  },
+);
 
 it.each([
   [{}, 'at least one operator'],
   ['Null', 'at least one operator'],
   [{ Null: 'aws:Referer' }, 'an object with condition keys'],
-])('refuses the condition %j', (Condition, message) => {
+])('a policy is refused if its Condition is not an object of operators with keys: %j', (Condition, message) => {
   const Statement = [{ Effect: 'Allow', Action: 's3:*', Resource: '*', Condition }];
   expect(() => parsePolicy({ Statement })).toThrow(message);
 });

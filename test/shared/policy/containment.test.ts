@@ -93,15 +93,18 @@ it.each<[string, object, object, boolean, Partial<Comparison>?]>([
   ['all actions on a bucket and a KMS key', allow('*', `a ${KEY}k`), ALL, false],
   ['all KMS keys under one key', allow('kms:CreateKey'), allow('kms:*', `${KEY}k`), false],
   ['a KMS key under all keys', allow('kms:CreateKey', `${KEY}k`), allow('kms:*', `${KEY}*`), true],
-])('decides whether one policy grants no more than another: %s', (_, inner, outer, expected, comparison) => {
-  expect(isWithin([layer(inner)], [layer(outer)], { isSameUser: true, rules: 'aws', ...comparison })).toBe(expected);
-});
+])(
+  'a policy counts as contained in another only if the other allows everything that it allows: %s',
+  (_, inner, outer, expected, comparison) => {
+    expect(isWithin([layer(inner)], [layer(outer)], { isSameUser: true, rules: 'aws', ...comparison })).toBe(expected);
+  },
+);
 
 function twice(statement: object): [object, object] {
   return [statement, statement];
 }
 
-it('the comparison of policies needs one inner layer within each outer layer, and treats the root user as unlimited', () => {
+it('permissions that several policies restrict, such as a user and a session policy, are contained in others only if each outer policy contains an inner one; root has no limit', () => {
   const [all, narrow] = [layer(ALL), layer(allow(GET, 'a/*'))];
   const compare = (inner: Policy[][], outer: Policy[][]): boolean =>
     isWithin(inner, outer, { isSameUser: true, rules: 'aws' });

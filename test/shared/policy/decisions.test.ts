@@ -48,9 +48,12 @@ it.each<[object, string, string, boolean]>([
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${jwt:sub, 'guest'}*` }, 's3:GetObject', 'a/${jwt:sub}', false],
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${other}` }, 's3:GetObject', 'a/${other}', true],
   [{ Action: 's3:GetObject', Resource: `${S3}a/\${aws:username}/*` }, 's3:GetObject', 'a/ada/why?', true],
-])('the statements %j allow or deny %s on "%s" as expected', (statements, action, path, expected) => {
-  expect(isAllowed(statements, action, path)).toBe(expected);
-});
+])(
+  'a statement applies only to the actions and resources that it matches, after variables are substituted: %j for %s on "%s"',
+  (statements, action, path, expected) => {
+    expect(isAllowed(statements, action, path)).toBe(expected);
+  },
+);
 
 it.each([
   ["${jwt:sub, 'guest'}", 'guest', 'ada'],
@@ -58,10 +61,13 @@ it.each([
   ['${*}', '*', 'a'],
   ['${?}', '?', 'a'],
   ['${$}', '$', 'a'],
-])('substitutes the policy variable %s in a Deny', (variable, denied, allowed) => {
-  const statements = [ADMINISTRATOR, { Effect: 'Deny', Action: 's3:*', Resource: `${S3}a/${variable}` }];
-  expect([denied, allowed].map((key) => isAllowed(statements, 's3:GetObject', `a/${key}`))).toEqual([false, true]);
-});
+])(
+  'a policy variable with a default, or an escaped special character, is substituted in a Deny: %s',
+  (variable, denied, allowed) => {
+    const statements = [ADMINISTRATOR, { Effect: 'Deny', Action: 's3:*', Resource: `${S3}a/${variable}` }];
+    expect([denied, allowed].map((key) => isAllowed(statements, 's3:GetObject', `a/${key}`))).toEqual([false, true]);
+  },
+);
 
 it("lets the permission to enable a user also disable one, by MinIO's rules only", () => {
   const mayDisable = (rules: Rules): boolean =>

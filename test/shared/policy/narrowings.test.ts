@@ -34,7 +34,7 @@ describe('the check for policies that grant less than on MinIO', () => {
     [allow('*', '*')],
     [allow('s3:GetObject', 'a/*', when('ForAllValues:StringNotEquals', 'aws:username', 'ada'))],
     [deny('s3:DeleteObjectVersion', 'a/*')],
-  ])('does not report the first statement of %j', (statements) => {
+  ])('does not report a statement if its policy grants the same as on MinIO: %j', (statements) => {
     expect(first(statements)).toBeUndefined();
   });
 
@@ -73,11 +73,14 @@ describe('the check for policies that grant less than on MinIO', () => {
     ],
     [deny('s3:GetObject', 'a/*', when('Null', 'aws:Referer', 'true')), 'remove the statement', []],
     [allow('s3:GetObject', 'a/* b/${*}'), 'are substituted. Check that this is intended', undefined],
-  ])('reports the first statement of %j', (statements, text, corrected) => {
-    const found = first(statements);
-    expect(found?.text).toContain(text);
-    expect(found?.corrected).toEqual(corrected);
-  });
+  ])(
+    'reports a statement that grants less, with the reason and, if possible, a correction: %j',
+    (statements, text, corrected) => {
+      const found = first(statements);
+      expect(found?.text).toContain(text);
+      expect(found?.corrected).toEqual(corrected);
+    },
+  );
 });
 
 it('the migration check reports a Deny of a bucket policy, unless it is limited to anonymous requests', () => {
@@ -91,7 +94,7 @@ it('the migration check reports a Deny of a bucket policy, unless it is limited 
   expect(corrections({ ...denial, ...when('StringEquals', 'aws:principaltype', 'User') })).toEqual([undefined]);
 });
 
-describe('the log', () => {
+describe('the log of policies that grant less than on MinIO', () => {
   function listen(policyRules: Rules = 'aws', trustedProxies?: string[]): [PolicyListener, string[]] {
     const warnings: string[] = [];
     return [
@@ -106,7 +109,7 @@ describe('the log', () => {
   it.each([
     ['aws', 'app grants less than on MinIO'],
     ['minio', 'app will grant less once MTS_POLICY_EVALUATION is unset'],
-  ] as const)('warns once for each version of a policy, by the rules %s', (rules, text) => {
+  ] as const)('has one warning for each version of such a policy, with MTS_POLICY_EVALUATION=%s', (rules, text) => {
     const [listener, warnings] = listen(rules);
     for (const document of [narrowed('a'), narrowed('a'), undefined, { Statement: [] }, named, narrowed('b')])
       listener('app', document);
@@ -118,13 +121,16 @@ describe('the log', () => {
     [narrowed('a'), 'session', 20],
     [byAddress, undefined, 20],
     [named, 'bucket', 20],
-  ] as const)('limits its warnings about %j of the kind %s', (document, kind, count) => {
-    const [listener, warnings] = listen();
-    for (let index = 0; index < 60; index++) listener(`policy ${index >> 1}`, document, kind);
-    expect([warnings.length, new Set(warnings).size]).toEqual([count, count]);
-    listener('another', narrowed('b'));
-    expect(warnings).toHaveLength(count + 1);
-  });
+  ] as const)(
+    'has a warning for every named policy, but at most 20 for session policies, bucket policies or source addresses: %j, kind %s',
+    (document, kind, count) => {
+      const [listener, warnings] = listen();
+      for (let index = 0; index < 60; index++) listener(`policy ${index >> 1}`, document, kind);
+      expect([warnings.length, new Set(warnings).size]).toEqual([count, count]);
+      listener('another', narrowed('b'));
+      expect(warnings).toHaveLength(count + 1);
+    },
+  );
 
   it('does not warn about source addresses once the trusted proxies are set', () => {
     const [listener, warnings] = listen('aws', []);
@@ -146,7 +152,7 @@ it.each([
   ['s3:max-keys', 0],
   ['s3:prefix', 1],
 ])(
-  'considers a Null condition on %s when deciding whether a Deny newly applies to requests without s3:max-keys',
+  'a Deny with NumericNotEquals on s3:max-keys is reported as stricter than on MinIO, unless a Null condition requires that key: Null on %s',
   (key, count) => {
     const Condition = { NumericNotEquals: { 's3:max-keys': ['10'] }, Null: { [key]: ['false'] } };
     const found = narrowingsOf({ Statement: [deny('s3:ListBucket', 'a', { Condition })] });

@@ -42,13 +42,16 @@ it.each([
   ['cn=staff,ou=groups,dc=test', ['ldap']],
   ['olga', ['openId']],
   ['arn:minio:iam:::role/abc', ['openId']],
-])('a bucket policy accepts a Deny for %s, and applies it to %j', (principal, expected) => {
-  const policy = denying(principal);
-  checkPrincipals(policy);
-  const request = { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined };
-  const denied = Object.entries(REQUESTERS).filter(([, who]) => denialByBucket(policy, principalNames(who), request));
-  expect(denied.map(([name]) => name)).toEqual(expected);
-});
+])(
+  'a Deny in a bucket policy applies to the built-in, LDAP or OpenID users that its principal names: %s',
+  (principal, expected) => {
+    const policy = denying(principal);
+    checkPrincipals(policy);
+    const request = { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined };
+    const denied = Object.entries(REQUESTERS).filter(([, who]) => denialByBucket(policy, principalNames(who), request));
+    expect(denied.map(([name]) => name)).toEqual(expected);
+  },
+);
 
 it.each([
   'arn:aws:iam::111122223333:role/backup',

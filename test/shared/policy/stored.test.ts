@@ -73,9 +73,12 @@ it.each<[object, string]>([
   [of({ ...READ, Action: 's3:GetObjectAcl' }), 'is not supported'],
   [of({ ...READ, Action: 'admin:Heal', Condition: { Null: { 's3:prefix': true } } }), 'does not apply'],
   [of({ ...READ, Action: '*', Condition: { Null: { 'aws:Referer': true } } }), 'does not apply'],
-])('refuses the identity policy %j', (document, message) => {
-  expect(() => parsePolicy(document)).toThrow(message);
-});
+])(
+  'an identity policy with an invalid version, effect, action, resource or condition is refused with the reason: %j',
+  (document, message) => {
+    expect(() => parsePolicy(document)).toThrow(message);
+  },
+);
 
 it.each<[object, string | undefined]>([
   [{ Resource: [`${S3}docs`, `${S3}docs/*`], Action: ['s3:ListBucket', 's3:GetObject'] }, undefined],
@@ -86,11 +89,14 @@ it.each<[object, string | undefined]>([
   [{ Resource: [`${S3}docs/*`, `${S3}docs2/*`] }, 'docs2/* is not in the bucket docs'],
   [{ Resource: undefined }, 'required field is missing'],
   [{ Action: undefined, NotAction: 's3:GetObject' }, 'not supported in bucket policies'],
-])('accepts or refuses a bucket policy with %j', (changes, message) => {
-  const parse = (): unknown => parseBucketPolicy(of({ ...PUBLIC, ...changes }), 'docs');
-  if (message === undefined) expect(parse).not.toThrow();
-  else expect(parse).toThrow(message);
-});
+])(
+  'a bucket policy is accepted only if its resources are in that bucket and suit its actions: %j',
+  (changes, message) => {
+    const parse = (): unknown => parseBucketPolicy(of({ ...PUBLIC, ...changes }), 'docs');
+    if (message === undefined) expect(parse).not.toThrow();
+    else expect(parse).toThrow(message);
+  },
+);
 
 it('recognizes what clients send for an access key without a policy', () => {
   for (const document of [null, {}, { Version: '', Statement: null }]) expect(isNoPolicy(document)).toBe(true);
@@ -129,7 +135,7 @@ it("keeps a peer site's policy that would be refused as a new one, unless it is 
       expect(() => heldPolicy(input, bucket)).toThrow(expect.objectContaining({ code: 'policy-invalid' }) as Error);
 });
 
-it('requires a version where a policy must name one', () => {
+it('the check for a Version field refuses a policy without one', () => {
   expect(() => requireVersion(validatePolicy(of(READ)))).toThrow('Version: required field is missing');
   expect(() => requireVersion(validatePolicy({ ...of(READ), Version: '2012-10-17' }))).not.toThrow();
 });

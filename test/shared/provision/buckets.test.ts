@@ -189,9 +189,12 @@ describe('a bucket setting in a provisioning file', () => {
       { lifecycle: {}, ...SUSPENDED },
       ['DELETE lifecycle', 'PUT versioning'],
     ],
-  ])('is written as needed for %s', async (_, before, settings, writes) => {
-    expect((await apply(settings, { before })).writes).toEqual(writes);
-  });
+  ])(
+    'is written only if it differs from the stored one, and in a safe order: %s',
+    async (_, before, settings, writes) => {
+      expect((await apply(settings, { before })).writes).toEqual(writes);
+    },
+  );
 
   it('with a rate or request quota is not written, and causes a warning', async () => {
     for (const quota of [{ rate: 1 }, { requests: 1 }])
@@ -235,14 +238,14 @@ describe('a new bucket', () => {
     ['HEAD bucket', 403, 'Looking up bucket logs failed'],
     ['PUT bucket', 403, 'Changing bucket logs failed'],
     ['GET info', 500, 'Refused'],
-  ])('is reported as a failure if the request %s fails with %i', async (request, status, message) => {
+  ])('makes the run fail if a request that it needs is refused: %s with %i', async (request, status, message) => {
     await expect(apply(notifying(), { isEmpty: true, failures: { [request]: [status, 'Refused'] } })).rejects.toThrow(
       message,
     );
   });
 });
 
-describe('whether a change needs a confirmation', () => {
+describe('a change of bucket settings', () => {
   const [EXPIRES, PERMANENTLY, LOCKS] = ['can expire', 'permanently', 'cannot be undone'];
   const noncurrent = (NoncurrentVersionExpiration: object, Prefix = ''): object => ({
     NoncurrentVersionExpiration,
@@ -290,13 +293,16 @@ describe('whether a change needs a confirmation', () => {
     ['a default retention', lock(), lock({ Days: 1 }), LOCKS],
     ['the end of a default retention', lock({ Days: 1 }), lock()],
     ['tags beside a default retention', lock({ Days: 1 }), { ...lock({ Days: 1 }), tags: { a: 'b' } }],
-  ])('is decided correctly for %s', async (_, before, settings, reason) => {
-    expect((await apply(settings, { before })).changes).toMatchObject([
-      { confirmation: reason && (expect.stringContaining(reason) as string) },
-    ]);
-  });
+  ])(
+    'needs a confirmation only if it can delete, lock or expose more data than before: %s',
+    async (_, before, settings, reason) => {
+      expect((await apply(settings, { before })).changes).toMatchObject([
+        { confirmation: reason && (expect.stringContaining(reason) as string) },
+      ]);
+    },
+  );
 
-  it('is decided for suspending versioning although a stored rule would be invalid in a file', async () => {
+  it('that suspends versioning still needs its confirmation if a stored lifecycle rule would be invalid in a file', async () => {
     const rule = `<Rule><ID>${'x'.repeat(300)}</ID><Status>Enabled</Status><Expiration><Days>1</Days></Expiration></Rule>`;
     const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
     expect((await apply(SUSPENDED, { before: VERSIONED, lifecycleXml })).changes).toMatchObject([
@@ -308,7 +314,7 @@ describe('whether a change needs a confirmation', () => {
     ['enabled', '1', 'Status must be Enabled or Disabled'],
     ['Enabled', '1.5', 'must be a whole number'],
   ])(
-    'is not guessed, and the run fails, if a stored rule has the invalid status %s or days %s',
+    'fails the run, instead of guessing whether it needs a confirmation, if a stored rule has an invalid status or period: %s, %s days',
     async (status, count, message) => {
       const rule = `<Rule><Status>${status}</Status><Expiration><Days>${count}</Days></Expiration></Rule>`;
       const lifecycleXml = `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`;
@@ -316,7 +322,7 @@ describe('whether a change needs a confirmation', () => {
     },
   );
 
-  it('depends on the bucket being empty, which a failed listing does not prove', async () => {
+  it('needs no confirmation on an empty bucket, but a failed listing does not count as empty', async () => {
     expect((await apply(rules(days(1)), { before: {}, isEmpty: true })).changes).toMatchObject([
       { confirmation: undefined },
     ]);
@@ -326,7 +332,7 @@ describe('whether a change needs a confirmation', () => {
   });
 });
 
-describe('the plan', () => {
+describe('the plan for a bucket', () => {
   const denying = (Condition: object): object => policy('Deny', 's3:*', { Condition });
   const WITHOUT_ADMIN = {
     failures: { 'GET info': [403, 'AccessDenied'], 'GET tier': [501, 'NotImplemented'] },
@@ -370,9 +376,12 @@ describe('the plan', () => {
       policy('Deny', 's3:DeleteObject'),
       { failures: { 'GET export-iam': [200, 'no archive'] } },
     ],
-  ])('is refused with "%s"', async (message, settings, scene) => {
-    await expect(apply(settings, scene)).rejects.toThrow(message);
-  });
+  ])(
+    'is refused if its settings conflict, are unsupported or would lock the caller out, with an error that contains "%s"',
+    async (message, settings, scene) => {
+      await expect(apply(settings, scene)).rejects.toThrow(message);
+    },
+  );
 
   it.each<[string, object, Scene]>([
     ['Action on an old MinIO', policy('Allow', 's3:GetObject'), OLD_MINIO],
@@ -389,7 +398,7 @@ describe('the plan', () => {
     ['a Deny of other actions', policy('Deny', 's3:DeleteObject'), {}],
     ['a Deny of another user', policy('Deny', 's3:*', { Principal: { AWS: ['other'] } }), {}],
     ['a Deny whose condition does not hold', denying({ StringEquals: { 'aws:username': ['other'] } }), {}],
-  ])('accepts %s', async (_, settings, scene) => {
+  ])('is not refused for a safe change that resembles a refused one: %s', async (_, settings, scene) => {
     expect((await apply(settings, scene)).changes).toHaveLength(1);
   });
 });

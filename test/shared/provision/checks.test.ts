@@ -74,10 +74,13 @@ describe('MinIO with LDAP', () => {
     ['users[0]', {}, ann({ policies: ['write'] })],
     ['groups[0]', team('read'), group({ policies: ['write'] })],
     ['accessKeys[0]', {}, newKey()],
-  ])('gets no request that it would apply to an LDAP name: %s', async (place, server, file) => {
-    await expect(planOf(server, file, { minio })).rejects.toThrow(`${place}: MinIO uses LDAP`);
-    expect((await planOf(server, file, { minio: { info: { services: { ldap: {} } } } })).changes).toHaveLength(1);
-  });
+  ])(
+    'is refused a change that it would apply to an LDAP name instead of a built-in one: %s',
+    async (place, server, file) => {
+      await expect(planOf(server, file, { minio })).rejects.toThrow(`${place}: MinIO uses LDAP`);
+      expect((await planOf(server, file, { minio: { info: { services: { ldap: {} } } } })).changes).toHaveLength(1);
+    },
+  );
 
   it('is assumed to be possible, and the run refused, if the server does not report whether it uses LDAP', async () => {
     await expect(planOf({}, ann({ policies: [] }), { minio: {} })).rejects.toThrow('admin:ServerInfo');
@@ -139,7 +142,7 @@ describe('the caller who applies a file', () => {
       { ...ann({ policies: ['manage', 'deny'] }), ...group({ members: ['ann'] }) },
     ],
     ['a group of ann would be disabled', 'user', {}, group({ members: ['ann'], status: 'disabled' })],
-  ])('is protected from locking themselves out by a refusal: %s (caller: %s)', async (reason, caller, server, file) => {
+  ])('is refused a change that would lock them out: %s (caller: %s)', async (reason, caller, server, file) => {
     await expect(planAs(caller, server, file)).rejects.toThrow(`whose credentials apply it: ${reason}`);
   });
 
@@ -195,7 +198,7 @@ describe('the caller who applies a file', () => {
     ['restrict its key to the admin API', 'key', ownKey(), key({ policy: policyOf(MANAGE) })],
     ['change a policy without admin actions', 'ldap', {}, named('read', WRITE)],
     ['change any policy', 'root', {}, named('manage', READ)],
-  ])('may %s (caller: %s)', async (_, caller, server, file) => {
+  ])('may make a change that does not lock them out: %s (caller: %s)', async (_, caller, server, file) => {
     expect((await planAs(caller, server, file)).changes).toHaveLength(1);
   });
 });

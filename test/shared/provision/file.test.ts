@@ -115,7 +115,7 @@ it.each([
   [{ Filter: { Prefix: 'log' } }, true],
   [{ Expiration: { Days: 30, ExpiredObjectAllVersions: true } }, true],
   [{ NoncurrentVersionExpiration: { NoncurrentDays: 90 } }, true],
-])('mts apply decides whether the rule change %j can expire more objects', (change, isRisky) => {
+])('mts apply treats a lifecycle change as risky only if it can expire more objects: %j', (change, isRisky) => {
   const rule = { Status: 'Enabled', Filter: { Prefix: 'logs/' }, Expiration: { Days: 30 } };
   expect(risksOf({ lifecycle: { Rules: [rule] } }, { lifecycle: { Rules: [{ ...rule, ...change }] } }).length > 0).toBe(
     isRisky,

@@ -65,7 +65,7 @@ describe('--prune', () => {
     ['the key of an LDAP user', ownKey({ claims: { ldapUser: DN } }), ann({}), ['deny', 'write']],
     ['the key of an OpenID user', ownKey({ claims: { sub: 'eve' } }), ann({}), ['deny', 'write']],
     ['the key of site replication', { svcaccts: { 'site-replicator-0': {} } }, ann({}), ['deny', 'write']],
-  ])('keeps %s', async (_, server, file, removed) => {
+  ])('keeps what the file depends on or cannot declare: %s', async (_, server, file, removed) => {
     expect(await removedBy(server, file)).toEqual(removed);
   });
 
@@ -75,7 +75,7 @@ describe('--prune', () => {
   });
 });
 
-describe('the comparison', () => {
+describe('the comparison of a provisioning file with the server', () => {
   const condition = (value: unknown): object => ({
     ...READ,
     Condition: { Bool: { 'aws:SecureTransport': [value] } },
@@ -109,10 +109,13 @@ describe('the comparison', () => {
     [ownKey(), key({ name: 'never' }), 'update KEY [{field=name after=never}]'],
     [ownKey({ sessionPolicy: policyOf() }), key({ policy: {} }), 'update KEY [{field=policy before=[]}]'],
     [HELD, ann({}), `update ann [{field=hold before=${HOLD_POLICY}}]; remove ${HOLD_POLICY} []`],
-  ])('describes a change: %#', async (server, file, text) => {
-    const { changes } = await planOf(server, file);
-    expect(changes.map(({ action, name, fields }) => `${action} ${name} ${shown(fields)}`).join('; ')).toBe(text);
-  });
+  ])(
+    'lists each change with its action, its name and the old and new values of its fields, without secrets (case %#)',
+    async (server, file, text) => {
+      const { changes } = await planOf(server, file);
+      expect(changes.map(({ action, name, fields }) => `${action} ${name} ${shown(fields)}`).join('; ')).toBe(text);
+    },
+  );
 
   it('does not create an access key that has expired', async () => {
     expect(await planOf({}, newKey({ expiration: '2001-01-01' }))).toMatchObject({
@@ -289,7 +292,7 @@ describe('the admin requests that apply a file', () => {
         CREATE_KEY,
       ],
     ],
-  ])('are the expected ones, in order, for %s', async (_, server, file, requests) => {
+  ])('are ordered so that no step grants more than the old or the new state: %s', async (_, server, file, requests) => {
     const made = await requestsOf(server, file);
     expect(made.map((request) => request.replace(/(?<=in-progress) \[Deny.*/, ''))).toEqual(requests);
   });
@@ -344,15 +347,18 @@ describe('the admin requests that apply a file', () => {
   it.each([
     ['ann', true],
     ['bob', false],
-  ])('accept a failed creation of a key only if it exists for its user: %s', async (parentUser, isAccepted) => {
-    const responses = {
-      'accessKeys.create': () => Promise.reject(new Error('no response')),
-      'accessKeys.serviceAccount': () => Promise.resolve({ parentUser }),
-    };
-    expect(await requestsOf({}, newKey(), { responses }).then(() => 'accepted', String)).toBe(
-      isAccepted ? 'accepted' : 'Error: Changing access key KEY failed: no response',
-    );
-  });
+  ])(
+    'treat a key creation without a response as successful only if the key then exists for the right user: owner %s',
+    async (parentUser, isAccepted) => {
+      const responses = {
+        'accessKeys.create': () => Promise.reject(new Error('no response')),
+        'accessKeys.serviceAccount': () => Promise.resolve({ parentUser }),
+      };
+      expect(await requestsOf({}, newKey(), { responses }).then(() => 'accepted', String)).toBe(
+        isAccepted ? 'accepted' : 'Error: Changing access key KEY failed: no response',
+      );
+    },
+  );
 
   it('stop when the caller interrupts the run', async () => {
     const [{ target, requests }, file] = [serverWith({}), await fileOf(bob())];
@@ -434,11 +440,14 @@ describe('the temporary deny-all policy (hold) for a user', () => {
       { ...ann({ policies: [] }), ...group({ status: 'enabled' }) },
     ],
     ['a group gets a policy while it is left', true, team(''), group({ members: [], policies: ['write'] })],
-  ])('is decided correctly when %s (needed: %s)', async (_, isHeld, server, file) => {
-    expect((await planOf(server, file)).warnings).toEqual(
-      isHeld ? [`All requests of user ann are denied until the run ends, by the policy ${HOLD_POLICY}.`] : [],
-    );
-  });
+  ])(
+    'is used only if no order of requests avoids granting too much in between: %s (needed: %s)',
+    async (_, isHeld, server, file) => {
+      expect((await planOf(server, file)).warnings).toEqual(
+        isHeld ? [`All requests of user ann are denied until the run ends, by the policy ${HOLD_POLICY}.`] : [],
+      );
+    },
+  );
 });
 
 describe('the export', () => {

@@ -17,14 +17,17 @@ import {
   WRITE,
 } from './identity-server.js';
 
-describe('a new expiration that the server refuses', () => {
+describe('an expiration of an access key that is too early for the server to accept', () => {
   it.each([
     [10, expect.stringContaining('before its expiration') as string],
     [-10, undefined],
-  ])('needs a confirmation only if it removes the key early (in %i minutes)', async (minutes, confirmation) => {
-    const expiration = new Date(Date.now() + minutes * 60_000).toISOString();
-    expect((await planOf(ownKey(), key({ expiration }))).changes).toMatchObject([{ action: 'remove', confirmation }]);
-  });
+  ])(
+    'removes the key, and needs a confirmation only if the expiration is still in the future: in %i minutes',
+    async (minutes, confirmation) => {
+      const expiration = new Date(Date.now() + minutes * 60_000).toISOString();
+      expect((await planOf(ownKey(), key({ expiration }))).changes).toMatchObject([{ action: 'remove', confirmation }]);
+    },
+  );
 });
 
 describe('a MinIO site that cannot reach a peer', () => {
@@ -49,12 +52,14 @@ describe('a MinIO site that cannot reach a peer', () => {
     named('read', WRITE),
     { groups: [{ name: 'blocked', members: ['ann'], policies: ['deny'] }] },
     { groups: [{ name: 'blocked', members: ['ann'], status: 'disabled' }] },
-  ])('refuses %j', (file) => expect(run(file, [OFFLINE])).rejects.toThrow(/Nothing was changed.*site two/));
+  ])('refuses a file that takes access away, and changes nothing: %j', (file) =>
+    expect(run(file, [OFFLINE])).rejects.toThrow(/Nothing was changed.*site two/),
+  );
 
   it('refuses to prune', () => expect(run(ann({}), [OFFLINE], true)).rejects.toThrow('Nothing was changed'));
 
   it.each([bob(), ann({ policies: ['read', 'write'] }), key({ description: 'new' }), named('read', READ, WRITE)])(
-    'applies %j',
+    'applies a file that takes no access away: %j',
     async (file) => expect(await run(file, [OFFLINE])).not.toEqual([]),
   );
 
@@ -114,7 +119,7 @@ describe('a disabled user of a MinIO site', () => {
   });
 
   it.each([[['write']], [['read', 'deny']]])(
-    'is not enabled with the policies %j while an access key of that user could have more permissions on the peers',
+    'is not enabled together with a loss of permissions if they have an active access key, because the peers may still have the former policies: %j',
     async (policies) => {
       const file = ann({ status: 'enabled', policies });
       await expect(planOf({ ...DISABLED, ...ownKey() }, file, options)).rejects.toThrow('access key KEY');
@@ -123,7 +128,7 @@ describe('a disabled user of a MinIO site', () => {
     },
   );
 
-  it('is enabled with more permissions', async () => {
+  it('can be enabled together with a gain of permissions, even if they have an active access key', async () => {
     const file = ann({ status: 'enabled', policies: ['read', 'write'] });
     expect((await planOf({ ...DISABLED, ...ownKey() }, file, options)).changes).toHaveLength(1);
   });
@@ -133,10 +138,13 @@ it.each([
   ['Deny', 'Resource', '*secret*'],
   ['Allow', 'NotResource', '*secret*'],
   ['Allow', 'Resource', 'secret*'],
-])('sends MinIO the stricter interpretation of a leading wildcard: %s with %s', (Effect, field, pattern) => {
-  const { Statement } = minioPolicy(policyOf({ Effect, Action: 's3:GetObject', [field]: '*secret*' }), false);
-  expect(Statement).toMatchObject([{ [field]: [`arn:aws:s3:::${pattern}`] }]);
-});
+])(
+  'a resource with a leading wildcard is sent to MinIO in the form that grants less: %s with %s',
+  (Effect, field, pattern) => {
+    const { Statement } = minioPolicy(policyOf({ Effect, Action: 's3:GetObject', [field]: '*secret*' }), false);
+    expect(Statement).toMatchObject([{ [field]: [`arn:aws:s3:::${pattern}`] }]);
+  },
+);
 
 describe('empty text in a policy for MinIO, as an unset variable of a template leaves it', () => {
   it.each([{ Condition: '' }, { Action: 'kms:*', Resource: '' }])('does not lift a restriction: %j', (fields) => {

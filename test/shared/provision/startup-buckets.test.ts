@@ -69,7 +69,7 @@ it.each<[string, object[], object[], object[]?]>([
   ],
   ['lifts a Deny', [on('Allow', '*'), on('Deny', '*')], [on('Allow', 'a/*')], [on('Allow', 'a/*'), on('Deny', '*')]],
 ])(
-  'a policy that %s needs a confirmation only if it allows anonymous requests more',
+  'at startup, a bucket policy change is held back for a confirmation only where it gives anonymous requests more access: it %s',
   async (_, before, wanted, kept) => {
     const { isAsked, settings } = await started({ policy: policyOf(...before) }, { policy: policyOf(...wanted) });
     expect(isAsked).toBe(kept !== undefined);

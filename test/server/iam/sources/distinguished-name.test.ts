@@ -16,7 +16,7 @@ describe('distinguished names', () => {
     ['cn=a,', undefined],
     ['=a', undefined],
     ['cn=a\\', undefined],
-  ])('are normalized: %j', (name, kept) => {
+  ])('are normalized in attribute case, spacing and escapes, or rejected if malformed: %j', (name, kept) => {
     expect(normalName(name)).toBe(kept);
     if (kept !== undefined) expect(normalName(kept), 'that stays').toBe(kept);
   });

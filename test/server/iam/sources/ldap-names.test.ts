@@ -58,22 +58,25 @@ it.each([
   // No login attribute can be read. The name in the DN is a login name only with the first of these filters.
   ['(:caseIgnoreMatch:=%s)', 'Smith, Jo', () => respelt('jsmith')],
   ['(&(:caseIgnoreMatch:=%s)(!(cn=%s)))', 'jsmith', () => respelt('jsmith')],
-])('with the filter %s, every spelling gives the identity of %s', async (filter, name, spelling) => {
-  const settings: Record<string, string> = {
-    ...ldap.settings,
-    user_dn_search_filter: filter,
-    group_search_filter: '(o:caseExactMatch:=%s)',
-  };
-  const source = new LdapSource((key) => settings[key] ?? '', []);
-  const expected = await source.identify({ name, password });
-  expect(expected.claims['ldapUsername']).toBe(name);
-  expect(expected.groups).toHaveLength(['JSmith', 'Jo@example.org'].includes(name) ? 1 : 0);
-  for (let round = 0; round < scaled(6, 200); round++) {
-    const typed = spelling();
-    expect(await source.identify({ name: typed, password }), typed).toEqual(expected);
-    expect(await source.lookUp(typed), typed).toEqual(expected);
-  }
-});
+])(
+  'a login name gives the same identity and groups in every spelling that the directory accepts: filter %s, user %s',
+  async (filter, name, spelling) => {
+    const settings: Record<string, string> = {
+      ...ldap.settings,
+      user_dn_search_filter: filter,
+      group_search_filter: '(o:caseExactMatch:=%s)',
+    };
+    const source = new LdapSource((key) => settings[key] ?? '', []);
+    const expected = await source.identify({ name, password });
+    expect(expected.claims['ldapUsername']).toBe(name);
+    expect(expected.groups).toHaveLength(['JSmith', 'Jo@example.org'].includes(name) ? 1 : 0);
+    for (let round = 0; round < scaled(6, 200); round++) {
+      const typed = spelling();
+      expect(await source.identify({ name: typed, password }), typed).toEqual(expected);
+      expect(await source.lookUp(typed), typed).toEqual(expected);
+    }
+  },
+);
 
 /** Smith may read the home folder, but two kinds of Deny name the user. */
 const EXPECTED = { 'JSmith/a': true, 'jsmith/a': false, 'JSmith/by-condition': false, 'JSmith/by-principal': false };

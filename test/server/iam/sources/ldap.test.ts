@@ -99,7 +99,7 @@ describe('an LDAP directory', () => {
   });
 
   it.each([String.raw`cn=zo\c3\ab`, String.raw`cn=*\C3\AB`, 'cn=zoë', String.raw`cn:caseExactMatch:=zo\c3\ab`])(
-    'excludes the users that match %s',
+    'refuses a user whom the search filter excludes by a non-ASCII value, escaped or not: %s',
     async (test) => {
       const source = sourceWith({ user_dn_search_filter: `(&(uid=%s)(!(${test})))` });
       expect(await refusal(source, 'ada', 'ada-secret')).toBe('nothing');

@@ -12,7 +12,7 @@ it.each([
   ['64MiB', 1, 64],
   ['300MiB', 2, 100],
 ])(
-  'a memory budget of %s with %i workers on a machine with 600 MiB gives each process %i MiB',
+  "the memory budget, by default a sixth of the machine's memory, is split equally among the processes: %s with %i workers",
   (text, workerCount, expected) => {
     expect(processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toBe(expected * MIB);
   },

@@ -67,7 +67,7 @@ it.each<[keyof typeof REQUEST_KEYS, OperationName | undefined, RequestDetails, s
   ['object-lock-remaining-retention-days', 'GetObject', {}, undefined],
   ['object-lock-legal-hold', 'PutObject', {}, 'ON'],
 ])(
-  'the condition key %s of a %s request with the details %j has the value %j',
+  'each request condition key takes its value from the query, headers or body that the operation uses: %s in %s with %j',
   (key, operation, details, expected, url = '/b/k?versionId=null') => {
     const values = REQUEST_KEYS[key]({
       request: requestOf(url, HEADERS),
@@ -99,9 +99,12 @@ it.each<[string, Partial<Requester> | undefined, string[] | undefined]>([
   ['signatureAge', {}, undefined],
   ['versionid', {}, ['']],
   ['x-amz-storage-class', {}, undefined],
-])('the condition key %s for the requester %j has the value %j', (key, who, expected) => {
-  expect(contextOf(who && requester(who)).commonValues(key)).toEqual(expected);
-});
+])(
+  "each identity condition key takes its value from the requester's type, claims and groups: %s for %j",
+  (key, who, expected) => {
+    expect(contextOf(who && requester(who)).commonValues(key)).toEqual(expected);
+  },
+);
 
 it('authorization reads stored state only for conditions on existing object tags, and for conditions on the multipart upload of a part', () => {
   const read = (operation: OperationName, action: string, key: string, details: RequestDetails = {}): unknown => {
@@ -127,7 +130,7 @@ it.each<[Decision, Decision, Decision]>([
   ['open', 'denied', 'denied'],
   ['denied', 'open', 'denied'],
 ])(
-  'removing a retention gets the stricter of the decisions for a short and a long retention (%s and %s give %s)',
+  'removing a retention is evaluated as both a short and a long retention, and the stricter decision applies: %s and %s give %s',
   (short, long, expected) => {
     const key = 'object-lock-remaining-retention-days';
     const decide = (details: RequestDetails): Decision =>
@@ -159,7 +162,7 @@ it.each<[OperationName, string, Record<string, string>, string]>([
   ['DeleteObject', '', { 'x-minio-source-mtime': '2020-01-01T00:00:00Z' }, 'DeleteObject ReplicateDelete'],
   ['GetObjectAttributes', '?versionId=1', {}, 'GetObjectVersionAttributes GetObjectVersion'],
 ])(
-  'authorization derives the required policy actions of %s%s from the headers %j',
+  'headers for tags, locks, versions or replication add to the policy actions that a request needs: %s%s with %j',
   (operation, query, headers, actions) => {
     expect(neededFor(requestOf(`/b/k${query}`, headers), operation).join(' ')).toBe(actions);
   },
@@ -173,14 +176,14 @@ function candidates(header: string, upload: object, documents: Record<string, st
   return [...new Set(all.map((headers) => headers[header]))];
 }
 
-it("assumes that an upload's retention may come from the bucket's default only if the default has the same mode", () => {
+it("a part is also evaluated without the retention of its upload if the bucket's default, which has the same mode, may have set it", () => {
   const modes = (ObjectLockConfigXML: string): unknown =>
     candidates('x-amz-object-lock-mode', { metaUser: withLock(new Map(), { retention }) }, { ObjectLockConfigXML });
   expect(modes(OBJECT_LOCK_DOCUMENT)).toEqual(['COMPLIANCE']);
   expect(modes(objectLockDocument({ mode: 'COMPLIANCE', unit: 'Days', count: 1 }))).toEqual(['COMPLIANCE', undefined]);
 });
 
-it("assumes that an upload's encryption may come from a default only if the default has the same type and key", () => {
+it('a part is also evaluated without the encryption of its upload if a default of the same type and key may have set it', () => {
   const sealed = (kind: string, more = {}): object => ({
     metaSys: new Map([
       ...internal(more),

@@ -113,11 +113,14 @@ describe('the permission check of a request', () => {
     ['GetObjectAcl', '/b/k', 'GetObject', { key: 'k', awsAction: undefined, aclKey: undefined }],
     ['ListenNotification', '/b', 'ListenNotification', { awsAction: 's3:ListenBucketNotification' }],
     ['ListenNotification', '/', 'ListenNotification', { awsAction: undefined }],
-  ])('for %s on %s evaluates the action %s together with its AWS name', async (operation, url, action, expected) => {
-    const { authority, evaluate } = authorityOf('', undefined);
-    await permissionOf(authority, {}, url, operation).may(action);
-    expect(evaluate.mock.calls[0]![1]).toMatchObject(expected);
-  });
+  ])(
+    'also evaluates the AWS name of an action that MinIO names differently: %s on %s, action %s',
+    async (operation, url, action, expected) => {
+      const { authority, evaluate } = authorityOf('', undefined);
+      await permissionOf(authority, {}, url, operation).may(action);
+      expect(evaluate.mock.calls[0]![1]).toMatchObject(expected);
+    },
+  );
 
   it("names the paths of the user's policies and of the session policy, and none for an anonymous request", () => {
     const granting = (path: string): Policy =>
@@ -149,7 +152,7 @@ describe('the permission check of a request', () => {
     ['RequestObjectTagKeys', undefined, 'read-quorum', 'read-quorum'],
     ['x-amz-storage-class', undefined, 'upload-not-found', 'upload-not-found'],
   ])(
-    'with the condition %s = %s uses the stored upload to authorize a part (upload: %s, result: %s)',
+    'of UploadPart takes tags and storage class from the stored upload: key %s, value %s, upload %s',
     async (key, value, state, expected) => {
       const found = (): Promise<never> => Promise.resolve(tagged('team=a'));
       const store = {
@@ -242,7 +245,7 @@ describe('a request in progress', () => {
     ['GetObject', undefined, [0], 0],
     ['ListenNotification', requester({ expiresMs: 1000 }), [999, 1000, 1001, 1002, 1003], 5],
   ])(
-    'of %s is authorized again every second and after each IAM change (case %#)',
+    'is authorized again after each IAM change, and every second if it is an event stream with expiring credentials: %s (case %#)',
     async (operation, who, checks, confirmed) => {
       const { state, pieces } = watchOf(operation, who);
       for (state.nowMs = 999; state.nowMs <= 1003; state.nowMs++) {
@@ -260,7 +263,7 @@ describe('a request in progress', () => {
     expect([source.return.mock.calls.length, await pieces.return?.()]).toEqual([1, { done: true }]);
   });
 
-  it('ends after a change of the session policy only if its handler authorizes items itself, as DeleteObjects does', async () => {
+  it('ends after a change of its session policy only if it has already authorized items with the old one, as DeleteObjects does', async () => {
     const [deciding, plain] = [watchOf('DeleteObjects', requester()), watchOf('GetObject', requester())];
     await deciding.watch.confirm();
     for (const { state } of [deciding, plain])

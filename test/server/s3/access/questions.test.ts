@@ -33,7 +33,7 @@ describe('the authorization of a replica write', () => {
     ['ReplicateTags', { isReplica: true }, 'exists', 'store tags.'],
     ['ReplicateTags', {}, 'exists', undefined],
   ])(
-    'with %s denied, the source version %j and the local lookup result %s gives the error %s',
+    'needs the permission to delete if it would replace an existing version, and the permission to replicate tags if it stores them: %s denied, origin %j, lookup %s',
     async (action, origin, found, expected, status) => {
       const versioning = `<VersioningConfiguration><Status>${status ?? 'Enabled'}</Status></VersioningConfiguration>`;
       const store = {
@@ -65,20 +65,26 @@ describe('the authorization of a replica write', () => {
     ['DeleteObjectTagging', { tags: '' }, 'change its tags.'],
     ['PutObjectTagging', { tags: 'a=2' }, 'change its tags.'],
     ['PutObjectTagging', { tags: 'b=2&a=1' }, {}],
-  ])('with %s denied reduces the metadata update %j to %j', async (action, update, expected) => {
-    const result = authorizedUpdate(denying(action), current(), { lock: {}, ...update } as ReplicaUpdate);
-    expect(await outcome(result)).toEqual(typeof expected === 'string' ? expected : { lock: {}, ...expected });
-  });
+  ])(
+    'refuses a metadata update only if it changes something that the denied action covers: %s denied, update %j',
+    async (action, update, expected) => {
+      const result = authorizedUpdate(denying(action), current(), { lock: {}, ...update } as ReplicaUpdate);
+      expect(await outcome(result)).toEqual(typeof expected === 'string' ? expected : { lock: {}, ...expected });
+    },
+  );
 
   it.each([
     [{ retention }, { retention: undefined }, { retention: 'none' }],
     [{}, { retention: undefined }, {}],
     [{ retention }, { legalHold: 'ON' }, { legalHold: 'ON' }],
-  ])('evaluates a change of the object lock %j by %j with the condition values %j', async (before, lock, details) => {
-    const request = denying('');
-    await authorizedUpdate(request, current(before), { lock } as ReplicaUpdate);
-    expect(request.permission.asked[0]![3]).toEqual({ versionId: '1', tags: [], ...details });
-  });
+  ])(
+    'passes only the changed parts of an object lock to policy conditions: lock %j, update %j',
+    async (before, lock, details) => {
+      const request = denying('');
+      await authorizedUpdate(request, current(before), { lock } as ReplicaUpdate);
+      expect(request.permission.asked[0]![3]).toEqual({ versionId: '1', tags: [], ...details });
+    },
+  );
 });
 
 it('authorization refuses a replicated deletion of a version only if the deletion is denied', async () => {
@@ -119,7 +125,7 @@ it.each<[string, Partial<S3Question>, Record<string, Decision>, string]>([
     'allowed ListAllMyBuckets ListBucket GetBucketLocation ListBucket',
   ],
 ])(
-  'the policy simulator evaluates the right actions for %s with the options %j and the policy decisions %j',
+  'the policy simulator evaluates the same actions as the real request would: %s with %j and the decisions %j',
   async (action, more, decisions, expected) => {
     const permission = permissionOf(decisions);
     const question = { action: `s3:${action}`, bucket: 'b', key: 'k', ...more };
@@ -184,7 +190,7 @@ describe('an admin call', () => {
     [['Open'], true, 'allowed'],
     [['Allowed', 'Denied'], true, 'admin:Denied'],
   ])(
-    'that needs one of the actions %j (absence of a Deny is enough: %s) has the result "%s"',
+    'is allowed if one of its actions is allowed, or, for calls that need no grant, if none is denied: actions %j, no grant needed: %s',
     (actions, unlessDenied, expected) => {
       const { call, signed } = callOf({ Allowed: 'allowed', Denied: 'denied' }, 'bucket');
       expect(refusalOf(() => call.demand(actions, unlessDenied ? { unlessDenied } : undefined))).toBe(expected);
@@ -203,7 +209,7 @@ describe('an admin call', () => {
     expect(results).toEqual(['allowed', 'admin:Own', 'admin:Other']);
   });
 
-  it('notices a revocation within a second, until it stops watching', () => {
+  it('that streams checks its permission every second and reports a revocation, until the check is stopped', () => {
     const decisions: Record<string, Decision> = { Heal: 'allowed' };
     const { call, signed } = callOf(decisions);
     call.demand(['Heal']);

@@ -152,7 +152,7 @@ onEachStore((backend) => {
   });
 
   it.each(['ab', 'Bad_Name', '192.168.1.1', 'a'.repeat(64)])(
-    'named %s are reported as invalid, not as missing',
+    'every operation answers InvalidBucketName, not NoSuchBucket, for the invalid bucket name %s',
     async (name) => {
       for (const [method, target, headers] of [
         ['GET', name, {}],
@@ -201,7 +201,7 @@ onEachStore((backend) => {
       ['versioning', '<Status>Suspended</Status><ExcludedPrefixes><Prefix>a</Prefix></ExcludedPrefixes>'],
       ['tagging', '<TagSet><Tag><Key>share</Key><Value>50%</Value></Tag></TagSet>'],
       ['tagging', '<TagSet><Tag><Key>größe</Key><Value>1</Value></Tag></TagSet>'],
-    ])('%s that would prevent MinIO from opening the bucket is refused (%s)', async (name, content) => {
+    ])('a %s document that would prevent MinIO from opening the bucket is refused: %s', async (name, content) => {
       const root = name === 'tagging' ? 'Tagging' : 'VersioningConfiguration';
       const body = `<${root}>${content}</${root}>`;
       const answer = await request(api.port, { method: 'PUT', target: `/one?${name}`, body, timeMs: Date.now() });

@@ -68,7 +68,7 @@ describe('a replicated deletion', () => {
     [{}, 2001, ['object']],
     [{}, 2201, []],
   ])(
-    'of a null version, with the headers %j and a time in the year %i, leaves %j in a bucket with two-way replication',
+    'applies to a null version only if it is later than that version, in a bucket with two-way replication: headers %j, year %i',
     async (headers, year, left) => {
       await api.store.makeBucket('bkt', {});
       await send('PUT', 'key', {}, 'text');

@@ -78,10 +78,15 @@ it.each([
   [{ ServerSideEncryption: 'aws:kms', SSEKMSEncryptionContext: 'eyJhIjoxfQ==' }, 'InvalidArgument'],
   [{ ServerSideEncryption: 'aws:kms', SSEKMSKeyId: 'other' }, 'kms:KeyNotFound'],
   [{ SSECustomerAlgorithm: 'AES256' }, 'InvalidRequest'],
-] as const)('a request with %o stores nothing', async (asked, code) => {
-  expect(await refusal(s3.send(new PutObjectCommand({ Bucket, Key: 'refused', Body: 'hello', ...asked })))).toBe(code);
-  expect(await refusal(s3.send(new HeadObjectCommand({ Bucket, Key: 'refused' })))).toBe('NotFound');
-});
+] as const)(
+  'a PUT with invalid or conflicting encryption headers is refused and stores nothing: %o',
+  async (asked, code) => {
+    expect(await refusal(s3.send(new PutObjectCommand({ Bucket, Key: 'refused', Body: 'hello', ...asked })))).toBe(
+      code,
+    );
+    expect(await refusal(s3.send(new HeadObjectCommand({ Bucket, Key: 'refused' })))).toBe('NotFound');
+  },
+);
 
 describe('a multipart upload', () => {
   it.each(['AES256', 'aws:kms'] as const)(

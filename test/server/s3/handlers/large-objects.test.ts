@@ -28,7 +28,7 @@ it.each([
   ['UploadPart', 'putPart', { 'content-length': String(SIZE) }],
   ['CopyObject', 'put', { 'x-amz-copy-source': '/photos/source' }],
   ['UploadPartCopy', 'putPart', { 'x-amz-copy-source': '/photos/source' }],
-] as const)('%s passes more than 5 GiB to the store', async (_, method, headers) => {
+] as const)('%s accepts a size above 5 GiB, the limit of Amazon S3', async (_, method, headers) => {
   const write = vi.spyOn(api.store, method).mockRejectedValue(new StorageError('storage-full', 'The drives are full'));
   onTestFinished(() => write.mockRestore());
   const target = `/photos/large${method === 'put' ? '' : part}`;

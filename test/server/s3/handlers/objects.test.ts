@@ -160,7 +160,7 @@ onEachStore((backend) => {
     });
   });
 
-  it('are read with the requested response headers, however their parameters are written', async () => {
+  it('a GET applies the response-content-type parameter in any letter case', async () => {
     await put('named', 'x', { ContentType: 'image/png' });
     const ask = async (query: string) =>
       (await request(api.port, { method: 'GET', target: `/photos/named?${query}`, timeMs: Date.now() })).headers;
@@ -168,7 +168,7 @@ onEachStore((backend) => {
     expect(await ask('response-Content-Type=text%2Fplain')).toMatchObject({ 'content-type': 'text/plain' });
   });
 
-  it('treat an empty version ID as no version in reads, copies and deletions', async () => {
+  it('an empty version ID counts as no version ID in reads, copies and deletions', async () => {
     await put('idless', 'x');
     const ask = async (method: string, target: string, headers = {}) =>
       (await request(api.port, { method, target: `/photos/${target}`, body: '', timeMs: Date.now(), headers })).status;
@@ -437,7 +437,7 @@ onEachStore((backend) => {
       'list-type=2&continuation-token=',
       'list-type=2&continuation-token=%25%25',
       'versions=&version-id-marker=abc',
-    ])('refuse %s', async (query) => {
+    ])('return InvalidArgument for an invalid query parameter: %s', async (query) => {
       expect(await request(api.port, { method: 'GET', target: `/listed/?${query}`, timeMs: Date.now() })).toMatchObject(
         { status: 400, code: 'InvalidArgument' },
       );
@@ -592,9 +592,12 @@ onEachStore((backend) => {
         undefined,
         'MalformedXML',
       ],
-    ])('%s are refused', async (_, body, headers, code) => {
-      expect(await send(body, headers)).toMatchObject({ status: 400, code });
-    });
+    ])(
+      'are refused with 400 if the digest or the XML body is missing or invalid: a request %s',
+      async (_, body, headers, code) => {
+        expect(await send(body, headers)).toMatchObject({ status: 400, code });
+      },
+    );
   });
 
   describe('tags of objects', () => {

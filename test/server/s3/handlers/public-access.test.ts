@@ -126,7 +126,7 @@ it.each([
   ],
   ['ownershipControls', '<OwnershipControls><Rule><ObjectOwnership>Mine</ObjectOwnership></Rule></OwnershipControls>'],
   ['ownershipControls', '<OwnershipControls></OwnershipControls>'],
-])('a document for %s without any known element is refused', async (name, body) => {
+])('a %s document with a missing or invalid value is refused with MalformedXML', async (name, body) => {
   await s3.send(new CreateBucketCommand({ Bucket: 'malformed' })).catch(() => undefined);
   const answer = await request(api.port, { method: 'PUT', target: `/malformed?${name}`, body, timeMs: Date.now() });
   expect([answer.status, answer.body.toString()]).toEqual([400, expect.stringContaining('MalformedXML')]);

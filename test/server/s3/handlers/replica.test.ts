@@ -175,7 +175,7 @@ describe('a replica', () => {
   });
 
   it.each([{ 'x-amz-checksum-algorithm': 'CRC32' }, { 'x-amz-checksum-type': 'FULL_OBJECT' }])(
-    'keeps a full-object checksum announced with %j, whose parts arrive without one',
+    'of a multipart object verifies and keeps its full-object checksum although the parts have none: announced with %j',
     async (announced) => {
       const target = await Target.start();
       const checksum = { 'x-amz-checksum-crc32': Buffer.from(crc('crc32', Buffer.from('part'))).toString('base64') };

@@ -51,7 +51,7 @@ describe.each(['MD5', 'SHA512'])('a checksum of type %s, which the drive format 
   const header = `x-amz-checksum-${name.toLowerCase()}`;
   const value = createHash(name).update(EMPTY_TAR).digest('base64');
 
-  it.each(Object.entries(WITH_DATA))('is returned by %s', async (_, route) => {
+  it.each(Object.entries(WITH_DATA))('is accepted and returned in the response to %s', async (_, route) => {
     expect((await route({ [header]: value, 'x-amz-checksum-algorithm': name })).headers[header]).toBe(value);
   });
 
@@ -68,7 +68,7 @@ describe.each(['MD5', 'SHA512'])('a checksum of type %s, which the drive format 
 });
 
 it.each(Object.entries({ ...WITH_DATA, ...WITHOUT_DATA }))(
-  '%s refuses a checksum that it cannot verify',
+  '%s returns InvalidArgument for a checksum of an unknown algorithm, or an algorithm without its value',
   async (_, route) => {
     for (const [name, value] of [
       ['x-amz-checksum-xxhash64', 'AAAA'],

@@ -3,7 +3,7 @@ import { openApi } from '../../../support/servers/api-fixture.js';
 import { request } from '../../../support/clients/requester.js';
 
 it.each(['x-amz-if-match-last-modified-time', 'x-amz-if-match-size'])(
-  'keeps an object if %s of a deletion is invalid',
+  'a DELETE fails with PreconditionFailed and keeps the object if its header %s cannot be parsed',
   async (name) => {
     const api = await openApi();
     onTestFinished(() => api.close());

@@ -18,7 +18,7 @@ it.each([
   ['ListObjects', `marker=${encodeURIComponent(MARKER)}`],
   ['ListObjectsV2', `list-type=2&continuation-token=${encodeURIComponent(Buffer.from(MARKER).toString('base64'))}`],
   ['ListObjectVersions', `versions=&key-marker=${encodeURIComponent(MARKER)}`],
-])('a listing continues after the page of %s that MinIO returned last', async (_, query) => {
+])('%s accepts a continuation marker that MinIO issued, and continues after it', async (_, query) => {
   const { body } = await request(api.port, { method: 'GET', target: `/photos?${query}` });
   expect([...body.matchAll(/<Key>(.*?)<\/Key>/g)].map(([, key]) => key)).toEqual(['a-1', 'a.txt', 'b']);
 });

@@ -81,20 +81,23 @@ describe('a version that is uploaded with the ID and time of its source in heade
   });
 });
 
-it.each(['', 'null'])('keeps the null version if an older upload is completed with versionId=%s', async (id) => {
-  const bucket = `late${id}`;
-  const { accessKey, secretKey } = server;
-  const send = (method: string, query: string, body = ''): ReturnType<typeof request> => {
-    const spec = { method, target: `/${bucket}/a?${query}`, body, accessKey, secretKey, timeMs: Date.now() };
-    return request(Number(new URL(server.url).port), spec);
-  };
-  await s3.createBucket(bucket);
-  await s3.put(bucket, 'a', Buffer.from('first'));
-  const upload = `uploadId=${/<UploadId>(.*)<\/UploadId>/.exec((await send('POST', 'uploads')).body)?.[1]}`;
-  const { etag } = (await send('PUT', `partNumber=1&${upload}`, 'second')).headers;
-  await s3.setVersioning(bucket, 'Enabled');
-  const parts = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
-  expect((await send('POST', `${upload}&versionId=${id}`, parts)).status).toBe(200);
-  expect((await send('GET', 'versionId=null')).body).toBe('first');
-  expect((await s3.head(bucket, 'a')).sizeBytes).toBe(6);
-});
+it.each(['', 'null'])(
+  'completing an upload that began before versioning was enabled keeps the null version, even with versionId="%s"',
+  async (id) => {
+    const bucket = `late${id}`;
+    const { accessKey, secretKey } = server;
+    const send = (method: string, query: string, body = ''): ReturnType<typeof request> => {
+      const spec = { method, target: `/${bucket}/a?${query}`, body, accessKey, secretKey, timeMs: Date.now() };
+      return request(Number(new URL(server.url).port), spec);
+    };
+    await s3.createBucket(bucket);
+    await s3.put(bucket, 'a', Buffer.from('first'));
+    const upload = `uploadId=${/<UploadId>(.*)<\/UploadId>/.exec((await send('POST', 'uploads')).body)?.[1]}`;
+    const { etag } = (await send('PUT', `partNumber=1&${upload}`, 'second')).headers;
+    await s3.setVersioning(bucket, 'Enabled');
+    const parts = `<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>${etag}</ETag></Part></CompleteMultipartUpload>`;
+    expect((await send('POST', `${upload}&versionId=${id}`, parts)).status).toBe(200);
+    expect((await send('GET', 'versionId=null')).body).toBe('first');
+    expect((await s3.head(bucket, 'a')).sizeBytes).toBe(6);
+  },
+);

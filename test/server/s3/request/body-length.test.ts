@@ -61,8 +61,8 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
 };
 
-describe.each(Object.entries(ROUTES))('%s', (name, route) => {
-  it.each(PARSER_FAULTS)('commits nothing if the parser %s chunk', async (fault) => {
+describe.each(Object.entries(ROUTES))('a request that uploads a body (%s)', (name, route) => {
+  it.each(PARSER_FAULTS)('fails and commits nothing if the HTTP parser %s chunk', async (fault) => {
     const bucket = `${name}-${PARSER_FAULTS.indexOf(fault)}`;
     await api.store.makeBucket(bucket, {});
     const [upload, effect] = await route(bucket);

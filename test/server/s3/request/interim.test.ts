@@ -57,10 +57,13 @@ it.each([
   { 'user-agent': 'curl/8.5.0' },
   { 'user-agent': 'MinIO (Linux; amd64) minio-java/8.5.17' },
   { 'user-agent': 'aws-sdk-java/2.29.0 md/io#sync md/http#Apache' },
-])('a long extraction keeps the connection of a client with %j active', async (headers) => {
-  slowDown();
-  expect(await statuses(headers)).toEqual([...INTERIM, 200]);
-});
+])(
+  'a slow tar extraction sends interim responses, which keep the connection alive, to a client with the headers %j',
+  async (headers) => {
+    slowDown();
+    expect(await statuses(headers)).toEqual([...INTERIM, 200]);
+  },
+);
 
 it('a failure after the interim response has its own status', async () => {
   slowDown(new StorageError('storage-full', 'The drives are full'));

@@ -207,7 +207,7 @@ describe('a signature in the Authorization header', () => {
 });
 
 describe('a request without a signature', () => {
-  it.each(['/', '/photos', '/photos/cat', '/photos?policy'])('is refused at %s', async (target) => {
+  it.each(['/', '/photos', '/photos/cat', '/photos?policy'])('gets AccessDenied for %s', async (target) => {
     expect(await rawRequest(api.port, { method: 'GET', target, headers: { host: 'x' } })).toMatchObject({
       status: 403,
       code: 'AccessDenied',
@@ -275,16 +275,19 @@ describe('a presigned URL', () => {
     });
   });
 
-  it.each(['/forced/dir', '/forced'])('force-deletes %s only if that header is signed', async (path) => {
-    await request(api.port, { method: 'PUT', target: '/forced' });
-    await request(api.port, { method: 'PUT', target: '/forced/dir/a', body: 'x' });
-    const force = { 'x-minio-force-delete': 'true' };
-    expect((await fetchUrl(presign({ method: 'DELETE', path }), 'DELETE', force)).code).toBe('AccessDenied');
-    expect((await get({ target: '/forced/dir/a' })).status).toBe(200);
-    const signed = presign({ method: 'DELETE', path, signedHeaders: force });
-    expect((await fetchUrl(signed, 'DELETE', force)).status).toBe(204);
-    expect((await get({ target: '/forced/dir/a' })).status).toBe(404);
-  });
+  it.each(['/forced/dir', '/forced'])(
+    'force-deletes only if the x-minio-force-delete header is signed: %s',
+    async (path) => {
+      await request(api.port, { method: 'PUT', target: '/forced' });
+      await request(api.port, { method: 'PUT', target: '/forced/dir/a', body: 'x' });
+      const force = { 'x-minio-force-delete': 'true' };
+      expect((await fetchUrl(presign({ method: 'DELETE', path }), 'DELETE', force)).code).toBe('AccessDenied');
+      expect((await get({ target: '/forced/dir/a' })).status).toBe(200);
+      const signed = presign({ method: 'DELETE', path, signedHeaders: force });
+      expect((await fetchUrl(signed, 'DELETE', force)).status).toBe(204);
+      expect((await get({ target: '/forced/dir/a' })).status).toBe(404);
+    },
+  );
 
   it('accepts x-minio-extract unsigned, but no replication header', async () => {
     const url = presign({ method: 'GET', path: '/photos/cat' });
@@ -292,7 +295,7 @@ describe('a presigned URL', () => {
     expect((await fetchUrl(url, 'GET', { 'x-minio-source-replication-request': 'true' })).code).toBe('AccessDenied');
   });
 
-  it('copies if its signer moved the copy source into it, and ignores the checksum of no body', async () => {
+  it('copies an object if x-amz-copy-source is in its query, and ignores the empty-body checksum that the AWS SDK adds', async () => {
     const query = 'x-amz-copy-source=photos%2Fcat&x-amz-meta-a=1&x-amz-metadata-directive=REPLACE';
     const put = await fetchUrl(presign({ method: 'PUT', path: '/photos/copy', query }), 'PUT', {
       'content-length': '0',
@@ -411,11 +414,14 @@ describe('signature version 2', () => {
     expect((await send('PUT', `${url}&x-amz-tagging=a%3Db`, { 'content-length': '0' })).status).toBe(403);
   });
 
-  it.each([{}, { 'x-amz-meta-by': 'ada' }])('covers signed headers in the URL, sent with %j', async (headers) => {
-    const url = `${presignV2('PUT', '/photos/boto', 'x-amz-meta-by:ada\n')}&x-amz-meta-by=ada`;
-    expect((await send('PUT', url, { 'content-length': '0', ...headers })).status).toBe(200);
-    expect((await get({ target: '/photos/boto' })).headers['x-amz-meta-by']).toBe('ada');
-  });
+  it.each([{}, { 'x-amz-meta-by': 'ada' }])(
+    'accepts a URL with a signed x-amz-meta- parameter, whether or not it is also sent as a header: %j',
+    async (headers) => {
+      const url = `${presignV2('PUT', '/photos/boto', 'x-amz-meta-by:ada\n')}&x-amz-meta-by=ada`;
+      expect((await send('PUT', url, { 'content-length': '0', ...headers })).status).toBe(200);
+      expect((await get({ target: '/photos/boto' })).headers['x-amz-meta-by']).toBe('ada');
+    },
+  );
 
   it('covers names of downloads in any script', async () => {
     const expires = NOW_MS / 1000 + 60;

@@ -51,7 +51,7 @@ async function openSite(keys: readonly string[], Bucket = 'site') {
   return { server, s3, put, configure, get, outcome };
 }
 
-it("redirects as in the examples of Amazon's user guide", async () => {
+it("a website applies routing rules and redirects as in the examples of Amazon's user guide", async () => {
   const { configure, outcome, put, s3 } = await openSite(['index.html', 'docs/article1.html', 'photos/index.html']);
   const RoutingRules: RoutingRule[] = [
     { Condition: { KeyPrefixEquals: 'docs/' }, Redirect: { ReplaceKeyPrefixWith: 'documents/' } },
@@ -108,45 +108,53 @@ function expectedOutcome(site: WebsiteConfiguration, objects: ReadonlyMap<string
   return `${status} ${status === 403 ? 'AccessDenied' : 'NoSuchKey'}`;
 }
 
-it('agrees with a model while objects and rules change', { timeout: 600_000 }, async () => {
-  const { configure, outcome, put, server } = await openSite([]);
-  const next = generator(Number(process.env['MTS_TEST_SEED'] ?? 1));
-  const pick = <T>(...items: T[]): T => items[Math.floor(next() * items.length)]!;
-  const directory = (): string => pick('', 'a/', 'a/b c/', 'b/a/', 'private/');
-  const key = (): string => directory() + pick('index.html', 'index.html', 'home', '<x>+%?');
-  const rule = (): RoutingRule => ({
-    Condition: pick(
-      { KeyPrefixEquals: pick('a/', 'a/b', 'home') },
-      { HttpErrorCodeReturnedEquals: pick('403', '404'), KeyPrefixEquals: pick(undefined, 'a') },
-    ),
-    Redirect: {
-      ...pick<object>({ ReplaceKeyWith: 'new page' }, { ReplaceKeyPrefixWith: pick('', 'n/') }, { Protocol: 'https' }),
-      HostName: pick(undefined, 'other.test:81'),
-      HttpRedirectCode: pick(undefined, '307'),
-    },
-  });
-  const objects = new Map<string, string>();
-  const statuses = new Set<string>();
-  for (let round = 0; round < scaled(20, 2000); round++) {
-    const [added, removed, location] = [key(), key(), pick('', '', '', '/moved')];
-    await put(added, location ? { [REDIRECT]: location } : {});
-    await server.status(ROOT, 'DELETE', `/site/${encoded(removed)}`);
-    objects.set(added, location).delete(removed);
-    const site = {
-      IndexDocument: { Suffix: pick('index.html', 'home') },
-      ErrorDocument: pick(undefined, { Key: key() }),
-      RoutingRules: Array.from({ length: pick(0, 1, 3) }, rule),
-    };
-    await configure(site);
-    for (let count = 0; count < 12; count++) {
-      const path = pick(key(), directory(), directory().slice(0, -1));
-      const actual = await outcome(`/${encoded(path)}`);
-      expect(actual, `${path} with ${JSON.stringify(site)}`).toBe(expectedOutcome(site, objects, path));
-      statuses.add(actual.slice(0, 3));
+it(
+  'a website returns the same statuses, pages and redirects as a reference model while objects and rules change at random',
+  { timeout: 600_000 },
+  async () => {
+    const { configure, outcome, put, server } = await openSite([]);
+    const next = generator(Number(process.env['MTS_TEST_SEED'] ?? 1));
+    const pick = <T>(...items: T[]): T => items[Math.floor(next() * items.length)]!;
+    const directory = (): string => pick('', 'a/', 'a/b c/', 'b/a/', 'private/');
+    const key = (): string => directory() + pick('index.html', 'index.html', 'home', '<x>+%?');
+    const rule = (): RoutingRule => ({
+      Condition: pick(
+        { KeyPrefixEquals: pick('a/', 'a/b', 'home') },
+        { HttpErrorCodeReturnedEquals: pick('403', '404'), KeyPrefixEquals: pick(undefined, 'a') },
+      ),
+      Redirect: {
+        ...pick<object>(
+          { ReplaceKeyWith: 'new page' },
+          { ReplaceKeyPrefixWith: pick('', 'n/') },
+          { Protocol: 'https' },
+        ),
+        HostName: pick(undefined, 'other.test:81'),
+        HttpRedirectCode: pick(undefined, '307'),
+      },
+    });
+    const objects = new Map<string, string>();
+    const statuses = new Set<string>();
+    for (let round = 0; round < scaled(20, 2000); round++) {
+      const [added, removed, location] = [key(), key(), pick('', '', '', '/moved')];
+      await put(added, location ? { [REDIRECT]: location } : {});
+      await server.status(ROOT, 'DELETE', `/site/${encoded(removed)}`);
+      objects.set(added, location).delete(removed);
+      const site = {
+        IndexDocument: { Suffix: pick('index.html', 'home') },
+        ErrorDocument: pick(undefined, { Key: key() }),
+        RoutingRules: Array.from({ length: pick(0, 1, 3) }, rule),
+      };
+      await configure(site);
+      for (let count = 0; count < 12; count++) {
+        const path = pick(key(), directory(), directory().slice(0, -1));
+        const actual = await outcome(`/${encoded(path)}`);
+        expect(actual, `${path} with ${JSON.stringify(site)}`).toBe(expectedOutcome(site, objects, path));
+        statuses.add(actual.slice(0, 3));
+      }
     }
-  }
-  expect([...statuses].sort()).toEqual(['200', '301', '302', '307', '403', '404']);
-});
+    expect([...statuses].sort()).toEqual(['200', '301', '302', '307', '403', '404']);
+  },
+);
 
 it('supports ranges and conditions, but not on the error document', async () => {
   const { configure, get, outcome, put } = await openSite(['index.html']);

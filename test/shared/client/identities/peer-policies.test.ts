@@ -45,7 +45,7 @@ it.each<[string, Responses]>([
   ['the server has no peers', { status: { Enabled: false } }],
   ['the server has no site replication', { status: 501 }],
   ['the user is already enabled', { status: DIFFERENT, 'user-info': { status: 'enabled' } }],
-])('enables a user at once if %s', async (_, responses) => {
+])('the client enables a user on MinIO without waiting for peer sites if %s', async (_, responses) => {
   const { calls, ...rest } = await outcomeOf(enable, responses);
   expect([rest, calls.at(-1)]).toEqual([{ error: '', notices: [] }, 'set-user-status']);
 });

@@ -45,7 +45,7 @@ describe('readJson', () => {
     ['"Days": NaN', 'line 5: invalid JSON: NaN is not a JSON value'],
     ['```', 'line 5: invalid JSON: remove the Markdown code fence'],
     ['// note', 'line 5: invalid JSON: comments are not allowed'],
-  ])('refuses %j', (members, message) => {
+  ])('refuses an unknown field, a wrong value or invalid JSON with the line and a hint: %j', (members, message) => {
     expect(() => readJson(schema, rule(members))).toThrow(message);
   });
 

@@ -58,9 +58,12 @@ it.each([
 it.each([
   ['also has errors', dying],
   ['is offline', { state: 'offline' }],
-])('puts off the replacement of a disk with errors while another drive of its set %s', (_, other) => {
-  expect(textOf([], [dying, other])).toMatch(/^(?!.*replace the disk).* replace one disk at a time and keep it/);
-});
+])(
+  'the status advises replacing one disk at a time, and keeping it, if a disk has errors and another drive of its set %s',
+  (_, other) => {
+    expect(textOf([], [dying, other])).toMatch(/^(?!.*replace the disk).* replace one disk at a time and keep it/);
+  },
+);
 
 it('the status does not advise replacing a hanging disk whose data is needed', () => {
   const hanging = {
@@ -93,9 +96,12 @@ it.each([
   [20, /^WARNING .* ▲ The TLS certificate of store-02\S+ expires on 2026-05-24/],
   [6, /^WARNING .* ✖ The TLS certificate/],
   [-1, /^DEGRADED .* expired on 2026-05-03/],
-])('the status reports a certificate with %i days left', (days, expected) => {
-  expect(textOf([expiring(300), expiring(days)])).toMatch(expected);
-});
+])(
+  'the status warns of a TLS certificate that expires within three weeks, and is degraded once it has expired: %i days left',
+  (days, expected) => {
+    expect(textOf([expiring(300), expiring(days)])).toMatch(expected);
+  },
+);
 
 it('the status names the queried node if its own clock is the wrong one', () => {
   const nodes = [0, -30e9, -30e9, -30e9].map((clockOffset) => ({ mts: { clockOffset } }));
@@ -146,18 +152,21 @@ it.each([
   [12, 7, /^HEALTHY [^▲]* The storage will be full in about 31 days.* Growing most: logs/],
   [1, 7, /^HEALTHY .* will last for over a year/],
   [13, 6, /^HEALTHY (?!.*The storage)/],
-])('forecasts a growth of %i TiB a day from %i samples', (tibPerDay, days, expected) => {
-  expect(flatScreenOf(withHistory(infoOf([]), { samples: growing(tibPerDay, days) }))).toMatch(expected);
-});
+])(
+  'the status warns if the storage will be full within 30 days, and needs seven daily samples for a forecast: %i TiB a day, %i samples',
+  (tibPerDay, days, expected) => {
+    expect(flatScreenOf(withHistory(infoOf([]), { samples: growing(tibPerDay, days) }))).toMatch(expected);
+  },
+);
 
-it('gives doctor and the metric the forecast as a check of each pool', () => {
+it('a pool that will soon be full is a warning of the forecast check, which doctor and the metrics use', () => {
   const state = clusterState({ info: withHistory(infoOf([]), { samples: growing(13) }), nowMs: NOW_MS });
   expect(evaluateChecks({ state, alias: 'prod', namesShown: 0, isPerSubject: true })).toMatchObject([
     { check: 'forecast', severity: 'warning', subjects: ['pool 1'], command: 'mts cluster space prod' },
   ]);
 });
 
-it("takes a problem's age from its own lasting entry in the history, and counts the problems that ended", () => {
+it("the status takes a problem's start time from its open entry in the history, and counts the problems that ended in the last day", () => {
   const info = infoOf([], [{ state: 'offline' }]);
   const subject = info.servers![0]!.drives![0]!.endpoint;
   const others = [
@@ -172,7 +181,7 @@ it("takes a problem's age from its own lasting entry in the history, and counts 
   );
 });
 
-it('prefers the age in the history to the time since the queried node saw a node leave', () => {
+it("the status takes the start of a node's outage from the history rather than from the queried node's own timer", () => {
   const info = infoOf([{}, { state: 'offline', mts: { offlineFor: 300e9 } }]);
   const problems = [problemEvent({ check: 'nodes', subject: nodeName(1), startMs: minutesAgo(180) })];
   expect(flatScreenOf(withHistory(info, { problems }))).toMatch(/^(?!.*5 minutes).* is offline.* Began 3 hours ago/);

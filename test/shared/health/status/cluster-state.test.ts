@@ -33,11 +33,14 @@ describe('the state of a cluster', () => {
     [[0, 1], 'degraded', 1, 0],
     [[0, 1, 2], 'no-writes', 0, -1],
     [[0, 1, 2, 3], 'no-reads', -1, -2],
-  ])('with drives %j offline is %s', (offline, health, readFailuresLeft, writeFailuresLeft) => {
-    const state = stateOf(Object.fromEntries(offline.map((index) => [index, { state: 'offline' }])));
-    expect(state).toMatchObject({ health, drivesOnline: 6 - offline.length, drivesOffline: offline.length });
-    expect(state.sets[0]).toMatchObject({ readFailuresLeft, writeFailuresLeft });
-  });
+  ])(
+    'worsens from degraded to no writes and no reads as more drives go offline: %j gives %s',
+    (offline, health, readFailuresLeft, writeFailuresLeft) => {
+      const state = stateOf(Object.fromEntries(offline.map((index) => [index, { state: 'offline' }])));
+      expect(state).toMatchObject({ health, drivesOnline: 6 - offline.length, drivesOffline: offline.length });
+      expect(state.sets[0]).toMatchObject({ readFailuresLeft, writeFailuresLeft });
+    },
+  );
 
   it('attributes the drives of a lost node to it', () => {
     const state = stateOf({}, [2]);

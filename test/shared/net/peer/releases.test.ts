@@ -67,12 +67,15 @@ it('messages of any size arrive intact, and only their large data is readable on
   expect(takeCapture().includes('a shard a shard')).toBe(true);
 });
 
-it.each([{ dialing: 3 }, { answering: 3 }])('a node joins the next release: %j', async (versions) => {
-  const { peer, takeCapture } = await throughRelay(versions);
-  await stateOf(peer, 'connected');
-  expect(await peer.call('echo', 'a secret key')).toBe('a secret key');
-  expect(takeCapture().includes('a secret key')).toBe(false);
-});
+it.each([{ dialing: 3 }, { answering: 3 }])(
+  'a node connects, with encryption, to a node of the next protocol version: %j',
+  async (versions) => {
+    const { peer, takeCapture } = await throughRelay(versions);
+    await stateOf(peer, 'connected');
+    expect(await peer.call('echo', 'a secret key')).toBe('a secret key');
+    expect(takeCapture().includes('a secret key')).toBe(false);
+  },
+);
 
 it('a node of release 0.6 gets the hello and the unencrypted records that it can read', async () => {
   const { peer, takeCapture } = await throughRelay({ answering: 1 });

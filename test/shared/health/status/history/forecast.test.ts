@@ -37,7 +37,7 @@ it('finds a steady growth despite missing days, one import of up to three days a
   fc.assert(property, { numRuns: scaled(300, 20_000) });
 });
 
-it('takes a weekly backup for growth', () => {
+it('the forecast counts data that arrives once a week as steady growth', () => {
   const samples = dailySamples(29, (day) => [100 + 70 * Math.floor(day / 7)]);
   expect(forecast(samples).pools[0]!.bytesPerDay).toBe(10 * TIB);
 });

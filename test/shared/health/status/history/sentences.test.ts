@@ -78,7 +78,7 @@ it.each<[string, HistoryEvent]>([
     'the decommission job (pool 1) failed after 30 s: no space',
     jobEvent({ jobKind: 'decommission', description: 'pool 1', state: 'failed', endMs: after(0.5), error: 'no space' }),
   ],
-])('says: %s', (sentence, event) => {
+])('an event of the history is shown as a sentence, which also has a Chinese translation: %s', (sentence, event) => {
   expect(eventText(event, timeText)).toBe(sentence);
   expect(eventText(event, timeText, CHINESE_STATUS)).toMatch(/\p{Script=Han}/u);
 });

@@ -79,16 +79,19 @@ it.each([
   [100, 20, 30],
   [20, 100, 20],
   [100, 100, 100],
-])('messages deferred by %i ms and, 10 ms later, by %i ms are sent after %i ms', async (firstMs, secondMs, sentMs) => {
-  const { records, send } = open({ pings: false });
-  send('a', firstMs);
-  await vi.advanceTimersByTimeAsync(10);
-  send('b', secondMs);
-  await vi.advanceTimersByTimeAsync(sentMs - 11);
-  expect(records).toHaveLength(0);
-  await vi.advanceTimersByTimeAsync(1);
-  expect(records).toHaveLength(1);
-});
+])(
+  'deferred messages are sent together at the earliest of their deadlines: deferred by %i ms and, 10 ms later, by %i ms',
+  async (firstMs, secondMs, sentMs) => {
+    const { records, send } = open({ pings: false });
+    send('a', firstMs);
+    await vi.advanceTimersByTimeAsync(10);
+    send('b', secondMs);
+    await vi.advanceTimersByTimeAsync(sentMs - 11);
+    expect(records).toHaveLength(0);
+    await vi.advanceTimersByTimeAsync(1);
+    expect(records).toHaveLength(1);
+  },
+);
 
 it('a channel keeps the data of a message until the socket has written it', async () => {
   const { line, channel } = open({ pings: false });

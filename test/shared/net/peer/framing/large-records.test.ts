@@ -160,16 +160,19 @@ it.each([
     'exceeds its declared length',
   ],
   ['a frame of an unknown type', [[77, 100_000]], 'unknown frame type 77'],
-] as const)('refuses a large message for %s', (_, frames, reason) => {
-  const [writer, reader] = [
-    new RecordWriter(KEY),
-    new RecordReader(
-      KEY,
-      inboxFor([], [], () => 0),
-    ),
-  ];
-  const records = frames.flatMap(([kind, size]) =>
-    writer.authenticate([frameOf(kind, 1, Buffer.concat([uint32(100_000, 0)], size))]),
-  );
-  expect(() => reader.push(Buffer.concat(records))).toThrow(reason);
-});
+] as const)(
+  'the reader refuses a large message with a frame that exceeds the declared length or has an unknown type: %s',
+  (_, frames, reason) => {
+    const [writer, reader] = [
+      new RecordWriter(KEY),
+      new RecordReader(
+        KEY,
+        inboxFor([], [], () => 0),
+      ),
+    ];
+    const records = frames.flatMap(([kind, size]) =>
+      writer.authenticate([frameOf(kind, 1, Buffer.concat([uint32(100_000, 0)], size))]),
+    );
+    expect(() => reader.push(Buffer.concat(records))).toThrow(reason);
+  },
+);
