@@ -14,6 +14,7 @@ import {
   type Job,
   type JobFilter,
   type JobKind,
+  type JobListener,
   type JobRequest,
   type JobStatus,
   type Jobs,
@@ -45,6 +46,7 @@ export class JobManager implements Jobs {
       readonly random: Random;
       /** Wakes the job runners of the other nodes. They also poll, so a lost message only causes a delay. */
       readonly announce: () => Promise<void>;
+      readonly onJob?: JobListener | undefined;
     },
     private readonly throttle: Throttle,
   ) {
@@ -90,6 +92,7 @@ export class JobManager implements Jobs {
       return entry;
     });
     context.log.info(`job ${entry.id} started`, { description: entry.description });
+    this.#tell(entry, []);
     return this.#status(entry);
   }
 
@@ -136,6 +139,7 @@ export class JobManager implements Jobs {
       const walk = restarts ? { restartsOnResume: true, ...this.#placement(undefined) } : {};
       return { ...found, ...walk, state: 'running', endedMs: undefined, error: '', attempt: found.attempt + 1 };
     });
+    this.#tell(entry, []);
     return this.#status(entry);
   }
 
@@ -151,6 +155,10 @@ export class JobManager implements Jobs {
     await this.#runner.close();
     await Promise.all(this.#advancing.values());
     await Promise.all([...this.#groups.values()].map((group) => group.stop()));
+  }
+
+  #tell(entry: JobEntry, records: readonly SetRecord[]): void {
+    this.context.onJob?.(`${entry.run}/${entry.attempt}`, jobStatus(entry, records, this.context.clock.now()));
   }
 
   #placement(chosen: JobRequest['sets']): Pick<JobEntry, 'pools' | 'sets'> {
@@ -301,6 +309,7 @@ export class JobManager implements Jobs {
         await lease.check();
         return ended.state === 'failed' ? { ...ended, error } : ended;
       });
+      this.#tell(ended, records);
       const fields = { done: done.objects, failed: failed.objects, ...(error !== '' && { reason: error }) };
       if (ended.state === 'failed') context.log.warn(`job ${entry.id} failed; see mts admin jobs status`, fields);
       else context.log.info(`job ${entry.id} ${ended.state}`, fields);

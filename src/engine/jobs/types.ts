@@ -147,6 +147,9 @@ export type JobHeader = Pick<
   'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
 >;
 
+/** Called on the node that starts, resumes or ends a job. `run` identifies that attempt of the job. */
+export type JobListener = (run: string, status: JobStatus) => void;
+
 export interface JobFilter {
   readonly kind?: string | undefined;
   /** Omits the jobs that ended before this time. */

@@ -6,7 +6,7 @@
 import { scheduleByTimers, type Schedule } from '../../shared/base/index.js';
 import type { BucketSettings } from '../../shared/bucket/index.js';
 import type { XlVersionEntry } from '../../shared/format/index.js';
-import { JobManager, Throttle, type Jobs } from '../jobs/index.js';
+import { JobManager, type JobListener, Throttle, type Jobs } from '../jobs/index.js';
 import { Activity } from './activity.js';
 import { Admission } from './buckets/admission.js';
 import { BucketSettingsFile } from './settings/bucket-settings.js';
@@ -68,6 +68,7 @@ export interface StoreOptions
   readonly notices?: HealNotices;
   /** Called for each lifecycle expiration. */
   readonly onExpired?: (expired: Expired) => Promise<void>;
+  readonly onJob?: JobListener;
   /** Pause between scan cycles. Adaptive by default. */
   readonly scannerCycleMs?: (() => number | undefined) | undefined;
   /** Overrides the length of a day in lifecycle rules, for testing them. */
@@ -152,10 +153,11 @@ export function createStore(options: StoreOptions): Store {
   const buckets = new Buckets({ context, settings });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
   const listBuckets: Store['listBuckets'] = (wanted) => checked.checkAll(() => buckets.list(wanted));
-  const { cluster, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
+  const { cluster, onJob, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
+  const node = cluster?.node ?? '';
   const activeThrottles = new Set<Throttle>();
   const jobs = new JobManager(
-    { ...context, schedule, objects, node: cluster?.node ?? '', announce: async () => cluster?.announce('jobs') },
+    { ...context, schedule, objects, onJob, node, announce: async () => cluster?.announce('jobs') },
     new Throttle({ clock, schedule, isBusy, speed: () => speeds().jobs, active: activeThrottles }),
   );
   const expiryOf = expiryIn(context, settings, activity.working(tiering.following('deletion', expire)));

@@ -1,5 +1,6 @@
 /** The dependencies of admin calls, and their request and response types. */
 import type { IncomingMessage } from 'node:http';
+import type { Recorder } from '../../shared/history/index.js';
 import type { Clock, Random, Tracer } from '../../shared/base/index.js';
 import type { AccessResult } from '../../shared/policy/index.js';
 import type { BatchTools } from '../batch/index.js';
@@ -17,6 +18,7 @@ import type { ClusterTiers } from '../tiers/index.js';
 import type { ClusterDeadLetters } from './cluster-dead-letters.js';
 import type { Diagnostics } from './diagnostics/diagnostics.js';
 import type { HealSequences } from './heal-sequences.js';
+import type { HistoryReader } from './history/reader.js';
 import type { RecentLog } from './recent-log.js';
 import type { NodeHealth } from './node-health.js';
 import type { Nodes } from './node-report.js';
@@ -51,6 +53,8 @@ interface StoredDocument {
 export interface AdminContext {
   readonly nodes: Nodes;
   readonly health: NodeHealth;
+  readonly history: HistoryReader;
+  readonly recorder: Recorder;
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly store: AccessStore &
@@ -136,6 +140,13 @@ export interface AdminRequest {
   confirm(): void;
   /** Aborted when the client hangs up or its access is revoked. */
   readonly signal: AbortSignal;
+  /**
+   * Adds details to the history's entry for this call, such as names from its body. Never pass a secret.
+   * With `unrecorded` the call gets no entry, for example because it is a dry run.
+   */
+  readonly note: (details: Readonly<Record<string, string | undefined>> | 'unrecorded') => void;
+  /** Adds an entry at once. For a call that changes several buckets, each of which can fail. */
+  readonly record: (details: Readonly<Record<string, string>>) => void;
   /** The whole body. Throws S3Errors. */
   body(sizeMax: number): Promise<Buffer>;
 }

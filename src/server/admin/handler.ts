@@ -16,11 +16,13 @@ import {
   decodeComponent,
   parseTarget,
   recordedText,
+  requestedBy,
   S3Error,
 } from '../s3/index.js';
 import { CallAuthorization } from './authorization.js';
 import type { AdminResponse, AdminRequest, AdminContext } from './context.js';
 import { AdminError, describeError } from './errors.js';
+import { PendingChange } from './history/changes.js';
 import { checkMetricsToken } from './prometheus/token.js';
 import { ADMIN_CALLS, KMS_CALLS, routeCall } from './routes.js';
 
@@ -180,6 +182,8 @@ class AdminApi {
             authorization.watch((reason) => ended.abort(reason)),
           );
         const access = new Access(context.authority, context.store, context.clock);
+        const by = requestedBy(context.authority, signed.who, message);
+        const change = new PendingChange({ name, method, query: target.query, rest: route.rest, by }, context.recorder);
         const request: AdminRequest = {
           message,
           method,
@@ -198,13 +202,16 @@ class AdminApi {
             return access.of({ message, method, target }, undefined, signed.who);
           },
           signal: AbortSignal.any([ended.signal, this.#options.closing]),
+          note: (details) => change.note(details),
+          record: (details) => change.record(details),
           async body(sizeMax) {
             const bytes = await signed.body.readAll(sizeMax);
             confirm();
             return bytes;
           },
         };
-        return call({ ...context, changes: context.changes.authorizedBy(confirm) }, request);
+        const answer = await call({ ...context, changes: context.changes.authorizedBy(confirm) }, request);
+        return change.succeeded(answer);
       },
     };
   }

@@ -18,3 +18,5 @@ export { soleNode, type IdentitySync, type NodeReport, type Nodes, type WorkerRe
 export type { AdminContext } from './context.js';
 export { clusterDiagnostics, loadCpuProfile, type ProcessProfile } from './diagnostics/diagnostics.js';
 export { serverLayout, type LayoutSettings } from './resize/server-layout.js';
+export { historyReader } from './history/reader.js';
+export { watchProblems } from './history/watch.js';

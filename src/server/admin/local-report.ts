@@ -36,7 +36,10 @@ export interface LocalNodeInfo {
   /** Requests that wait in this process while the service is frozen. */
   readonly waiting: () => number;
   /** The rest of the report. */
-  readonly more: () => Pick<NodeReport, 'certificateExpiresMs' | 'identitySync' | 'locks' | 'tiering' | 'tierReads'>;
+  readonly more: () => Pick<
+    NodeReport,
+    'certificateExpiresMs' | 'identitySync' | 'locks' | 'problems' | 'tiering' | 'tierReads'
+  >;
 }
 
 /** A drive that does not respond within this time is reported without its capacity. */

@@ -1,6 +1,7 @@
 /**
  * A node's status as one serializable value. Every cluster-wide admin call is a view of its nodes' reports.
  */
+import type { Entry } from '../../shared/history/index.js';
 import type { DriveCondition } from '../../engine/cluster/index.js';
 import type { KmsCounts } from '../../engine/content/index.js';
 import type { DriveCalls, DriveInfo, DriveRecord } from '../../engine/drive/index.js';
@@ -171,6 +172,8 @@ export interface NodeReport extends HealthReport {
   /** The losses that are not on the stored list. */
   readonly unreadable?: readonly LostVersion[];
   readonly peerTraffic: InternodeTraffic;
+  /** Its history's problems that last or have ended within a day. */
+  readonly problems?: readonly Entry[];
 }
 
 export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';

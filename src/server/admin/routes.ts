@@ -31,6 +31,7 @@ import { listDeadLetters, removeDeadLetters, replayDeadLetters } from './calls/d
 import { driveSpeedTest, networkSpeedTest, profile, topLocks } from './calls/diagnostics.js';
 import { adoptFormerRoot } from './calls/former-root.js';
 import { backgroundHealStatus, heal } from './calls/heal.js';
+import { listHistoryEvents } from './calls/history.js';
 import * as jobs from './calls/jobs.js';
 import { createKey, keyStatus, kmsStatus, listKeys } from './calls/kms.js';
 import { dataUsageInfo, serverInfo, storageInfo } from './calls/info.js';
@@ -394,6 +395,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   { method: 'GET', path: 'mts/folders', name: 'OwnFolders', needs: [], call: ownFolders },
   ...SSH_KEY_CALLS,
   { method: 'POST', path: 'mts/restart-node', name: 'RestartNode', needs: ['ServiceRestart'], call: restartNode },
+  { method: 'GET', path: 'mts/history', name: 'ListHistory', needs: ['ConsoleLog'], call: listHistoryEvents },
   { method: 'GET', path: 'mts/traffic', name: 'Traffic', needs: ['ServerInfo'], call: traffic },
   { method: 'POST', path: 'mts/former-root', name: 'AdoptFormerRoot', needs: ['ConfigUpdate'], call: adoptFormerRoot },
   ...PROVISIONING_CALLS,

@@ -65,6 +65,8 @@ async function deleteVersion(run: Run<ExpireDefinition>, version: VersionInfo): 
     // As on MinIO, and like lifecycle expiration, the deletion is not replicated.
     const result = await tools.store.delete(bucket, key, { versionId, precondition, isLocal: true });
     const { user: principal, client } = starter.delegation;
+    if (result.wasMissing !== true)
+      tools.recorder?.deleted({ user: principal, address: client.address }, bucket, key, false);
     await tools.events.publish(
       {
         name: removalEvent(result, versionId),

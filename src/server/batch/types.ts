@@ -1,4 +1,5 @@
 /** What batch jobs need, and how they fail. */
+import type { Recorder } from '../../shared/history/index.js';
 import type { Clock, Log, Random } from '../../shared/base/index.js';
 import type { Deployment } from '../../engine/cluster/index.js';
 import type { Kms } from '../../engine/content/index.js';
@@ -26,6 +27,7 @@ export interface BatchTools {
 
 export interface BatchRunTools extends BatchTools {
   readonly events: Pick<EventDispatcher, 'publish'>;
+  readonly recorder?: Recorder | undefined;
   /** This server's S3 API, which receives the objects of a pull. Its requests do not count as foreground traffic. */
   readonly localS3: () => RequestHandler;
 }

@@ -194,6 +194,17 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.parent;
   }
 
+  /** The parent user, or else the name itself. Does not throw while the identities are not loaded. */
+  ownerOf(accessKey: string): string {
+    return this.#loadedDirectory()?.account(accessKey)?.parent ?? accessKey;
+  }
+
+  /** `own`: credentials of `withOwnCredentials`. `other`: those of a user, temporary ones, or unknown ones. */
+  kindOf(accessKey: string): 'own' | 'access-key' | 'other' {
+    if (this.#ownSecrets.has(accessKey)) return 'own';
+    return this.#loadedDirectory()?.accessKeys.has(accessKey) === true ? 'access-key' : 'other';
+  }
+
   /** A user's SSH public keys. The root user has none, even if a built-in user has the same name. */
   sshKeysOf(user: string): readonly string[] {
     return user === this.root.accessKey ? [] : (this.identities.directory().users.get(user)?.sshKeys ?? []);

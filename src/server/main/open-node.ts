@@ -18,6 +18,7 @@ import {
   type ListenAddress,
   type Listener,
 } from '../../shared/net/index.js';
+import type { History } from '../history/index.js';
 import { Traffic, type RequestQueue } from '../s3/index.js';
 import { findFsDrive, type FsDrive } from '../../engine/store/index.js';
 import type { Closing } from './closing.js';
@@ -29,6 +30,7 @@ import { NodeDrives } from './node/drives.js';
 import { ServedSettings } from './node/served-settings.js';
 import { followClasses } from './node/storage-classes.js';
 import { fsDeployment } from './node/fs-drive.js';
+import { createHistory } from './node/history.js';
 import { decideIsolation, recordIsolation, type IsolationFlags } from './node/isolation.js';
 import { openNodeKms } from './node/kms.js';
 import { ownFolders, readLayout } from './node/layout.js';
@@ -107,6 +109,8 @@ export interface OpenNode {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
+  /** It has read and written nothing yet. */
+  readonly history: History;
   readonly admission: RequestQueue;
 }
 
@@ -209,7 +213,9 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   followClasses(served, opened, log);
   const locker = new ListedLocker(peers?.lockGroup(opened.deployment) ?? new LocalLocker(), clock);
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
-  const traffic = new Traffic();
+  const history = createHistory({ self, peers, opened, fsDrive, isReadOnly, clock, random, log });
+  // It closes after everything that records, and before the drives.
+  services.defer(() => history.close());
   return {
     address,
     scheme,
@@ -231,7 +237,8 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
     random,
     log,
     tracer,
-    traffic,
+    history,
+    traffic: new Traffic(),
     admission: openRequestQueue(served, layout),
   };
 }

@@ -23,6 +23,7 @@ import { openS3 } from './endpoints/s3.js';
 import { Hook } from './hook.js';
 import { openNode, type OpenNode, type ServerConfig } from './open-node.js';
 import type { CacheSync } from './node/cache-sync.js';
+import { recordExpiration, recordJob } from './node/history.js';
 import { keysOf } from './node/identities.js';
 import { openCaches } from './node/node-caches.js';
 import { openNodeSettings } from './node/node-settings.js';
@@ -161,7 +162,7 @@ async function openServices(
 ): Promise<Services> {
   const { environment = {}, oldConfig, standardClass, reducedClass, allowRootDrive } = config;
   const { self, s3, served, isReadOnly, layout, fsDrive, drives, opened, locker, peers, workers } = node;
-  const { kms, clock, random, log, tracer, traffic } = node;
+  const { kms, history, admission, clock, random, log, tracer, traffic } = node;
   const outgoing = { authorities: s3.authorities, isIsolated: s3.isIsolated, instanceId: s3.instanceId };
   const deploymentId = opened.deployment.id;
   const expired = new Hook<Expired>();
@@ -170,14 +171,8 @@ async function openServices(
   const replicated = new Hook<ReplicationOutcome>();
 
   const dayMs = lifecycleDayMs(environment, log);
-  const { isBusy, speeds, scannerCycleMs } = pacing({
-    served,
-    jobs: jobSpeed(environment),
-    workers,
-    peers,
-    traffic,
-    clock,
-  });
+  const jobs = jobSpeed(environment);
+  const { isBusy, speeds, scannerCycleMs } = pacing({ served, jobs, workers, peers, traffic, clock });
   const { store, tiers, pools, announceBucket } = await openSharedStore({
     layout,
     fsDrive,
@@ -189,6 +184,7 @@ async function openServices(
     kms,
     ...outgoing,
     onExpired: expired.call,
+    onJob: (run, status) => recordJob(history, identities.authority, run, status),
     onTierEvent: tierEvent.call,
     onRecorded: recorded.call,
     lifecycleDayMs: dayMs,
@@ -201,6 +197,7 @@ async function openServices(
     log,
   });
   await store.recover();
+  await history.open();
   const ownOldDrives =
     isReadOnly || (opened.emptiedPools ?? []).length === 0
       ? undefined
@@ -262,7 +259,7 @@ async function openServices(
   // `serve` lets the workers handle their waiting requests, so the event and audit targets must be open by now.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
-    { opened, drives, locker, store, announceBucket, targets, replication, identities, admission: node.admission },
+    { opened, drives, locker, store, announceBucket, targets, replication, identities, history, admission },
   );
 
   const forAdmin = { documents, identities, replication, tiers, settings, targets, records, ownOldDrives };
@@ -270,7 +267,10 @@ async function openServices(
   services.defer(() => admin.close());
   const region = regionIn(served.atStart);
   const events = openEventDispatcher({ targets, store, admin, endpoint, region, deploymentId, tracer, clock });
-  expired.connect((expiration) => publishExpiration(events, expiration));
+  expired.connect((expiration) => {
+    recordExpiration(history, expiration);
+    return publishExpiration(events, expiration);
+  });
   tierEvent.connect((event) => publishTierEvent(events, event, kms));
   replicated.connect((outcome) => publishReplicationOutcome(events, outcome, log));
   return { store, pools, dayMs, documents, caches, replication, identities, targets, events, admin, asked };
@@ -319,6 +319,7 @@ function openAdminApi(
     authority,
     changes,
     documents,
+    history: node.history,
     identitySync,
     adoptRoot,
     provisioning,
@@ -362,6 +363,7 @@ async function openEndpoints(
     authority,
     onPolicy,
     events,
+    recorder: node.history.recorder,
     replication,
     proxy: replication.proxy,
     admission: node.admission,
@@ -380,7 +382,8 @@ async function openEndpoints(
     front.servePeerSites(admin.handler);
     await provisioning.apply({ node, store, documents, authority, sites, s3, admin: admin.handler });
   }
-  if (!isReadOnly) services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log));
+  if (!isReadOnly)
+    services.defer(await createDefaultBuckets(defaultBuckets(environment), store, log, node.history.recorder));
   const frontEnds = await openFrontEnds(fronts, node, { s3, store, authority, changes, certificate, front });
   const web = settings.hasConsole
     ? await openConsole(
@@ -423,8 +426,8 @@ async function openEndpoints(
 }
 
 function startBackgroundWork(
-  { s3, served, opened, kms, clock, random, log, tracer, traffic }: OpenNode,
-  { store, pools, dayMs, caches, replication, identities, events }: Services,
+  { s3, served, opened, kms, history, clock, random, log, tracer, traffic }: OpenNode,
+  { store, pools, dayMs, caches, replication, identities, events, admin }: Services,
   services: Closing,
 ): void {
   const { authority, onPolicy, sites } = identities;
@@ -446,6 +449,7 @@ function startBackgroundWork(
     onPolicy,
     sites,
     events,
+    recorder: history.recorder,
     clock,
     random,
     log,
@@ -453,4 +457,5 @@ function startBackgroundWork(
     traffic,
   });
   pools.start(services);
+  services.defer(admin.watchProblems());
 }

@@ -25,6 +25,7 @@ export class HandlerRequest<B extends UploadBody> implements S3Request<B>, RawRe
     readonly permission: Permission,
     readonly response: ServerResponse,
     private readonly publisher: Publisher | undefined,
+    readonly noteDeletion?: S3Request['noteDeletion'],
   ) {
     this.message = raw.message;
     this.method = raw.method;

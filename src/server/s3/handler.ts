@@ -42,6 +42,8 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   readonly permission: Permission;
   /** Publishes an event to its subscribers. Call it after the action and before the response. */
   publish(name: EventName, about: EventSubject): Promise<void> | undefined;
+  /** Adds a deletion to the history. Call it for each version that was removed, and each delete marker that was added. */
+  readonly noteDeletion?: ((key: string, isNewMarker: boolean) => void) | undefined;
   /** Aborted if the client disconnects before the response is complete. */
   readonly signal: AbortSignal;
 }
@@ -71,6 +73,8 @@ export interface S3Response {
   readonly body?: string | Uint8Array | StreamedBody;
   /** For access logs. */
   readonly deletions?: readonly Deletion[];
+  /** What the history says about a change of a bucket, besides its operation. Never a secret. */
+  readonly details?: Readonly<Record<string, string>> | undefined;
 }
 
 /** @param parameters what the operation reads from its request */

@@ -47,3 +47,4 @@ export {
 } from './traffic.js';
 export { abortedOnHangUp } from './handler-request.js';
 export { requireMemberSite, type SenderRefusal, type SiteChecks } from './access/site-sender.js';
+export { requestedBy } from './requested.js';

@@ -412,6 +412,13 @@ export const operations: readonly (Row & { readonly operation: OperationName })[
 
 const actions = new Map<OperationName, readonly string[]>(operations.map((row) => [row.operation, row.actions ?? []]));
 
+/** The operations that create, configure or remove a bucket. The history records each one that succeeds. */
+export const BUCKET_CHANGES: ReadonlySet<OperationName> = new Set(
+  operations.flatMap(({ level, method, operation }) =>
+    level === 'bucket' && (method === 'PUT' || method === 'DELETE') ? operation : [],
+  ),
+);
+
 /** The policy actions to authorize before the operation's handler runs. */
 export function actionsOf(operation: OperationName): readonly string[] {
   return actions.get(operation) ?? [];

@@ -3,6 +3,7 @@
  * `response/responder.ts` and `response/send.ts` write the response.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import type { Recorder, Requested } from '../../shared/history/index.js';
 import { isStorageError, type Tracer } from '../../shared/base/index.js';
 import type { CompressionRules } from '../../engine/content/index.js';
 import type { EventSource, EventDispatcher } from '../events/index.js';
@@ -27,7 +28,7 @@ import { readForm } from './form/reader.js';
 import { acceptForm, isForm } from './form/upload.js';
 import { handlers } from './handlers/index.js';
 import { postObject } from './handlers/post-object.js';
-import { actionsOf, type OperationName } from './operations.js';
+import { actionsOf, BUCKET_CHANGES, type OperationName } from './operations.js';
 import { checkBucketName, checkKey } from './parameters/values.js';
 import { formParameters } from './parameters/write.js';
 import { payloadKind, RequestBody } from './request/body.js';
@@ -36,6 +37,7 @@ import { refuseRepeatedHeaders, restoreHoistedHeaders } from './request/headers.
 import { parseTarget, Query, type RequestTarget } from './request/query.js';
 import { header, type Identity, type RawRequest } from './request/request.js';
 import { bucketOfHost } from './request/virtual-host.js';
+import { requestedBy } from './requested.js';
 import { route } from './router.js';
 import { authenticate, isAnonymous, sessionToken } from './signature/auth.js';
 import { identityLookup, lookForSigner, withSignerLookup } from './signature/signer.js';
@@ -59,6 +61,8 @@ interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAl
   readonly domains?: readonly string[] | undefined;
   /** Default: no limit on concurrent requests. */
   readonly admission?: Admission | undefined;
+  /** Receives deletions and changes of buckets, for the history. Default: none. */
+  readonly recorder?: Recorder | undefined;
   /** Request counters. */
   readonly traffic: Traffic;
   /** Receives every request while it has subscribers. */
@@ -254,12 +258,37 @@ class S3Handler {
     const watch = this.#watch(raw, operation, who, verified?.identity);
     const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
     const body = new RequestBody(message, response, payload, watch);
-    const request = new HandlerRequest(raw, body, permission, response, this.#publisher(raw, who, exchange));
+    const { recorder, authority } = this.#options;
+    // Looked up now, because the address is gone if the client disconnects before its deletions are complete.
+    const isRecorded = BUCKET_CHANGES.has(operation) || operation === 'DeleteObject' || operation === 'DeleteObjects';
+    const by = isRecorded ? requestedBy(authority, who, message) : undefined;
+    const noteDeletion = by && ((key: string, isNew: boolean) => recorder?.deleted(by, target.bucket, key, isNew));
+    const request = new HandlerRequest(
+      raw,
+      body,
+      permission,
+      response,
+      this.#publisher(raw, who, exchange),
+      noteDeletion,
+    );
     const answer =
       watch === undefined
         ? handlers[operation](this.#context, request)
         : this.#authorized(request, operation, who, watch);
-    return answer instanceof Promise ? answer.catch((error: unknown) => this.#explain(error, target.bucket)) : answer;
+    const done =
+      by && BUCKET_CHANGES.has(operation) ? this.#recordChange(answer, by, operation, target.bucket) : answer;
+    return done instanceof Promise ? done.catch((error: unknown) => this.#explain(error, target.bucket)) : done;
+  }
+
+  async #recordChange(
+    pending: Promise<S3Response> | S3Response,
+    by: Requested,
+    operation: OperationName,
+    bucket: string,
+  ): Promise<S3Response> {
+    const answer = await pending;
+    this.#options.recorder?.changed(by, operation, bucket, answer.details ?? {});
+    return answer;
   }
 
   async #authorized(

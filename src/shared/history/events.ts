@@ -38,7 +38,7 @@ export interface ProblemFacts extends Subjects {
   /** The first of `Problem.subjects` when the check is evaluated per subject; empty if it has none. */
   readonly subject: string;
   readonly severity: 'critical' | 'warning';
-  /** The ID of the status's phrase for the state, such as `offline`, `slow` or `percentFull`; or `cutOff`. */
+  /** The ID of the status's phrase for the state, such as `offline`, `slow` or `percentFull`; `cutOff` or `brokenLink`. */
   readonly condition: string;
   /** The status's English clause, such as `the drive is offline`, for conditions that a view has no words for. */
   readonly cause: string;

@@ -45,6 +45,7 @@ export {
 } from './policy.js';
 export { grantsMore, policyPermissions } from './permissions.js';
 export { checkPrincipals, isPrincipal, ldapNamesIn, principalNames } from './principals.js';
+export { publicAccess } from './public-access.js';
 export { PolicyError, refuse } from './refusal.js';
 export {
   heldPolicy,

@@ -73,6 +73,7 @@ const RETRY_PATH = 'tmp/.write-retry';
 export class LocalDrive implements Drive {
   readonly isLocal = true;
   readonly endpoint: string;
+  readonly #directory: string;
   #id: string | undefined;
   readonly #link: ThreadLink;
   readonly #order: StagedOrder;
@@ -98,11 +99,8 @@ export class LocalDrive implements Drive {
     this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer, (event) =>
       this.note(event),
     );
-    const openWriter = (): Drive => {
-      const writer = new LocalDrive(directory, { deadlineMs: RECORD_DEADLINE_MS, startThread: startWithoutPool });
-      if (this.#id !== undefined) writer.attach(this.#id);
-      return writer;
-    };
+    this.#directory = directory;
+    const openWriter = (): Drive => this.openWriter();
     this.#keeper = options.record && new RecordKeeper(this, this.#isReadOnly ? undefined : openWriter, options.record);
   }
 
@@ -128,6 +126,13 @@ export class LocalDrive implements Drive {
 
   note(event: DriveEvent): void {
     this.#keeper?.note(event);
+  }
+
+  /** Opens the drive again in a thread of its own, for writes that must not block this drive's reads if they hang. */
+  openWriter(): Drive {
+    const writer = new LocalDrive(this.#directory, { deadlineMs: RECORD_DEADLINE_MS, startThread: startWithoutPool });
+    if (this.#id !== undefined) writer.attach(this.#id);
+    return writer;
   }
 
   attach(id: string): void {

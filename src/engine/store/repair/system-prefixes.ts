@@ -1,4 +1,5 @@
 /** The system data under `.minio.sys` that is worth healing. */
+import { HISTORY_DIRECTORY } from '../../../shared/history/index.js';
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../../shared/format/index.js';
@@ -18,6 +19,7 @@ export const WITHOUT_OBJECTS = [
   QUEUES_DIRECTORY,
   LOSS_MARKS,
   LOST_MARKS,
+  HISTORY_DIRECTORY,
   'mts/generation',
   'mts/missed',
   'mts/quarantine',

@@ -97,6 +97,7 @@ export async function issueAccessKey(
     return addAccessKey(draft, key);
   });
   const { accessKey, secretKey } = made;
+  request.note({ accessKey, user: owner.user });
   return sealedJson(request, { credentials: { accessKey, secretKey, expiration: expirationOf(made) ?? NEVER } });
 }
 
@@ -114,6 +115,7 @@ export async function editAccessKey(
     expires: 'newExpiration',
   });
   const status = textIn(options, 'newStatus');
+  request.note({ status });
   request.demand(['UpdateServiceAccount'], { details: lastingSeconds(attributes.expires?.ms, clock.now()) });
   const change = { ...attributes, ...(status !== undefined && { isEnabled: isEnabledBy(status) }) };
   await changes.make((draft) => {
@@ -127,6 +129,7 @@ export async function deleteAccessKey({ changes }: AdminContext, request: AdminR
   const accessKey = requiredParameter(request, 'accessKey');
   const authorize = (directory: Directory): void => {
     const { parent } = accessKeyOf({ directory }, accessKey);
+    request.note({ user: parent });
     if (parent === request.who.user) request.demandForKeysOf(parent, 'RemoveServiceAccount');
     // The response must not reveal that another user's access key exists.
     else if (!isGranted(request, 'RemoveServiceAccount')) throw accessKeyNotFound(accessKey);

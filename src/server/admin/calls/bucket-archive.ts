@@ -243,7 +243,9 @@ export async function importBuckets(context: AdminContext, request: AdminRequest
     request.confirm();
     const error = refusals.get(bucket) ?? (await failureOf(() => write(bucket, files)));
     if (error !== undefined) report.noteUnchanged(bucket, error);
+    else request.record({ bucket, files: [...files.keys()].join(',') });
   }
+  request.note('unrecorded');
   return { json: report.json };
 }
 
@@ -289,7 +291,7 @@ async function takeFile(
 }
 
 /** Returns the message of an error that the user can fix; rethrows internal errors. */
-async function failureOf(work: () => Promise<void>): Promise<string | undefined> {
+async function failureOf(work: () => Promise<unknown>): Promise<string | undefined> {
   try {
     await work();
     return undefined;

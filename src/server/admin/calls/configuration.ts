@@ -94,12 +94,12 @@ export async function showSettings(context: AdminContext, request: AdminRequest)
 
 export async function setSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(context, (stored) => setLines(stored, text), text));
+  return changed(request, await edit(context, (stored) => setLines(stored, text), text));
 }
 
 export async function resetSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(context, (stored) => resetLines(stored, text)));
+  return changed(request, await edit(context, (stored) => resetLines(stored, text)));
 }
 
 /** Includes secrets, so that another server can import the result. */
@@ -115,7 +115,7 @@ export async function exportSettings(context: AdminContext, request: AdminReques
 /** Settings missing from the import are reset to their defaults. */
 export async function importSettings(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const text = await readSealedText(request);
-  return changed(await edit(context, () => setLines({}, text), text));
+  return changed(request, await edit(context, () => setLines({}, text), text));
 }
 
 export async function listHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
@@ -137,7 +137,7 @@ export async function restoreFromHistory(context: AdminContext, request: AdminRe
     throw new AdminError('XMinioConfigError', `The configuration history has no entry ${id.slice(0, 100)} to restore.`);
   const done = await edit(context, (stored) => setLines(stored, text));
   await context.settings.forget(id);
-  return changed(done);
+  return changed(request, done);
 }
 
 export async function clearHistory({ settings }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
@@ -161,7 +161,8 @@ async function edit(context: AdminContext, make: (stored: StoredSettings) => Edi
 }
 
 /** Reports whether the change is already applied, and which of its settings have no effect in mts. */
-function changed({ targets, idle }: Edit): AdminResponse {
+function changed(request: AdminRequest, { targets, idle }: Edit): AdminResponse {
+  request.note({ setting: [...new Set(targets.map(({ subsystem }) => subsystem.name))].join(',') });
   const isLive = targets.every(({ subsystem }) => subsystemNamed(subsystem.name)?.isLive === true);
   return {
     empty: 200,

@@ -33,6 +33,7 @@ export async function updateMembers({ changes }: AdminContext, request: AdminReq
   const members = textsIn(update, 'members');
   const isRemoval = update['isRemove'] ?? false;
   if (typeof isRemoval !== 'boolean') throw invalidArgument('"isRemove" must be true or false.');
+  request.note({ group, members: members.join(','), change: isRemoval ? 'remove' : 'add' });
   request.demand([isRemoval ? 'RemoveUserFromGroup' : 'AddUserToGroup']);
   await changes.make((draft) => {
     refuseExisting(request, draft.directory.groups.has(group), `The group ${group}`);

@@ -23,10 +23,13 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
   }
   const target = parsePath(request.rest);
   const sequences = sequencesOf(context);
+  // A poll changes nothing.
+  if (token !== '') request.note('unrecorded');
   if (token !== '')
     return {
       json: wireStatus(await here(() => sequences.poll(target, token), context, { kind: 'poll', target, token })),
     };
+  if (isForcedStop) request.note({ action: 'stop' });
   if (isForcedStop)
     return {
       json: wireStart(await here(() => sequences.stop(target), context, { kind: 'stop', target, token: '' }), request),
@@ -34,6 +37,7 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
   const settings = parseSettings(await request.body(SETTINGS_SIZE_MAX));
   if (settings.updateParity)
     throw invalidArgument('A heal does not support updateParity. Use `mts admin heal --upgrade-parity` instead.');
+  if (settings.dryRun) request.note('unrecorded');
   const { pool, set } = settings;
   const narrowed = {
     ...target,

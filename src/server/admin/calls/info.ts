@@ -58,6 +58,7 @@ export async function describeCluster(
   const storedParity = context.deployment.pools.map(({ sets }) => sets.map((set) => context.healing.storedParity(set)));
   const extensions = {
     storedParity,
+    history: context.history.recent(reports),
     losses,
     primarySite,
     ...(isResizing(context.deployment) && {

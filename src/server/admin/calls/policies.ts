@@ -88,6 +88,7 @@ export async function associate(
   const [changed, updatedAt] = await changes.make(
     async (draft) => [await change(draft, holder, names), draft.updatedAt] as const,
   );
+  request.note({ user, group, policy: changed.join(',') });
   return sealedJson(request, { [member]: changed, updatedAt });
 }
 

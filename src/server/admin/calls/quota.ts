@@ -12,7 +12,10 @@ export async function getBucketQuota({ store }: AdminContext, request: AdminRequ
 
 export async function setBucketQuota({ store }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const bucket = requiredParameter(request, 'bucket');
-  await store.updateBucket(bucket, quotaDocuments(await readPlain(request)));
+  const members = await readPlain(request);
+  await store.updateBucket(bucket, quotaDocuments(members));
+  const { quota, size } = quotaIn(members);
+  request.note({ bytes: String(size || quota) });
   return { empty: 200 };
 }
 

@@ -92,6 +92,7 @@ export async function verifyReplication({ replication }: AdminContext, request: 
   const bucket = requiredParameter(request, 'bucket');
   const repair = query.get('repair') === 'dry-run' ? ('dry-run' as const) : query.get('repair') === 'true';
   if (repair === true) request.demand(['SetBucketTarget']);
+  else request.note('unrecorded');
   const targets = await replication.configuration.usedTargets(bucket, query.get('arn') || undefined);
   const options = { prefix: query.get('prefix') ?? '', withBytes: query.get('bytes') === 'true', repair };
   await refuseDeniedListing(request, bucket, options.prefix);

@@ -23,6 +23,7 @@ export async function service(context: AdminContext, request: AdminRequest): Pro
     throw invalidArgument(`The action must be one of ${ACTIONS.join(', ')}, not "${wanted.slice(0, 40)}".`);
   request.demand([NEEDS[action]]);
   const isDryRun = request.query.get('dry-run') === 'true';
+  if (isDryRun) request.note('unrecorded');
   const others = isDryRun ? [] : await context.nodes.announce(action);
   const self = context.nodes.isDistributed ? context.nodes.self : (request.message.headers.host ?? context.nodes.self);
   const results = [

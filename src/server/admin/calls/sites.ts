@@ -56,6 +56,7 @@ const align: AdminCall = async ({ sites, store }, request) => {
     limits: request.query.get('limits'),
     replicatesExpiry: isSet(request, 'replicateILMExpiry'),
   };
+  if (options.isDryRun) request.note('unrecorded');
   return jsonLines((signal) => alignSite(context, body, { ...options, signal }));
 };
 
@@ -80,6 +81,7 @@ const edit: SiteCall = async (sites, request) => {
 /** Needs all IAM permissions, because the promoted site's identities replace those of all sites. */
 const promote: SiteCall = (sites, request) => {
   demandAllIdentities(request);
+  if (isSet(request, 'dryRun')) request.note('unrecorded');
   return sites.admin.promote({ isForced: isSet(request, 'force'), isDryRun: isSet(request, 'dryRun') });
 };
 

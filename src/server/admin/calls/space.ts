@@ -19,7 +19,7 @@ async function reclaimShown(context: AdminContext, request: AdminRequest): Promi
   return reclaimSpace(context, request, (await request.body(SHOWN_BYTES_MAX)).toString());
 }
 
-function reclaimSpace({ healing }: AdminContext, { query }: AdminRequest, shown?: string): AdminResponse {
+function reclaimSpace({ healing }: AdminContext, { query, note }: AdminRequest, shown?: string): AdminResponse {
   const flag = (name: string): boolean => {
     const value = query.get(name);
     if (value !== 'true' && value !== 'false') throw invalidArgument(`${name} must be true or false.`);
@@ -28,6 +28,7 @@ function reclaimSpace({ healing }: AdminContext, { query }: AdminRequest, shown?
   const age = query.get('olderThanMs') ?? '';
   if (!/^\d{1,15}$/.test(age)) throw invalidArgument('olderThanMs must be a whole number of at most 15 digits.');
   const options = { isDryRun: flag('dry-run'), withOrphans: flag('orphans'), olderThanMs: Number(age), shown };
+  if (options.isDryRun) note('unrecorded');
   return jsonLines(async function* (signal) {
     yield await healing.space.reclaim(options, signal);
   });

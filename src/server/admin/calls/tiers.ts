@@ -82,6 +82,7 @@ export const addTier = tierCall(async ({ tiers }, request) => {
   if (Type === 's3' && (S3?.AWSRole || S3?.AWSRoleARN || S3?.AWSRoleWebIdentityTokenFile)) throw roleRefusal();
   const { Endpoint, AccessKey, SecretKey, Bucket, Prefix, Region, StorageClass } = section;
   const remote = { Endpoint, AccessKey, SecretKey, Bucket, Prefix, Region, StorageClass };
+  request.note({ name: Name });
   await tiers.admin.add(Name, { type: Type === 's3' ? 'S3' : 'MinIO', remote }, isForced(request));
 });
 

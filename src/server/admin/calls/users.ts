@@ -37,6 +37,7 @@ export async function addUser({ changes, authority }: AdminContext, request: Adm
   refuseParentsCredentials(request, name, 'secret key');
   const members = await readSealed(request);
   const [secretKey = '', status] = [textIn(members, 'secretKey'), textIn(members, 'status')];
+  request.note({ status });
   const isEnabled = status === undefined ? undefined : isEnabledBy(status);
   await changes.make((draft) => {
     const user = { secretKey, isEnabled: isEnabled ?? draft.directory.users.get(name)?.isEnabled ?? true };

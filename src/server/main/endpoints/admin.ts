@@ -4,6 +4,7 @@ import {
   clusterDiagnostics,
   createAdminHandler,
   HealSequences,
+  historyReader,
   localReport,
   NodeHealth,
   peerNodes,
@@ -11,6 +12,7 @@ import {
   serveAdmin,
   serverLayout,
   soleNode,
+  watchProblems,
   type AdminHandler,
   type AdminContext,
   type IdentitySync,
@@ -20,6 +22,7 @@ import {
 } from '../../admin/index.js';
 import { allSets, type ListedLocker, type OpenedDeployment } from '../../../engine/cluster/index.js';
 import type { EventTargets, LogTargets } from '../../events/index.js';
+import type { History } from '../../history/index.js';
 import { RetiredSecrets } from '../../iam/index.js';
 import type { Peer, PeerService } from '../../../shared/net/index.js';
 import type { Traffic } from '../../s3/index.js';
@@ -51,6 +54,7 @@ interface AdminOptions extends Pick<
   readonly layout: LayoutSettings;
   readonly store: Store;
   readonly documents: Documents;
+  readonly history: History;
   readonly tiers: RemoteTiers;
   readonly targets: EventTargets;
   readonly records: Pick<LogTargets, 'states' | 'deadLetterSources'>;
@@ -85,6 +89,8 @@ export interface OpenAdmin {
   readonly closing: AbortSignal;
   /** Ends streams, so that their connections do not hold up the listener's closing. */
   endStreams(): void;
+  /** Starts recording problems in the history, and returns the function that stops it. */
+  watchProblems(): () => Promise<void>;
   /** Stops heals that clients started. */
   close(): Promise<void>;
 }
@@ -112,6 +118,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     more: () => ({
       certificateExpiresMs: options.certificateExpiresMs(),
       identitySync: options.identitySync(),
+      problems: options.history.recentProblems(),
       tiering: store.tiering.activity(),
       tierReads: options.tiers.reads.counts,
       ...(cluster !== undefined && { locks: cluster.locks() }),
@@ -150,47 +157,50 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
           statuses,
           now: () => clock.now(),
         });
+  const context: AdminContext = {
+    nodes,
+    history: historyReader({ self: endpoint, cluster }, options.history),
+    recorder: options.history.recorder,
+    health,
+    deployment,
+    locker: options.locker,
+    store,
+    replication: options.replication,
+    kms: options.kms,
+    events: { targets: options.targets.names },
+    deadLetters: clusterDeadLetters(endpoint, cluster, () => [
+      ...options.targets.deadLetterSources,
+      ...options.records.deadLetterSources,
+    ]),
+    diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses }),
+    healing,
+    tiers: clusterTiers(options),
+    batch: { ...options, deployment: opened.deployment },
+    jobs: store.jobs,
+    pools: store.pools,
+    layout: serverLayout({ self: endpoint, cluster }, options.layout),
+    authority: options.authority,
+    changes: options.changes,
+    retiredSecrets: new RetiredSecrets(options.documents),
+    provisioning: options.provisioning,
+    adoptRoot: options.adoptRoot,
+    sites: options.sites,
+    settings: options.settings,
+    environment,
+    authorities: options.authorities,
+    isIsolated: options.isIsolated,
+    sequences,
+    statuses,
+    service,
+    log,
+    tracer,
+    clock,
+    random,
+    version,
+    region,
+  };
   const handler = createAdminHandler({
-    context: {
-      nodes,
-      health,
-      deployment,
-      locker: options.locker,
-      store,
-      replication: options.replication,
-      kms: options.kms,
-      events: { targets: options.targets.names },
-      deadLetters: clusterDeadLetters(endpoint, cluster, () => [
-        ...options.targets.deadLetterSources,
-        ...options.records.deadLetterSources,
-      ]),
-      diagnostics: clusterDiagnostics({ ...options, self: endpoint, cluster, statuses }),
-      healing,
-      tiers: clusterTiers(options),
-      batch: { ...options, deployment: opened.deployment },
-      jobs: store.jobs,
-      pools: store.pools,
-      layout: serverLayout({ self: endpoint, cluster }, options.layout),
-      authority: options.authority,
-      changes: options.changes,
-      retiredSecrets: new RetiredSecrets(options.documents),
-      provisioning: options.provisioning,
-      adoptRoot: options.adoptRoot,
-      sites: options.sites,
-      settings: options.settings,
-      environment,
-      authorities: options.authorities,
-      isIsolated: options.isIsolated,
-      sequences,
-      statuses,
-      service,
-      log,
-      tracer,
-      clock,
-      random,
-      version,
-      region,
-    },
+    context,
     arePublicMetrics: environment['MINIO_PROMETHEUS_AUTH_TYPE']?.toLowerCase() === 'public',
     serverName: `mts/${version}`,
     closing: closing.signal,
@@ -200,6 +210,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     nodes,
     health,
     closing: closing.signal,
+    watchProblems: () => watchProblems(context, options.history, cluster),
     endStreams: () => closing.abort(new Error('the server is shutting down')),
     close: async () => sequences?.close(),
   };

@@ -1,4 +1,5 @@
 /** The S3 API, the same in the node's process and in its request workers. */
+import type { Recorder } from '../../../shared/history/index.js';
 import type { Clock, Log, Random, Tracer } from '../../../shared/base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../../engine/content/index.js';
 import { useDirectIo } from '../../../engine/drive/index.js';
@@ -43,6 +44,7 @@ interface Tools {
   /** The node's own listener, so that each policy is reported once. Default: a new one. */
   readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
+  readonly recorder: Recorder;
   readonly replication?: Replication;
   /** Absent for the server's own requests. */
   readonly admission?: Admission;

@@ -26,7 +26,7 @@ import { ownFolders } from './layout.js';
 /** These patterns match paths in the system volume. */
 const MARKER = /^(?:format\.json(?:\.mts-\w+)?|pool\.bin|mts\/(?:resizing|format\.json\.before))$/;
 const BOOKKEEPING = [
-  /^mts\/(?:spare|generation|lost|missed|served-by\.json|isolation\.json|drive-record\.json|knock)(?:\/|$)/,
+  /^mts\/(?:spare|generation|lost|missed|history|served-by\.json|isolation\.json|drive-record\.json|knock)(?:\/|$)/,
   /^(?:tmp-old|tmp\/\.trash)\//,
   /^buckets\/(?:[^/]+\/\.metacache|(?:[^/]+\/)?\.usage-cache\.bin(?:\.bkp)?|\.healing\.bin|\.heal\/mrf)(?:\/|$)/,
 ];

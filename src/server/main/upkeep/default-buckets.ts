@@ -1,4 +1,5 @@
 /** Creates the buckets of MINIO_DEFAULT_BUCKETS. Existing buckets and their policies are left as they are. */
+import type { Recorder } from '../../../shared/history/index.js';
 import { errorMessage, isStorageError, pause, type Log } from '../../../shared/base/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 import type { DefaultBucket } from '../settings/index.js';
@@ -10,6 +11,7 @@ export async function createDefaultBuckets(
   buckets: readonly DefaultBucket[],
   store: ObjectStore,
   log: Log,
+  recorder?: Recorder,
 ): Promise<() => Promise<void>> {
   const created = new Set<string>();
   const pending = new Set(buckets);
@@ -21,6 +23,8 @@ export async function createDefaultBuckets(
       const policy = Buffer.from(JSON.stringify(withAccess(undefined, name, '', access)));
       await store.updateBucket(name, new Map([['PolicyConfigJSON', policy]]));
     }
+    const by = { user: 'provisioning', service: 'provisioning' } as const;
+    recorder?.changed(by, 'CreateBucket', name, { anonymous: access });
     log.info(`created the bucket ${name} from MINIO_DEFAULT_BUCKETS`, { anonymous: access });
   };
   const attempt = async (): Promise<void> => {

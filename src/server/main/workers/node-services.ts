@@ -2,6 +2,7 @@
 import { serveNodeLocks, type Locker, type OpenedDeployment } from '../../../engine/cluster/index.js';
 import { serveDrives } from '../../../engine/drive/index.js';
 import type { EventTargets } from '../../events/index.js';
+import type { Batch, History } from '../../history/index.js';
 import type { PeerService } from '../../../shared/net/index.js';
 import type { Replication } from '../../replication/index.js';
 import type { Admission } from '../../s3/index.js';
@@ -25,11 +26,12 @@ export interface NodeContext {
   readonly replication: Replication;
   readonly identities: { readonly sites: Sites; readonly workerWrote: (path: string) => void };
   readonly admission: Admission;
+  readonly history: History;
 }
 
 export function serveWorkers(
   service: PeerService,
-  { opened, drives, locker, store, announceBucket, targets, replication, identities, admission }: NodeContext,
+  { opened, drives, locker, store, announceBucket, targets, replication, identities, admission, history }: NodeContext,
 ): void {
   const { sites, workerWrote } = identities;
   // Serves the drives of all nodes. Workers name them as on the command line.
@@ -44,6 +46,7 @@ export function serveWorkers(
   });
   service.handle('identities.issued', ({ payload }) => workerWrote(payload as string));
   service.handle('event.tell', ({ payload }) => targets.publish(...(payload as Parameters<EventTargets['publish']>)));
+  service.handle('history.batch', ({ payload }) => history.receive(payload as Batch));
   service.handle('tier.work', ({ payload }) => store.tiering.notify(...(payload as [string, string])));
   service.handle('replication.recorded', ({ payload }) => replication.recorded(payload as RecordedChange));
   service.handle('replication.proxied', ({ payload }) =>

@@ -23,6 +23,7 @@ import {
 import { NodeLocker, type OpenedDeployment } from '../../../engine/cluster/index.js';
 import { NO_COUNTS, openKms, type Kms } from '../../../engine/content/index.js';
 import { targetNames } from '../../events/index.js';
+import { BatchingRecorder } from '../../history/index.js';
 import {
   connectPeer,
   isPeerUpgrade,
@@ -220,8 +221,11 @@ export class RequestWorker implements WorkerCalls {
       admin: undefined,
       tracer: this.#tracer,
     });
+    const recorder = new BatchingRecorder((batch) => node.call('history.batch', batch).catch(() => undefined));
+    this.#services.defer(() => recorder.flush());
     this.#s3 = openS3(settings, {
       ...common,
+      recorder,
       served,
       caches,
       store: this.#identities.recorder.store(store),

@@ -4,7 +4,7 @@ import type { BucketDocumentName } from '../../../shared/format/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 import type { S3ErrorCode } from '../error-table.js';
 import { S3Error } from '../errors.js';
-import { xmlResponse, type Handler, type S3Context } from '../handler.js';
+import { xmlResponse, type Handler, type S3Context, type S3Response } from '../handler.js';
 import type { DocumentParameters } from '../parameters/bucket.js';
 import { readDocument } from '../request/document-body.js';
 
@@ -30,13 +30,13 @@ export type ApplyDocument = (
   context: SettingsContext,
   bucket: string,
   read: () => Promise<Uint8Array>,
-) => Promise<void>;
+) => Promise<S3Response['details'] | void>;
 
 /** A handler that applies the document in the request body. */
 export function putDocument(take: ApplyDocument, status = 200): Handler<DocumentParameters> {
   return async (context, { bucket, body }, { claims }) => {
-    await take(context, bucket, () => readDocument(body, claims));
-    return { status };
+    const details = await take(context, bucket, () => readDocument(body, claims));
+    return { status, ...(details && { details }) };
   };
 }
 

@@ -70,7 +70,7 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
   }
   await context.store.deleteBucket(bucket, { force });
   await request.publish('s3:BucketRemoved:*', { key: '' });
-  return { status: 204 };
+  return { status: 204, details: force ? { force: 'true' } : {} };
 };
 
 /**

@@ -205,6 +205,7 @@ async function deleteOne(
       ...(versionId !== undefined && { versionId }),
       ...(isConditional(conditions) && { precondition }),
     });
+    if (deleted.wasMissing !== true) request.noteDeletion?.(key, deleted.isDeleteMarker && versionId === undefined);
     await request.publish(removalEvent(deleted, versionId), { key, versionId: deleted.versionId });
     return deleted;
   } catch (error) {

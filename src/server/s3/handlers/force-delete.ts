@@ -54,7 +54,8 @@ async function removeListed(
     await permission.require('DeleteObject', bucket, key, { versionId });
     await refuseVersionDeletion(permission, bucket, key, versionId);
     try {
-      await store.delete(bucket, key, { versionId });
+      const { wasMissing } = await store.delete(bucket, key, { versionId });
+      if (wasMissing !== true) request.noteDeletion?.(key, false);
       await request.publish('s3:ObjectRemoved:Delete', { key, versionId });
     } catch (error) {
       if (!isStorageError(error, 'object-not-found', 'version-not-found')) throw error;

@@ -11,6 +11,7 @@ import {
   parseBucketDenials,
   parseBucketPolicy,
   policyParts,
+  publicAccess,
   requireVersion,
   validatePolicy,
 } from '../../../shared/policy/index.js';
@@ -50,6 +51,7 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
     ]),
   );
   onPolicy?.(`the policy of bucket "${bucket}"`, ofUsers, 'bucket');
+  return { public: ofUsers === undefined ? 'none' : publicAccess(parseBucketPolicy(ofUsers, bucket)) };
 };
 
 const compactLength = (json: Uint8Array): number =>

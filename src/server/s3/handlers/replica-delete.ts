@@ -55,6 +55,7 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
       isLocal: claim.isReplica,
       replacesExpiryMarker: claim.isFromSite,
     });
+    request.noteDeletion?.(key, true);
     // MinIO sends a marker several times, and a late copy can arrive after the marker was deleted everywhere. If no
     // other site has the marker, remove it again.
     const mayBeStale = claim.isFromSite && claim.source === undefined && !replacesObject;
@@ -76,7 +77,13 @@ async function removeMarker({ store }: S3Context, request: S3Request, versionId:
     if (current?.kind === 'object')
       throw new S3Error('InvalidRequest', `The version ${versionId} of ${bucket}/${key} is not a delete marker.`);
   };
-  await store.delete(bucket, key, { versionId, precondition, isLocal: true, isReplicated: true });
+  const { wasMissing } = await store.delete(bucket, key, {
+    versionId,
+    precondition,
+    isLocal: true,
+    isReplicated: true,
+  });
+  if (wasMissing !== true) request.noteDeletion?.(key, false);
 }
 
 /** Also succeeds if the version is already gone. Compliance retention and legal holds still protect it. */
@@ -101,8 +108,9 @@ export async function receiveVersionDeletion(
     .delete(bucket, key, versionId === NULL_VERSION_ID ? { ...options, precondition } : options)
     .catch((error: unknown) => {
       if (!(error instanceof Superseded)) throw error;
-      return { isDeleteMarker: false };
+      return { isDeleteMarker: false, wasMissing: true };
     });
+  if (deleted.wasMissing !== true) request.noteDeletion?.(key, false);
   return {
     status: 204,
     headers: { ...(deleted.isDeleteMarker && { 'x-amz-delete-marker': 'true' }), 'x-amz-version-id': versionId },

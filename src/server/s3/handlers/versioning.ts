@@ -25,4 +25,5 @@ export const applyBucketVersioning: ApplyDocument = async ({ store }, bucket, re
     );
   }
   await store.updateBucket(bucket, new Map([['VersioningConfigXML', Buffer.from(versioningDocument(wanted))]]));
+  return { status: wanted.status };
 };

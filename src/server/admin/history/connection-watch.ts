@@ -1,0 +1,140 @@
+/**
+ * Records the nodes that this node has lost. It first asks the others, to tell three cases apart: that node is offline,
+ * only the link to it is broken, or this node itself is cut off from most of the cluster.
+ */
+import type { Clock } from '../../../shared/base/index.js';
+import type { ProblemFacts } from '../../../shared/history/index.js';
+import type { Peer } from '../../../shared/net/index.js';
+import type { History } from '../../history/index.js';
+import type { Gossip } from './gossip.js';
+import type { Finding, OpenProblems } from './open-problems.js';
+
+/** When a cluster starts, a node that has not been seen yet is only late for this long. */
+const START_MS = 30_000;
+/** Connections return one by one. A broken link or a minority is a problem only if it lasts this long. */
+const SETTLED_MS = 8000;
+/** While a node is lost, the others are asked again at this interval. */
+const RECHECK_MS = 60_000;
+const DETAIL_LENGTH_MAX = 300;
+
+interface Loss {
+  readonly startMs: number;
+  /** Undefined if the node has not been seen since this node's start. */
+  readonly processId: string | undefined;
+  reason: string;
+  /** By the monotonic clock: since when other nodes are known to reach it. */
+  reachedMs?: number | undefined;
+}
+
+export class ConnectionWatch {
+  readonly #losses = new Map<Peer, Loss>();
+  readonly #startedMs: number;
+  #dueMs = -Infinity;
+  #minorityMs: number | undefined;
+
+  constructor(
+    private readonly tools: { readonly self: string; readonly clock: Clock },
+    private readonly history: History,
+    private readonly problems: OpenProblems,
+    private readonly gossip: Gossip,
+  ) {
+    this.#startedMs = tools.clock.monotonicMs();
+    for (const peer of gossip.peers) {
+      this.#note(peer, undefined);
+      peer.onChange(() => this.#note(peer, peer.processId));
+    }
+  }
+
+  /** The node reaches fewer than half of the cluster, so what it sees of the others says little about them. */
+  get isCutOff(): boolean {
+    return this.#minorityMs !== undefined;
+  }
+
+  /** Call it every second. It does nothing unless a connection has changed. */
+  async look(): Promise<void> {
+    const { clock } = this.tools;
+    if (clock.monotonicMs() < this.#dueMs) return;
+    this.#dueMs = Infinity;
+    // Nodes that return during the exchange have not been told yet, so they count as lost until the next look.
+    const down = [...this.#losses].filter(([peer]) => peer.state.kind !== 'connected');
+    const back = [...this.#losses].filter(([peer]) => peer.state.kind === 'connected');
+    const { answered, reached } = await this.gossip.exchange(down.flatMap(([, { processId }]) => processId ?? []));
+    const nowMs = clock.monotonicMs();
+    const isMinority = 2 * (answered + 1) < this.gossip.peers.length + 1 && down.length > 0;
+    this.#minorityMs = isMinority ? (this.#minorityMs ?? nowMs) : undefined;
+    for (const [, loss] of down)
+      loss.reachedMs = reached.has(loss.processId ?? '') ? (loss.reachedMs ?? nowMs) : undefined;
+    for (const [peer, loss] of back) this.#recordReturn(peer, loss);
+
+    const findings = isMinority
+      ? this.#ownFindings(down)
+      : down.flatMap(([peer, loss]) => this.#findingsOf(peer, loss));
+    const lost = new Set(down.map(([{ node }]) => node));
+    const isUnknown = ({ subject }: ProblemFacts): boolean =>
+      subject === this.tools.self ? isMinority : subject.split(', ').some((node) => lost.has(node));
+    if (this.problems.update('connections', findings, isUnknown)) await this.gossip.exchange([]);
+    if (down.length > 0) this.#dueMs = Math.min(this.#dueMs, nowMs + RECHECK_MS);
+  }
+
+  #note(peer: Peer, processId: string | undefined): void {
+    const { kind, reason } = peer.state;
+    const loss = this.#losses.get(peer);
+    if (kind === 'closed') return;
+    if (kind === 'connected' || loss === undefined) this.#dueMs = -Infinity;
+    if (kind === 'connected') return;
+    if (loss === undefined) this.#losses.set(peer, { startMs: this.history.now(), processId, reason });
+    else loss.reason = reason || loss.reason;
+  }
+
+  /** A restart can be over before any node has told another. A process ends only once, so its ID links their entries. */
+  #recordReturn(peer: Peer, loss: Loss): void {
+    if (peer.state.kind === 'connected') this.#losses.delete(peer);
+    else this.#losses.set(peer, { startMs: this.history.now(), processId: peer.processId, reason: peer.state.reason });
+    if (loss.processId === undefined || loss.processId === peer.processId) return;
+    const finding = offline(peer, loss);
+    this.problems.update('connections', [finding], () => true);
+    this.problems.link(finding.facts, `~${loss.processId}`);
+  }
+
+  #findingsOf(peer: Peer, loss: Loss): Finding[] {
+    const finding = offline(peer, loss);
+    if (this.problems.has(finding.facts)) return [finding];
+    if (loss.processId === undefined && !this.#hasLasted(this.#startedMs, START_MS)) return [];
+    if (loss.reachedMs === undefined) return [finding];
+    if (!this.#hasLasted(loss.reachedMs, SETTLED_MS)) return [];
+    const pair = [this.tools.self, peer.node].sort();
+    const cause = `${pair.join(' and ')} cannot reach each other`;
+    const link = {
+      subject: pair.join(', '),
+      node: pair[0],
+      severity: 'warning',
+      condition: 'brokenLink',
+      cause,
+    } as const;
+    return [{ ...finding, facts: { ...finding.facts, ...link } }];
+  }
+
+  /** It has the key of the problem that the other nodes record about this one, so that the two become one event. */
+  #ownFindings(down: readonly (readonly [Peer, Loss])[]): Finding[] {
+    const { self } = this.tools;
+    if (!this.#hasLasted(this.#minorityMs ?? Infinity, SETTLED_MS)) return [];
+    const detail = `it cannot reach ${down.map(([{ node }]) => node).join(', ')}`.slice(0, DETAIL_LENGTH_MAX);
+    const facts = { ...nodeFacts(self), condition: 'cutOff', cause: 'the node is cut off', detail };
+    return [{ facts, startMs: Math.max(...down.map(([, { startMs }]) => startMs)) }];
+  }
+
+  /** If not, another look is planned for that moment. */
+  #hasLasted(sinceMs: number, durationMs: number): boolean {
+    if (this.tools.clock.monotonicMs() >= sinceMs + durationMs) return true;
+    this.#dueMs = Math.min(this.#dueMs, sinceMs + durationMs);
+    return false;
+  }
+}
+
+const nodeFacts = (node: string) =>
+  ({ kind: 'problem', check: 'nodes', subject: node, node, severity: 'critical' }) as const;
+
+function offline({ node }: Peer, { startMs, reason }: Loss): Finding {
+  const detail = reason.slice(0, DETAIL_LENGTH_MAX);
+  return { startMs, facts: { ...nodeFacts(node), condition: 'offline', cause: 'the node is offline', detail } };
+}

@@ -1,0 +1,36 @@
+/** Runs the health checks for the history, and turns their problems into its facts. */
+import type { ServerInfo } from '../../../shared/client/admin/types.js';
+import { clusterState } from '../../../shared/health/status/cluster-state.js';
+import { phraseText } from '../../../shared/health/status/phrases.js';
+import { evaluateChecks, type CheckedProblem } from '../../../shared/health/status/problems.js';
+import type { ProblemFacts } from '../../../shared/history/index.js';
+
+/** A drive's own node records these, because it alone knows the cause, and also does so when it is cut off. */
+export const DRIVE_CHECKS: readonly string[] = ['drives', 'drive-errors', 'space', 'inodes'];
+const NODE_CHECKS: readonly string[] = ['nodes', 'clock', 'certificate'];
+const DETAIL_LENGTH_MAX = 300;
+
+/** Healing is left out: a rebuild is a job, and missed writes follow from an outage that has its own entry. */
+export function findingsIn(info: ServerInfo, nowMs: number): ProblemFacts[] {
+  const state = clusterState({ info, nowMs });
+  const drives = new Map(
+    [...state.sets.flatMap((set) => set.drives), ...state.strays].map((one) => [one.endpoint, one]),
+  );
+  return evaluateChecks({ state, alias: '', namesShown: 3, isPerSubject: true })
+    .filter(({ isHealing }) => isHealing !== true)
+    .map((problem) => {
+      const { check, severity, subjects, cause } = problem;
+      const [subject = ''] = subjects;
+      const drive = DRIVE_CHECKS.includes(check) ? drives.get(subject) : undefined;
+      const condition = conditionOf(problem);
+      const isSlow = condition === 'slow' && drive?.latencyMs !== undefined;
+      const detail = isSlow ? `${Math.round(drive.latencyMs)} ms per call` : problem.detail.slice(0, DETAIL_LENGTH_MAX);
+      const about = drive ? { drive: subject, node: drive.node } : NODE_CHECKS.includes(check) && { node: subject };
+      return { kind: 'problem', check, subject, severity, condition, cause: phraseText(cause), detail, ...about };
+    });
+}
+
+function conditionOf({ cause }: CheckedProblem): string {
+  const state = cause.values['state'];
+  return typeof state === 'object' && 'id' in state ? state.id : cause.id;
+}

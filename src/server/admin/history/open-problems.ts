@@ -1,0 +1,137 @@
+/**
+ * The problems that this node currently observes. Several nodes observe a node that is down, or a set without a quorum.
+ * They tell each other which problems they have open, and an entry links to that of another node if both are open for
+ * the same check and subject at that moment. This link, not a comparison of times, makes them one event.
+ */
+import type { Entry, ProblemFacts } from '../../../shared/history/index.js';
+import type { History } from '../../history/index.js';
+
+/** Each scope is evaluated separately: this node's own drives, its connections, and everything else. */
+export type Scope = 'drives' | 'connections' | 'cluster';
+
+/** For each open problem, its key and the lowest ID that is known for it. */
+export type Claims = readonly (readonly [key: string, id: string])[];
+
+interface Open {
+  readonly entry: Entry;
+  /** Those of the entry, unless it is a sum. */
+  facts: ProblemFacts;
+  /** It was open when the node stopped, and has not been observed since. */
+  isInherited: boolean;
+}
+
+export interface Finding {
+  readonly facts: ProblemFacts;
+  readonly startMs?: number | undefined;
+}
+
+const keyOf = ({ check, subject, severity }: ProblemFacts): string => `${check} ${severity} ${subject}`;
+const lowestId = ({ id, links = [] }: Entry): string => links.reduce((a, b) => (b < a ? b : a), id);
+
+function scopeOf({ drive, check, condition }: ProblemFacts): Scope {
+  if (drive !== undefined) return 'drives';
+  return check === 'nodes' && condition !== 'impaired' ? 'connections' : 'cluster';
+}
+
+export class OpenProblems {
+  readonly #open = new Map<string, Open>();
+
+  constructor(private readonly history: History) {
+    for (const entry of history.own('problem'))
+      if (entry.endMs === undefined && entry.facts.kind === 'problem')
+        this.#open.set(keyOf(entry.facts), { entry, facts: entry.facts, isInherited: true });
+  }
+
+  has(facts: ProblemFacts): boolean {
+    return this.#open.has(keyOf(facts));
+  }
+
+  /**
+   * Begins the problems that are new, and ends those of the scope that are gone. True if one has begun.
+   * @param isUnknown keeps a problem open that could not be evaluated
+   */
+  update(scope: Scope, findings: readonly Finding[], isUnknown: (facts: ProblemFacts) => boolean): boolean {
+    const found = new Map(findings.map((finding) => [keyOf(finding.facts), finding]));
+    for (const [key, { facts }] of this.#open)
+      if (scopeOf(facts) === scope && !found.has(key) && !isUnknown(facts)) this.#end(key);
+    let hasBegun = false;
+    for (const [key, { facts, startMs = this.history.now() }] of found) {
+      const open = this.#open.get(key);
+      hasBegun ||= open === undefined || open.isInherited;
+      if (open !== undefined) this.#refresh(open, facts);
+      else this.#open.set(key, { entry: this.history.add({ facts, startMs }), facts, isInherited: false });
+    }
+    return hasBegun;
+  }
+
+  /** Ends entries that are open on a drive that was offline at the start, and that no evaluation would end. */
+  endStrays(): void {
+    const tracked = new Set([...this.#open.values()].map(({ entry }) => entry));
+    for (const entry of this.history.own('problem'))
+      if (entry.endMs === undefined && !tracked.has(entry))
+        this.history.change(entry, { endMs: this.history.now(), isEndUnobserved: true });
+  }
+
+  /** An inherited problem is not claimed, because it may have ended and returned while this node was down. */
+  claims(): Claims {
+    return this.#shared().flatMap(([key, { entry, isInherited }]) =>
+      isInherited ? [] : [[key, lowestId(entry)] as const],
+    );
+  }
+
+  /** Links to the problems that another node has open too. */
+  adopt(claims: Claims): void {
+    for (const [key, id] of claims) {
+      const open = this.#open.get(key);
+      if (open?.isInherited === false && id < lowestId(open.entry)) this.#link(open.entry, id);
+    }
+  }
+
+  link(facts: ProblemFacts, id: string): void {
+    const entry = this.#open.get(keyOf(facts))?.entry;
+    if (entry !== undefined && entry.sum === undefined && entry.links?.includes(id) !== true) this.#link(entry, id);
+  }
+
+  inheritedIds(): string[] {
+    return this.#shared().flatMap(([, { entry, isInherited }]) => (isInherited ? lowestId(entry) : []));
+  }
+
+  /** Those of the IDs whose problem this node has seen end. */
+  endedAmong(ids: readonly string[]): string[] {
+    if (ids.length === 0) return [];
+    const ended = this.history.own('problem').filter(({ endMs }) => endMs !== undefined);
+    const known = new Set(ended.flatMap(({ id, links = [] }) => [id, ...links]));
+    return ids.filter((id) => known.has(id));
+  }
+
+  /** Ends the inherited problems whose end another node has seen. */
+  endInherited(ids: readonly string[]): void {
+    for (const [key, { entry, isInherited }] of this.#shared())
+      if (isInherited && ids.includes(lowestId(entry))) this.#end(key);
+  }
+
+  #shared(): [string, Open][] {
+    return [...this.#open].filter(([, { facts }]) => scopeOf(facts) !== 'drives');
+  }
+
+  #link(entry: Entry, id: string): void {
+    this.history.change(entry, { links: [...(entry.links ?? []), id] });
+  }
+
+  /** The cause is often known only after a moment. Other changes, such as a percentage, would write on an idle server. */
+  #refresh(open: Open, facts: ProblemFacts): void {
+    open.isInherited = false;
+    const hasNewCount = facts.check === 'drive-errors' && facts.cause !== open.facts.cause;
+    if (open.entry.sum !== undefined || !(hasNewCount || (open.facts.detail === '' && facts.detail !== ''))) return;
+    open.facts = facts;
+    this.history.change(open.entry, { facts });
+  }
+
+  #end(key: string): void {
+    const open = this.#open.get(key);
+    this.#open.delete(key);
+    if (open === undefined) return;
+    const endMs = Math.max(open.entry.startMs, this.history.now());
+    this.history.change(open.entry, { endMs, isEndUnobserved: open.isInherited || undefined });
+  }
+}

@@ -1,0 +1,42 @@
+/** What a node stores. Several entries, of one node or of many, can make up one event. */
+import type { Actor, DailySample, Facts, Subjects } from './events.js';
+import type { FolderSum } from './folders.js';
+
+interface SampleFacts extends DailySample {
+  readonly kind: 'sample';
+}
+
+export type EntryKind = Facts['kind'] | 'sample';
+
+/** Only the node that created an entry changes it, for example when its problem ends. */
+export interface Entry {
+  readonly id: string;
+  /** Of two copies of an entry, the one with the higher revision is current. */
+  revision: number;
+  /** The name of the node that created it; empty on a single server, whose address can change. */
+  readonly writer: string;
+  /** The day whose allowance it was charged to, in days since 1970. */
+  readonly day: number;
+  facts: Facts | SampleFacts;
+  startMs: number;
+  endMs?: number | undefined;
+  isEndUnobserved?: true | undefined;
+  count: number;
+  /** `similar`: a sum of entries with one `sumKey`. `rest`: a sum of everything else of its kind and day. */
+  readonly sum?: 'similar' | 'rest' | undefined;
+  /** Entries are one event if one links to the ID of the other, or both have the same link. */
+  links?: readonly string[] | undefined;
+  /** Of deletions. Each becomes an event. */
+  folders?: FolderSum[] | undefined;
+  /** Of a start: the ID of that run of the node, until its end has been recorded. */
+  run?: string | undefined;
+}
+
+/** Who made a request. */
+export type Requested = Actor & Pick<Subjects, 'user' | 'address'>;
+
+/** Takes what requests have done. The calls return at once and never throw. */
+export interface Recorder {
+  changed(by: Requested, action: string, bucket: string | undefined, details: Readonly<Record<string, string>>): void;
+  deleted(by: Requested, bucket: string, key: string, isNewMarker: boolean): void;
+}

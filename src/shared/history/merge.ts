@@ -1,0 +1,128 @@
+/**
+ * Turns the entries of any number of nodes and drives into events. Entries are the same problem, job or end of a node
+ * only if their links say so: times and texts decide nothing.
+ */
+import { getOrInsert } from '../base/index.js';
+import type { Entry } from './entries.js';
+import type { DailySample, DeletionEvent, Facts, HistoryEvent } from './events.js';
+import { commonFacts } from './sums.js';
+
+/** A load balancer spreads one `rm -r` over all nodes. Sums of one user and folder that are this close are added up. */
+const DELETION_GAP_MS = 5 * 60_000;
+const DELETION_SPAN_MS = 3_600_000;
+const DAY_MS = 86_400_000;
+
+interface Merged {
+  /** Oldest first. */
+  readonly events: HistoryEvent[];
+  readonly samples: DailySample[];
+}
+
+export function mergeEntries(copies: readonly Entry[]): Merged {
+  const latest = new Map<string, Entry>();
+  for (const entry of copies) if (entry.revision > (latest.get(entry.id)?.revision ?? -1)) latest.set(entry.id, entry);
+  const entries = [...latest.values()].sort(byStart);
+  const others = entries.filter(({ facts }) => facts.kind !== 'objects' && facts.kind !== 'sample');
+  const events = [...linkedGroups(others).map(eventOf), ...deletionEvents(entries)];
+  return { events: events.sort(byStart), samples: dailySamples(entries) };
+}
+
+const byStart = (a: Pick<Entry, 'id' | 'startMs'>, b: Pick<Entry, 'id' | 'startMs'>): number =>
+  a.startMs - b.startMs || (a.id < b.id ? -1 : 1);
+
+type Group = [Entry, ...Entry[]];
+
+/** Union-find over IDs and links. */
+function linkedGroups(entries: readonly Entry[]): Group[] {
+  const parents = new Map<string, string>();
+  const rootOf = (id: string): string => {
+    let root = id;
+    for (let parent = parents.get(root); parent !== undefined; parent = parents.get(root)) root = parent;
+    if (root !== id) parents.set(id, root);
+    return root;
+  };
+  for (const { id, links = [] } of entries)
+    for (const link of links) if (rootOf(id) !== rootOf(link)) parents.set(rootOf(id), rootOf(link));
+  const groups = new Map<string, Entry[]>();
+  for (const entry of entries) getOrInsert(groups, rootOf(entry.id), () => []).push(entry);
+  return [...groups.values()] as Group[];
+}
+
+/** The entry of the highest rank describes the event. */
+function rankOf({ facts }: Entry): number {
+  // A node that is cut off only knows that it reaches too few others. They know that this node is the one that is gone.
+  if (facts.kind === 'problem') return Number(facts.condition !== 'cutOff');
+  // A node that starts without the drive that has its stop takes that stop for an unclean end.
+  if (facts.kind === 'node') return Number(facts.action === 'stop');
+  return Number(facts.kind === 'job' && facts.state !== 'running');
+}
+
+function eventOf(group: Group): HistoryEvent {
+  const [first] = group;
+  const best = group.reduce((a, b) => (rankOf(b) > rankOf(a) ? b : a));
+  return {
+    ...(best.facts as Facts),
+    id: first.id,
+    startMs: best.facts.kind === 'node' ? best.startMs : first.startMs,
+    ...endOf(group),
+    count: Math.max(...group.map(({ count }) => count)),
+    ...(group.some(({ sum }) => sum !== undefined) && { isSummed: true }),
+  };
+}
+
+/** An observer that has died never ends its entry, so one end suffices. */
+function endOf(group: Group): Pick<HistoryEvent, 'endMs' | 'isEndUnobserved'> {
+  const ends = (isUnobserved: boolean): number[] =>
+    group.flatMap(({ endMs, isEndUnobserved = false }) => (isEndUnobserved === isUnobserved ? (endMs ?? []) : []));
+  if (ends(false).length > 0) return { endMs: Math.max(...ends(false)) };
+  return ends(true).length > 0 ? { endMs: Math.min(...ends(true)), isEndUnobserved: true } : {};
+}
+
+function deletionEvents(entries: readonly Entry[]): DeletionEvent[] {
+  const series = new Map<string, DeletionEvent[]>();
+  for (const { id, facts, folders = [], startMs, endMs = startMs, sum } of entries) {
+    if (facts.kind !== 'objects') continue;
+    for (const { folder, key, count, markers } of folders) {
+      const { user, service, accessKey, address, bucket } = facts;
+      const events = getOrInsert(series, JSON.stringify([user, service, accessKey, address, bucket, folder]), () => []);
+      const summed = sum !== undefined && { isSummed: true as const };
+      const event = {
+        ...facts,
+        ...summed,
+        id: `${id}/${folder}`,
+        prefix: key ?? folder,
+        startMs,
+        endMs,
+        count,
+        markers,
+      };
+      const last = events.at(-1);
+      const lastEndMs = last?.endMs ?? -Infinity;
+      if (last === undefined || startMs > Math.min(lastEndMs + DELETION_GAP_MS, last.startMs + DELETION_SPAN_MS))
+        events.push(event);
+      else
+        events[events.length - 1] = {
+          ...commonFacts(last, event),
+          id: last.id,
+          prefix: last.prefix === event.prefix ? last.prefix : folder,
+          startMs: last.startMs,
+          endMs: Math.max(lastEndMs, endMs),
+          count: last.count + count,
+          markers: last.markers + markers,
+        };
+    }
+  }
+  return [...series.values()].flat();
+}
+
+/** Every node stores the day's sample. One that was taken before the scanner's first count has no buckets. */
+function dailySamples(entries: readonly Entry[]): DailySample[] {
+  const byDay = new Map<number, DailySample>();
+  for (const { facts } of entries) {
+    if (facts.kind !== 'sample') continue;
+    const { timeMs, pools, buckets } = facts;
+    const day = Math.floor(timeMs / DAY_MS);
+    if ((byDay.get(day)?.buckets.length ?? 0) === 0) byDay.set(day, { timeMs, pools, buckets });
+  }
+  return [...byDay.values()];
+}

@@ -1,0 +1,51 @@
+/** Sums the entries of a flood into one. */
+import type { Entry } from './entries.js';
+import { addFolder } from './folders.js';
+
+/** Entries with the same key are summed first. It has what an operator would most miss. */
+export function sumKey({ facts }: Pick<Entry, 'facts'>): string {
+  switch (facts.kind) {
+    case 'problem':
+      return JSON.stringify([facts.check, facts.subject, facts.severity]);
+    case 'node':
+      return facts.action;
+    case 'job':
+      return `${facts.jobKind} ${facts.state}`;
+    case 'admin':
+      return JSON.stringify([facts.user, facts.service, facts.action, facts.bucket]);
+    case 'objects':
+      return JSON.stringify([facts.user, facts.service, facts.bucket]);
+    case 'sample':
+      return '';
+  }
+}
+
+/** These cannot be absent. The texts become empty if they differ, and the others keep their first value. */
+const TEXTS = new Set(['check', 'subject', 'condition', 'cause', 'detail', 'version', 'jobKind', 'description']);
+const CHOICES = new Set(['severity', 'state', 'markers']);
+
+/** The fields that both have with the same value. */
+export function commonFacts<Facts extends Entry['facts']>(first: Facts, second: Facts): Facts {
+  const other = new Map<string, unknown>(Object.entries(second));
+  const fields = Object.entries(first).flatMap(([name, value]: [string, unknown]) => {
+    if (value === other.get(name) || CHOICES.has(name)) return [[name, value]];
+    if (name === 'action') return [[name, first.kind === 'node' ? value : '']];
+    if (name !== 'details') return TEXTS.has(name) ? [[name, '']] : [];
+    const details = other.get(name) as Record<string, string>;
+    return [[name, Object.fromEntries(Object.entries(value as object).filter(([key, text]) => details[key] === text))]];
+  });
+  return Object.fromEntries(fields) as Facts;
+}
+
+/** A problem's sum is open again until its latest occurrence ends. */
+export function addToSum(
+  sum: Entry,
+  added: Omit<Entry, 'id' | 'revision' | 'writer' | 'day'>,
+  foldersMax: number,
+): void {
+  sum.facts = commonFacts(sum.facts, added.facts);
+  sum.count += added.count;
+  sum.endMs = added.facts.kind === 'problem' ? undefined : (added.endMs ?? added.startMs);
+  sum.run = added.run ?? sum.run;
+  for (const folder of added.folders ?? []) addFolder((sum.folders ??= []), folder, foldersMax);
+}
