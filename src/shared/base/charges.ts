@@ -72,11 +72,14 @@ export const charges = {
   requests: new Allowance(memory),
   /** The blocks of uploads, and Select's threads. */
   buffers: new Allowance(memory),
-  /** The part files of uploads, on the drives of any node. */
+  /** In file descriptors: the part files that uploads keep open, on the drives of any node. */
   partFiles: new Allowance(),
   /** The resident size beyond which the system may kill this process. A query that would exceed it is refused. */
   residentBytesMax: Infinity,
-  /** With request workers: the memory that each process may use for Select queries. For more, it must ask its node. */
+  /**
+   * If the node runs several processes (request workers): the memory that each may use for Select queries at any time.
+   * Only one process at a time may use more, after it has asked the node for its turn.
+   */
   ownQueryBytes: Infinity,
   /** How long a request waits for room before it is refused. */
   waitMs: 10_000,

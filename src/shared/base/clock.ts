@@ -5,8 +5,9 @@ export interface Clock {
   /** Wall clock, milliseconds since 1970. */
   now(): number;
   /**
-   * Wall clock in nanoseconds since 1970: the mod times of versions. Strictly increasing, unless the clock is set back
-   * by more than a second. The order of one key's versions does not depend on it.
+   * Wall clock in nanoseconds since 1970, for the modification time of a new version. Each result is greater than the
+   * previous one, unless the system clock is set back by more than a second. The versions of a key stay in order even
+   * then, because the store does not rely on this clock to order them.
    */
   nextModTimeNs(): bigint;
   /** Monotonic milliseconds, for durations. */

@@ -41,7 +41,7 @@ export function expandRanges(argument: string): Expansion {
     throw new UsageError(`"${argument}" contains an invalid range`, SYNTAX_HINT);
   }
   let labels = [''];
-  // Built from the right, each step putting the range further left inside: it then varies fastest.
+  // Add the ranges from right to left. Each step loops over the new range innermost, so the leftmost varies fastest.
   for (let index = ranges.length - 1; index >= 0; index--) {
     const tail = index === ranges.length - 1 ? rest : (fixed[index + 1] ?? '');
     labels = labels.flatMap((right) => (ranges[index] ?? []).map((label) => label + tail + right));

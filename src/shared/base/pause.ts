@@ -16,8 +16,8 @@ export const scheduleByTimers: Schedule = (callback, delayMs) => {
 const EARLY_MS = 5;
 
 /**
- * For polls: calls back at the next multiple of the interval. The polls of a process then wake it once and share their
- * messages, which cost more than the calls in them.
+ * For polls: calls back at the next multiple of the interval. All polls of a process then run at the same moment, so
+ * the process wakes once, and their calls to another node or thread travel in one message instead of one each.
  */
 export const scheduleAligned: Schedule = (callback, intervalMs) =>
   scheduleByTimers(

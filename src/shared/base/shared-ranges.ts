@@ -21,7 +21,7 @@ export interface RetainedMemory {
 
 /** A shared buffer of at least this size is expected to hold many chunks. */
 const KEPT_BYTES_MIN = 8 * 1024 * 1024;
-/** Only the newest two are retained: the buffers of single requests are short-lived. */
+/** The thread retains only this many buffers, the newest ones, so that those of finished requests can be freed. */
 const KEPT_MAX = 2;
 
 /** The side that has the chunks. */

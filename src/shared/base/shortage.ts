@@ -33,7 +33,10 @@ function threadShortage({ message }: Error): Shortage | undefined {
   return name === 'EAGAIN' ? 'memory' : SHORTAGES.get(name);
 }
 
-/** For a `catch` that takes a failure for absence: throws a shortage again, and returns undefined for any other error. */
+/**
+ * For a `catch` that treats a failure as "not found". Rethrows a shortage, because a file that could not be opened for
+ * lack of descriptors may well exist. Returns undefined for any other error.
+ */
 export function rethrowShortage(error: unknown): undefined {
   if (shortageOf(error) !== undefined) throw error;
   return undefined;

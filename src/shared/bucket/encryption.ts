@@ -24,14 +24,14 @@ const SCHEMA: XmlSchema = {
   children: {
     'Rule*': {
       ApplyServerSideEncryptionByDefault: { SSEAlgorithm: ['AES256', 'aws:kms'], KMSMasterKeyID: 'text' },
-      // Only reduces the number of calls to AWS KMS.
+      // Accepted but without effect: in AWS it only reduces the number of calls to the KMS.
       BucketKeyEnabled: 'boolean',
       BlockedEncryptionTypes: { 'EncryptionType*': ['NONE', 'SSE-C'] },
     },
   },
 };
 
-/** Throws document-malformed for a document that MinIO would reject, document-unserved. */
+/** Throws document-malformed for a document that MinIO would reject, and document-unserved if it blocks SSE-C. */
 export function parseEncryption(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultEncryption {
   const rules = parseDocument(bytes, SCHEMA, source).children.filter(({ name }) => name === 'Rule');
   const [rule] = rules;

@@ -89,7 +89,10 @@ export function expiries<V extends DatedVersion>(
   return found.sort((a, b) => a.dueMs - b.dueMs);
 }
 
-/** The versions to delete now, each once. Oldest first, so that interrupted work is picked up again. */
+/**
+ * The versions to delete now, each once. The oldest comes first: if the work is interrupted, the newer version that
+ * made the others due still exists, so the next pass finds the rest.
+ */
 export function dueNow<V extends DatedVersion>(
   rules: readonly LifecycleRule[],
   key: string,

@@ -78,7 +78,8 @@ export function withoutUnset(rule: LifecycleRule): LifecycleRule {
 function expirationOf(given: LifecycleRule['expiration']): LifecycleRule['expiration'] {
   const days = given?.days || undefined;
   const dateMs = given?.dateMs;
-  // A lone `false` stays, since S3 accepts it as an action and tools compare what they read back.
+  // `ExpiredObjectDeleteMarker: false` is kept if the expiration has neither days nor a date. S3 accepts that as a
+  // rule's action, and tools that read the rule back would otherwise see a difference.
   const deleteMarker =
     days === undefined && dateMs === undefined ? given?.deleteMarker : given?.deleteMarker || undefined;
   const allVersions = days === undefined ? given?.allVersions || undefined : given?.allVersions;

@@ -43,8 +43,8 @@ export function holdsOwnTags(version: Version, arn: string): boolean {
 }
 
 /**
- * Marks the version as pending for these targets without adding a change, so that the next transfer only reads it
- * there.
+ * Schedules a check of these targets: sets the version's status for each to PENDING, but lists no new changed property.
+ * The next transfer then has nothing to send, and only reads the version on the target to compare its tags.
  */
 function pendingCheck<V extends Version>(version: V, arns: readonly string[]): V {
   if (arns.length === 0) return version;
@@ -98,8 +98,8 @@ export function afterTransfer(current: Version, { sent, arn, isMinio, isSite, ke
   const known = deliveries.get(arn);
   if (isMinio && (known !== undefined || !isCheck)) {
     const tagsNs = unsent.includes('tags') ? changeTimeNs(sent, 'tags') : (known?.tagsNs ?? 0n);
-    // A delivery is confirmed by sending new tags, or by a check that began after it became unconfirmed. If it became
-    // unconfirmed during this transfer, it stays so.
+    // Sending new tags confirms the delivery. So does a check that found no other tags on the target, but only if the
+    // delivery was already unconfirmed when the check began (in `sent`): an earlier check may have missed an overwrite.
     const isSettled =
       tagsNs !== known?.tagsNs || (!keepsOtherTags && deliveriesOf(sent).get(arn)?.isConfirmed === false);
     deliveries.set(arn, { tagsNs, isConfirmed: isSettled || known?.isConfirmed === true });

@@ -44,8 +44,9 @@ export function updatedReplica(
   nowNs: bigint,
 ): Metadata {
   const { writtenNs = current.modTimeNs } = update;
-  // The update may be for an older write of an unversioned key. MinIO treats two writes with the same ETag in the same
-  // second as one version, and sends only a metadata update.
+  // True if the update belongs to an older write of an unversioned key than the one stored here; its user metadata is
+  // then ignored. MinIO sends such an update instead of the object, because it treats two writes with the same ETag in
+  // the same second as one version.
   const isReplacedWrite = current.versionId === NULL_VERSION_ID && nsToMs(writtenNs) < nsToMs(current.modTimeNs);
   let metaSys = markedAsReplica(current.metaSys, nowNs);
   const accept = (property: ReplicatedProperty): boolean => {
@@ -62,8 +63,8 @@ export function updatedReplica(
   };
   const sent = new Map(isReplacedWrite ? [] : update.metaUser);
   if (update.tags !== undefined && accept('tags')) sent.set('X-Amz-Tagging', update.tags);
-  // MinIO's empty tags look outdated, but a client may really have removed the tags that were sent from here. Record
-  // the report, so that `afterReplicaUpdate` schedules a check.
+  // The removal of the tags was just rejected as too old. But MinIO does not date removals, so a client may really have
+  // removed the current tags there. Record the report, so that this server reads the version on MinIO to find out.
   else if (update.tags === '' && update.isFromMts !== true && findName(current.metaUser, 'x-amz-tagging'))
     metaSys = withTagRemoval({ ...current, metaSys }, nowNs);
   const { retention, legalHold } = update.lock;

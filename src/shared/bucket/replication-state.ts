@@ -255,12 +255,16 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
 }
 
 /**
- * The time of the empty object that replaces a null delete marker on MinIO, which cannot delete that marker itself. It is
- * older than every version, and differs from the whole seconds that tools give to files.
+ * The modification time that marks a placeholder. MinIO cannot delete a delete marker with the null version ID, so
+ * replication overwrites the marker with an empty object and deletes that. This time is older than every version, and
+ * no uploaded file has it, because tools give files whole seconds.
  */
 export const PLACEHOLDER_TIME_NS = NS_PER_SECOND + 1n;
 
-/** When a tombstone was written. Set only if the tombstone records another time as that of the deletion. */
+/**
+ * When a tombstone was created, which tells how long its deletion has been pending. Set only on a tombstone that is
+ * dated back to the time of the deleted version, as for a forwarded deletion of a null version.
+ */
 export const queuedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, QUEUED_TIME);
 
 export function withQueuedTime(tombstone: DeleteMarker, nowNs: bigint): DeleteMarker {

@@ -71,7 +71,10 @@ export function afterCreation(
   return pendingFor(decidingRules(settings, key, tagsOf(version)), version, nowNs);
 }
 
-/** Marks a new replica or lifecycle delete marker, so that a later change of the rules does not send it as existing. */
+/**
+ * Marks a new replica, or a delete marker of a lifecycle rule, as exempt from the targets that replicate existing
+ * objects. After the next edit of the rules it would otherwise count as an existing object, and be sent to them.
+ */
 export function notForwarded<V extends Version>(settings: BucketSettings, key: string, version: V): V {
   const arns = [...new Set(replicationRules(settings).map(({ arn }) => arn))];
   const covered = arns.filter((arn) => isExistingFor(settings, key, version, arn));
@@ -125,12 +128,13 @@ export function afterDeletion(
   version: Version,
   nowNs: bigint,
 ): DeleteMarker | undefined {
-  // Tags may have changed since the version was sent, and a delete marker has none.
+  // The deletion goes to the targets whose rules match now, and also to those that have a status for the version. A tag
+  // filter may no longer match: the tags may have changed since the version was sent, and a delete marker has none.
   const matching = decidingRules(settings, key, tagsOf(version));
   const sent = decidingRules(settings, key, undefined, ({ arn }) => statusOf(version, arn) !== undefined);
   const rules = [...matching, ...sent.filter(({ arn }) => !matching.some((rule) => rule.arn === arn))];
   const arns = rules.filter(({ deletes }) => deletes).map(({ arn }) => arn);
-  // The version may come from a site whose clock is ahead.
+  // Never date the deletion before the version, which may come from a site whose clock is ahead.
   const deletedNs = nowNs > version.modTimeNs ? nowNs : version.modTimeNs;
   return arns.length === 0 ? undefined : tombstoneOf(version, new Map(arns.map((arn) => [arn, 'PENDING'])), deletedNs);
 }
@@ -191,8 +195,9 @@ export function pendingSinceMs(
   if (statusOf(version, arn) !== undefined || !isExistingFor(settings, key, version, arn)) return undefined;
   const rulesMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
   const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
-  // Replicas and the delete markers of lifecycle rules also have no status, but are sent only if they predate the
-  // rules. A client's delete marker is recognized by its status for another target, because its time may be in the
+  // The version has no status for this target, but a rule for existing objects covers it. A client's version is always
+  // sent. A replica, or a delete marker of a lifecycle rule, is sent only if it is older than the rules. A marker
+  // counts as a client's if it has a status for another target; its time cannot decide, because it may be in the
   // future.
   const isByClient = !isReplica(version) && (version.kind === 'object' || replicationStatus(version) !== undefined);
   // A replica with a status for another target may hold a client's change. Treat it as older than the rules, because a

@@ -14,7 +14,8 @@ export interface BucketIdentity {
 
 export interface BucketSiteState extends BucketIdentity {
   /**
-   * Only deletions from this time on apply to the bucket. Later than `originMs` if the bucket has survived a deletion.
+   * A deletion that another site reports for this name removes the bucket only if it is dated at or after this time. It
+   * is `originMs` at first, and is raised past a deletion that the bucket has survived.
    */
   readonly liveMs: number;
   /** The deployment IDs of the sites whose existing versions have not all arrived here. */
@@ -50,7 +51,7 @@ const known = new WeakMap<Uint8Array, BucketSiteState>();
 /** Throws state-unreadable. */
 export function bucketSiteState(bucket: string, { documents, createdMs }: BucketSettings): BucketSiteState {
   const bytes = documents.get(DOCUMENT);
-  // MinIO takes a bucket without a creation time for a missing one.
+  // At least 1, because a MinIO site that is told a creation time of 0 concludes that the bucket does not exist.
   const originMs = Math.max(createdMs, 1);
   if (bytes === undefined) return { originMs, replacedMs: 0, liveMs: originMs, awaited: [] };
   return getOrInsert(known, bytes, () => stored.decode(bytes, `buckets/${bucket}/.metadata.bin`));

@@ -7,7 +7,7 @@ import { deriveKey, newSalt, sealDefaults, sealPayload, unsealPayload, type Seal
 
 /** With random nonces of 64 bits, the chance that two of these bodies share one is 2^-45. */
 const BODIES_PER_SALT = 1024;
-/** Each node and each client process that uses an access key has its own salt. */
+/** The derived keys cached per access key. One is needed for each sender, that is, each node or client process. */
 const KEYS_MAX = 32;
 const ACCESS_KEYS_MAX = 128;
 

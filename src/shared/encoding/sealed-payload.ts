@@ -31,7 +31,10 @@ export class UnsealError extends Error {
   override readonly name = 'UnsealError';
 }
 
-/** The kind that senders with AES instructions choose. Tests replace it with one whose keys are quicker to derive. */
+/**
+ * The default cipher and key derivation, which MinIO's clients also choose on a CPU with AES instructions. Tests
+ * replace it with a kind whose keys are quicker to derive.
+ */
 export const sealDefaults: { kind: SealKind } = { kind: 'argon2id-aes' };
 
 interface SealOptions {

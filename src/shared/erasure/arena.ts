@@ -22,7 +22,7 @@ const MEDIUM_SLAB_SIZE = SLOT_SIZE / 2;
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 const WASM_PAGE_SIZE = 65536;
-/** This exceeds the largest working memory, because slots can be partly used. */
+/** More than the 128 MiB that transfers may hold at most, because a slot with one small slab is mostly unused. */
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
 
 /** A piece of memory for one holder. */

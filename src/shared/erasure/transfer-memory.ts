@@ -18,17 +18,21 @@ import {
 import { footprintOf, slabOf, SMALL_SLAB_SIZE, type Slab } from './arena.js';
 import { processArena } from './codec.js';
 
-/** A share grows until it has this many times the free memory. */
+/** A share gets another slab only while it holds less than this many times the working memory that is still free. */
 const SHARE_FACTOR = 2;
 /** The part of the working memory that can be pinned, that is, kept for as long as a client takes. */
 const PINNED_PART = 1 / 4;
 /** A client that takes longer for one block loses its slabs to any other transfer. */
 const STALL_MS = 200;
 /**
- * While other transfers of its share wait, a client must make progress in every step, after this many steps of grace.
+ * While transfers wait for a slab, the clients that hold slabs of the same share are checked at short intervals, called
+ * steps. After this many steps, a client that does not keep up (`Holder.keepsUp`) loses its slabs.
  */
 const GRACE_STEPS = 12;
-/** A step also lasts one turn of the event loop, so a busy server does not make its clients look slow. */
+/**
+ * The time between two steps. They are counted instead of measuring time: on a busy server they come later, so that the
+ * server's own delay does not make its clients look slow.
+ */
 const STEP_MS = 1;
 
 /** A slab of the working memory. */

@@ -1,7 +1,7 @@
 /** Digests of secret keys that can be stored, because each guess is slow. */
 import { scrypt } from 'node:crypto';
 
-/** A guess costs 8 MiB and about 20 ms, as does each removal of an account. */
+/** A digest takes 8 MiB and about 20 ms. A higher cost would also slow each removal of an account, which stores one. */
 const SCRYPT_COST = 8192;
 
 export const slowDigest = (secret: string, salt: string): Promise<string> =>

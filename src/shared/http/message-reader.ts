@@ -143,8 +143,8 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
   };
 
   /**
-   * Fails a body that ended with the wrong length. The parser itself reports a truncated body, so this is a runtime
-   * bug.
+   * Fails a body that ended with another length than its `Content-Length`. Only a bug in Node.js can cause that,
+   * because its HTTP parser reports a truncated body as an error; the message therefore names the version of Node.js.
    */
   #failForLength(): void {
     this.#detach();

@@ -110,7 +110,8 @@ function isFromLocalPage(headers: IncomingHttpHeaders): boolean {
 const isLoopbackUrl = (url: string): boolean => isLoopbackHost(URL.parse(url)?.hostname ?? '');
 
 /**
- * If no trusted proxies are configured, the peer may be a client that forges headers or a proxy that hides a client.
+ * For a server without trusted proxies. It cannot tell a client that forges forwarded headers from a real proxy, so it
+ * keeps the connection's address and lists the addresses in the headers as unverified.
  */
 function withUnverifiedHeaders(direct: ClientInfo, headers: IncomingHttpHeaders): ClientInfo {
   const claimed = addressChains(headers).flat();

@@ -9,7 +9,8 @@ export interface ConnectionLimits {
   /** Beyond this many busy connections, requests that can be retried are refused. */
   readonly busyMax: number;
   /**
-   * The most open connections. It exceeds `busyMax`, so that a new one has time to show that it is a peer or a probe.
+   * The most open connections. It exceeds `busyMax`, so that an overloaded server still accepts connections and reads
+   * their first request: that may come from another node or be a health probe, which must still be served.
    */
   readonly openMax: number;
 }
@@ -61,7 +62,9 @@ class Connections {
     this.#probes.delete(socket);
   }
 
-  /** Also for a connection whose request was refused, while the body is being discarded. */
+  /**
+   * Lets the connection be closed when room is needed, even if the body of a refused request is still being discarded.
+   */
   markIdle(socket: Duplex, isProbe = false): void {
     if (!this.#open.has(socket)) return;
     this.markBusy(socket);

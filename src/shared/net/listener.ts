@@ -118,7 +118,7 @@ class HttpListener implements Listener, ConnectionServer {
   readonly #exchanges = new InFlightMap<Socket, Exchange>();
   /** Connections that are no longer HTTP. */
   readonly #upgraded = new Set<Duplex>();
-  /** Node's server does not wait for these when it closes. */
+  /** The connections passed to `adopt`. Node's server does not wait for them when it closes, so `close` does. */
   readonly #adopted = new Set<Socket>();
   #isDraining = false;
   #closing: Promise<unknown> | undefined;
@@ -138,7 +138,8 @@ class HttpListener implements Listener, ConnectionServer {
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(5000, Math.ceil(limits.headersTimeoutMs / 4)),
       keepAliveTimeout: limits.keepAliveMs,
-      // Java's client offers an HTTP/2 upgrade to every HTTP server.
+      // Upgrade only for other nodes. Java's client offers an HTTP/2 upgrade to every server, and needs a normal
+      // response.
       shouldUpgradeCallback: (request: IncomingMessage) => upgrades?.isForPeers(request) === true,
       ...SOCKET_OPTIONS,
     };
@@ -245,7 +246,10 @@ class HttpListener implements Listener, ConnectionServer {
     for (const socket of [...this.#upgraded, ...this.#adopted]) socket.destroy();
   }
 
-  /** Node.js takes a connection for idle as soon as its response has ended, even if bytes remain to be sent. */
+  /**
+   * Closes the idle connections, unless a finished response is still being sent. Node.js counts that connection as idle
+   * too, and would cut the response off.
+   */
   #closeIdle(): void {
     for (const { response } of this.#exchanges.values()) if (response.writableEnded) return;
     this.#server.closeIdleConnections();
@@ -312,12 +316,13 @@ class HttpListener implements Listener, ConnectionServer {
   }
 
   #parseFailed(error: ParseError, socket: Socket): void {
-    // A paused parser would resume without the bytes of this packet.
+    // Node.js had paused the parser, so this packet is lost. Close the connection, or its request would have a gap.
     if (error.code === 'HPE_PAUSED') return void socket.destroy();
     const exchange = this.#exchanges.get(socket);
-    // An error document would become part of the response that has begun.
+    // Close without an error document, which would become part of the response that has begun.
     if (exchange?.response.headersSent === true) return socket.destroySoon();
-    // While a request is in progress, the packet may start inside its body.
+    // If the URL has unencoded non-ASCII bytes, parse the packet again with them encoded. Not while a request is in
+    // progress: the packet may then start inside that request's body, which must not be read as a new request.
     const packet = exchange === undefined ? withEncodedTarget(error) : undefined;
     if (packet === undefined || !detachParser(socket)) return refuseMalformed(error, socket);
     this.#parseAgain(socket, packet);

@@ -25,7 +25,10 @@ export const join = slashed(path.join);
 export const normalize = slashed(path.normalize);
 export const resolve = slashed(path.resolve);
 
-/** A local path from the command line. `C:` is the current directory of that drive, but `join` would make it the root. */
+/**
+ * A local path from the command line. On Windows a bare `C:` means the current directory of that drive. It is resolved
+ * here, because `join('C:', name)` would point into the drive's root instead.
+ */
 export const typedPath = (text: string): string =>
   IS_WINDOWS && /^[a-z]:$/i.test(text) ? `${resolve(text)}/.` : withSlashes(text);
 

@@ -1,4 +1,7 @@
-/** macOS and Windows also find a file under another letter case, Unicode normalization or short (8.3) name. */
+/**
+ * Detects that a name would open a file that is spelled differently. macOS and Windows also find a file under another
+ * letter case, Unicode normalization or short (8.3) name, so writing `A.txt` could overwrite `a.txt`.
+ */
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from './paths.js';
 

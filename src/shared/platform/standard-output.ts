@@ -4,7 +4,10 @@ import type { Writable } from 'node:stream';
 
 let fileOutput: Writable | undefined;
 
-/** On a file, `process.stdout` ignores a short write, as on a full disk. On a block device, it discards everything. */
+/**
+ * Returns `process.stdout` for a terminal or a pipe, and otherwise a stream that writes to the descriptor itself. On a
+ * file, `process.stdout` ignores a short write, as on a full disk; on a block device, it discards everything.
+ */
 export function standardOutput(): Writable {
   const stdout: Writable & { readonly fd?: number } = process.stdout;
   if (stdout.fd !== 1 || stdout instanceof process.getBuiltinModule('node:net').Socket) return stdout;

@@ -85,7 +85,8 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   parser.on('text', (piece) => builder.text(piece));
   parser.on('cdata', (piece) => builder.text(piece));
   for (let at = 0; at < text.length; at += SLICE_LENGTH) {
-    // Comments, CDATA sections and declarations may contain any number of `<`.
+    // Limit the text since the last tag here too. `refuseHuge` measures from one `<` to the next, so it misses a long
+    // comment, CDATA section or declaration that contains many of them.
     if (at - tagEnd > 2 * limits.textLength) throw tooLong(limits.textLength);
     parser.write(text.slice(at, at + SLICE_LENGTH));
   }

@@ -4,7 +4,9 @@ export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 const S3_NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
 
 const NEEDS_ESCAPE = /[&<>"'\u0000-\u001f\ufffe\uffff\ud800-\udfff]/;
-/** In Unicode mode, which matches only lone surrogates. */
+/**
+ * The same characters in Unicode mode, where the surrogate range matches only lone surrogates and spares valid pairs.
+ */
 const ESCAPED = new RegExp(NEEDS_ESCAPE, 'gu');
 /** XML cannot represent the other characters that `ESCAPED` matches. */
 const ENTITIES: Readonly<Record<string, string>> = {

@@ -79,7 +79,7 @@ function parseHeader(name: string, header: Buffer, extra: Buffer): ZipFile {
     const value = header.readUInt32LE(position);
     return value === MAX32 ? (values64.shift() ?? value) : value;
   };
-  // In the order of the ZIP64 extra field.
+  // Keep this order: `valueAt` consumes the values of the ZIP64 extra field, which lists them in this order.
   const [size, storedSize, offset] = [valueAt(24), valueAt(20), valueAt(42)];
   const isEncrypted = (header.readUInt16LE(8) & 1) === 1;
   const method = header.readUInt16LE(10);

@@ -20,7 +20,10 @@ const UTF8_NAME = 0x0800;
 const HAS_DESCRIPTOR = 0x0008;
 const VERSION = 20;
 const VERSION_64 = 45;
-/** Deflate without compression adds five bytes for each 64 KiB. */
+/**
+ * The largest file whose sizes are written in 32 bits. The margin is for deflate, which adds five bytes for each 64 KiB
+ * even without compression.
+ */
 const SIZE_32_MAX = MAX32 - 2 ** 20;
 
 export interface FileRecord {

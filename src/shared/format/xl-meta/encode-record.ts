@@ -36,12 +36,12 @@ import { signatureOf } from './signature.js';
 import type { XlVersionEntry, XlVersionHeader } from './types.js';
 
 /**
- * RELEASE.2021-11-24T23-19-33Z in Unix seconds: the first release that reads what we write. It marks a file that no
- * newer release has modified (serializeXlMeta in file.ts).
+ * The release time that mts writes into its records: RELEASE.2021-11-24T23-19-33Z in Unix seconds, the first MinIO
+ * release that reads them. A file with only such records is written in that release's format (`serializeXlMeta`).
  */
 const RELEASE_SECONDS = 1_637_795_973;
 
-/** False for a record that MinIO wrote, also after mts has changed or moved it. */
+/** True if mts created the version. A record that MinIO created keeps its `writtenBy` when mts changes or moves it. */
 export const isWrittenByMts = ({ writtenBy }: Version): boolean => writtenBy === RELEASE_SECONDS;
 
 const FAULTY_INDEX_BYTES_MAX = 8 * 1024 * 1024;

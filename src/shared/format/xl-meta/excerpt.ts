@@ -21,7 +21,10 @@ const MARK = 2;
 const HEAD_SIZE = 9;
 /** Up to this many versions, parsing the whole file costs less than making an excerpt. */
 const FEW_VERSIONS = 8;
-/** While a write is being committed, the version that the drives agree on is the second newest on some of them. */
+/**
+ * How many of the newest versions every excerpt has. One is not enough: while a write is being committed, some drives
+ * already have it, and on those the version that all drives agree on is the second newest.
+ */
 const NEWEST_COUNT = 2;
 
 /** Every excerpt also has the records of the two newest versions, and of the version that replaced each listed one. */
@@ -36,8 +39,8 @@ export interface VersionSelection {
 
 export interface XlExcerpt extends XlMeta {
   /**
-   * Up to this mod time, versions were left out unless they were selected; free versions may be left out at any time.
-   * Undefined for a whole file.
+   * The excerpt has every version that is newer than this mod time, except free versions (hidden records of tiered
+   * data). A version of this age or older may be in the file although the excerpt lacks it. Undefined for a whole file.
    */
   readonly horizonNs?: bigint;
 }
@@ -68,11 +71,13 @@ export function excerptOf(index: Uint8Array, selection: VersionSelection, file?:
   const { bytes } = reader;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
   const ids = new Set(selection.versionIds);
-  // Comparing the last four bytes first saves a string for each version. Those of `null` are 0.
+  // The last four bytes of each wanted ID, 0 for `null`. Comparing them first avoids building every version's ID
+  // string.
   const idEnds = new Set(selection.versionIds.map((id) => parseInt(id.slice(-8), 16) | 0));
   const records = new Set<Listed>();
   const withData = new Set<Listed>();
-  // MinIO does not sort the file again when it replaces a version.
+  // The newest versions are found by mod time and not by position, because MinIO does not sort the file again when it
+  // replaces a version.
   const newest: { readonly version: Listed; readonly modTimeNs: bigint }[] = [];
   let previous: Listed | undefined;
   for (let left = reader.size(); left > 0; left--) {

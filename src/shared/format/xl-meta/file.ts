@@ -43,7 +43,7 @@ const MAJOR_1_0_AS_TEXT = 0x3120_2020;
 const MINOR = 3;
 const HEADER_VERSION = 3;
 const METADATA_VERSION = 3;
-/** RELEASE.2025-01-18T00-31-37Z in Unix seconds, the first that writes both of these. */
+/** RELEASE.2025-01-18T00-31-37Z in Unix seconds, the first that writes header version 3 with metadata version 3. */
 const CURRENT_FORMAT_SINCE = 1_737_160_297;
 const OLD_HEADER_VERSION = 2;
 const OLD_METADATA_VERSION = 1;

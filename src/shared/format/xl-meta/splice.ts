@@ -43,8 +43,8 @@ export class SpliceableMeta {
   ) {}
 
   /**
-   * Undefined for a file that needs parseXlMeta: an older layout, corrupted, or with free versions, which depend on
-   * others.
+   * Returns undefined if the file must be edited through `parseXlMeta` instead: if it has an older layout, is
+   * corrupted, or has a free version, which a change of another version may have to remove.
    */
   static open(bytes: Uint8Array): SpliceableMeta | undefined {
     try {
@@ -98,7 +98,10 @@ export class SpliceableMeta {
     return this.inline.some(({ start }) => isAt(this.bytes, start, id));
   }
 
-  /** False only where no version but this one can use the data dir. */
+  /**
+   * True if another version than `versionId` may use the data directory. It searches the bytes of the other versions
+   * for the directory's UUID without decoding them, so true can be wrong, but false is certain.
+   */
   mayShare(dataDir: string, versionId: string): boolean {
     const own = this.#pieceOf(versionId);
     const name = Buffer.from(uuidBytes(dataDir));

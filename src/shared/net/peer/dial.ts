@@ -38,7 +38,10 @@ export interface PeerAddress {
   readonly isWorker?: boolean;
 }
 
-/** A request worker redirects a connection that is for the main process; see `redirectPeer`. */
+/**
+ * The processes of a node share its port. If a request worker accepts a connection that is meant for the main process,
+ * it responds 307, and the connection is dialed again, at most this many times.
+ */
 const REDIRECTS_MAX = 3;
 
 /** One side rejected the connection: not a network failure. */

@@ -154,7 +154,8 @@ export class InboundConnection {
       },
       (error: unknown) => {
         this.#incoming.delete(id);
-        // Not returned to the pool: a hung write may still read it.
+        // Stop counting `data`, but do not return its memory to the pool: the handler may have failed because a write
+        // to a drive hangs, and that write may still read it.
         this.#heldBytes -= data.length;
         if (!isExpected(error)) this.events.failed(operation, error);
         if (!incoming.isAborted) this.#fail(id, error);

@@ -216,7 +216,11 @@ export class PeerServer implements PeerService {
     return HANDSHAKE_STATUS.clock;
   }
 
-  /** @param outdated a reason to refuse the node, which the node can read only once the connection is open */
+  /**
+   * Opens the connection of an authenticated node.
+   * @param outdated why the node's release is refused, if it is. The connection is opened even then, because the
+   * handshake cannot carry a reason; the node gets it in response to its cluster information.
+   */
   #accept(hello: Hello, socket: Socket, handshake: Handshake, outdated: string | undefined): void {
     if (this.#isClosed) {
       socket.destroy();

@@ -20,7 +20,10 @@ import { Inbox, type InboxEvents } from './inbox.js';
 import { Outbox, type Batch, type OutgoingMessage } from './outbox.js';
 import { FREED_BYTES_MIN, RecordReader, RecordWriter, type SealKey } from './records.js';
 
-/** V8 would start a full collection after about twice as many bytes of dead buffers. */
+/**
+ * A minor garbage collection runs after this many received bytes. After about twice as many, the dead socket buffers
+ * would make V8 start a full collection, which costs far more.
+ */
 const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 /**
  * The most bytes that are being written to the socket. A ping may have to wait behind these and the kernel's buffer.
@@ -220,7 +223,7 @@ export class Channel {
     const { timeouts, pings } = this.options;
     this.#cancelCheck = scheduleAligned(() => this.#look(), timeouts.pingMs);
     if (pings) this.#ping();
-    // The silence may reach `deadMs` before the next interval.
+    // If the silence would reach `deadMs` before the next regular check, add a check at that moment.
     const leftMs = this.#silentInMs();
     if (leftMs >= timeouts.pingMs) return;
     const timer = setTimeout(

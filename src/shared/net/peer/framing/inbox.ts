@@ -23,8 +23,9 @@ export interface InboxEvents {
   /** Any other frame but `more`. */
   frame(kind: number, id: number, body: Buffer): void;
   /**
-   * The buffer for a new message's data; undefined to discard the data. A list is filled in order, and not returned.
-   * Neither the arguments nor the data are authenticated before `message`.
+   * Returns the memory for a new message's data: one buffer, several that are filled in order, or undefined to discard
+   * the data. Only a single buffer is passed to `giveBack`. The record may not have been verified yet, so trust neither
+   * the arguments nor the data until `message` is called.
    */
   memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | readonly Uint8Array[] | undefined;
   /** Returns the buffer of a message that will not be completed. */
@@ -52,7 +53,10 @@ const SET_BYTES_MAX = 1024;
 export class Inbox implements RecordSink {
   readonly #partials = new Map<number, Partial>();
   #partialBytes = 0;
-  /** The message that the current record's tail belongs to, unless it was dropped. */
+  /**
+   * The message that receives the tail of the current record: its last frame, which is stored while it arrives instead
+   * of being buffered. Undefined if there is no tail, or its message was dropped.
+   */
   #tail: Partial | undefined;
 
   constructor(private readonly events: InboxEvents) {}
@@ -82,7 +86,7 @@ export class Inbox implements RecordSink {
       const frameBytes = start.readUInt32BE(at + 5);
       const from = at + FRAME_HEADER_BYTES;
       if (from + frameBytes === bodyBytes) {
-        // The frames of one ID must be handled in order.
+        // A tail is stored before the record's other frames are parsed. So it must not follow a frame with the same ID.
         if (!isOfMessage(kind) || earlierIds.includes(id)) return undefined;
         this.#tail = this.#store(kind, id, start.subarray(from), frameBytes);
         return at;
