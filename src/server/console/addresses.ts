@@ -25,8 +25,8 @@ export class Addresses {
   constructor(private readonly options: AddressOptions) {
     const path = options.consoleUrl?.pathname ?? '/';
     const hasOwnPort = options.s3Port !== undefined;
-    // On the S3 port, every path outside of ROOT names a bucket. A configured path that ROOT starts with, such as
-    // `/minio/`, is therefore part of the console's own path there, and not a path that a proxy removes.
+    // If the console shares the S3 port, its pages must stay below ROOT (`/minio/console/`), because every other path
+    // names a bucket. A configured path such as `/minio/` is then the start of ROOT, not a path that a proxy removes.
     this.#base = !hasOwnPort && ROOT.startsWith(path) ? '/' : path;
     this.root = hasOwnPort && this.#base !== '/' ? this.#base : this.#base + ROOT.slice(1);
   }
@@ -40,7 +40,7 @@ export class Addresses {
   below(url: string): string | undefined {
     if (url.startsWith(ROOT)) return url.slice(ROOT.length);
     if (this.root !== this.#base) return undefined;
-    // A browser that bypasses the proxy sends the path that the proxy would have removed.
+    // A proxy removes the root from the URL, but a browser that bypasses the proxy sends it. Accept both forms.
     const isWhole = url.startsWith(this.root) && !/^\/(api|assets)\//.test(url);
     return url.slice(isWhole ? this.root.length : 1);
   }

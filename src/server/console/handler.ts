@@ -109,7 +109,8 @@ export class ConsoleHandler {
     if (path?.startsWith(API) === true) return this.#call(path.slice(API.length), message, response);
     message.resume();
     if (message.method !== 'GET' && message.method !== 'HEAD') throw new ConsoleError('CallUnknown');
-    // The page completes an OpenID login, so that it can show the provider's errors.
+    // A browser returns here from the OpenID provider. Pass the query on to the console's page, which completes the
+    // login and can show the provider's errors.
     if (url.startsWith(`${RETURN}?`)) return redirect(response, this.#addresses.root + url.slice(RETURN.length));
     if (path === undefined) return redirect(response, this.#addresses.home);
     return this.#files.send(path.split('?')[0] ?? '', message, response);

@@ -127,7 +127,8 @@ export class Delivery {
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
       await clients.removals.requireMembers(state, site);
-      // Check here for a MinIO peer, which cannot tell that this site was restored from a backup or is a second copy.
+      // MinIO cannot tell that this site was restored from a backup or is a second copy, so this site checks that
+      // itself before it sends.
       if (!peer.isMts) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;
       try {
@@ -155,7 +156,8 @@ export class Delivery {
     const { outbox, identityDocuments } = context;
     const { kind, name } = listed;
     const path = kind === 'temporary' || kind === 'attachedToOutsider' ? pathOf[kind](name) : undefined;
-    // Read under the lock. An entry is written before the change that it announces, and the lock covers both.
+    // An entry is queued before the change that it announces is written, both under this lock. Reading without the lock
+    // could send the document from before the change.
     const [entry, bytes] = await outbox.locked(listed, () =>
       Promise.all([outbox.pending(peer.site, listed), path === undefined ? undefined : identityDocuments.read(path)]),
     );

@@ -16,7 +16,7 @@ export interface Epoch {
   readonly confirmed: number;
   /** What the peer has yet to get, in this order. */
   readonly steps: readonly ExchangeStep[];
-  /** Where the first step continues. */
+  /** The position at which the first of `steps` resumes. */
   readonly cursor: string;
   /** The time of the last join of the two sites. */
   readonly joinedMs?: number | undefined;
@@ -52,7 +52,12 @@ type PeerId = Pick<Site, 'deploymentID'>;
 
 const pathOf = ({ deploymentID }: PeerId): string => `${OWN_PREFIX}epochs/${deploymentID}.json`;
 
-/** True while a site may hold what its peer has deleted. @param ofPeer the peer's epoch for that site */
+/**
+ * True while a site may still hold data that its peer has deleted: it has lost a checkpoint, or the peer has not sent
+ * all its deletions yet.
+ * @param held the last checkpoint that the site holds for the peer
+ * @param ofPeer the epoch that the peer keeps for the site
+ */
 export function isBehind(held: number, ofPeer: Pick<Epoch, 'confirmed' | 'steps'>): boolean {
   return held < ofPeer.confirmed || ofPeer.steps.some((step) => step !== 'versions');
 }
@@ -77,7 +82,9 @@ export class Epochs {
     return this.documents.update(pathOf(peer), stored, edit, siteLock(`epoch/${peer.deploymentID}`));
   }
 
-  /** The unfinished steps of the previous epoch start again. */
+  /**
+   * Begins the next epoch with `steps`. Unfinished steps of the previous epoch are added, and start from the beginning.
+   */
   begin(peer: PeerId, steps: readonly ExchangeStep[], more: Partial<Epoch> = {}): Promise<Epoch> {
     return this.update(peer, (before) => ({
       number: before.number + 1,

@@ -38,7 +38,7 @@ export class Exchange {
     this.#upToDate.clear();
   }
 
-  /** Like `touch`, after a change of the membership. */
+  /** Like `touch`, and also discards the cached results of `requireCurrent`. Called when the list of sites changes. */
   reset(): void {
     this.touch();
     this.#current.clear();
@@ -74,8 +74,8 @@ export class Exchange {
   }
 
   /**
-   * Stores a new checkpoint for a peer, unless this site has lost the previous one. Returns the checkpoint that it
-   * holds.
+   * Handles a peer's request to store a new checkpoint, and returns the checkpoint that this site then holds. If this
+   * site holds an older one than it once confirmed to the peer, it was restored from a backup, and keeps the old one.
    */
   async receive(site: Site, { confirmed, isFirst }: Checkpoint): Promise<number> {
     const { epochs, clock } = this.context;
@@ -88,8 +88,9 @@ export class Exchange {
   }
 
   /**
-   * Checks now whether this site was restored. A peer's first deletions can arrive before its checkpoint, and after a
-   * restore the versions that they delete must be quarantined.
+   * Checks now, without waiting for the peer's next checkpoint, whether this site was restored. The peer's deletions
+   * can arrive before that checkpoint, and a restored site must quarantine the deleted versions instead of erasing
+   * them.
    */
   async noticeRestore(site: Site): Promise<void> {
     const confirmed = (await this.context.clients.connect(site)).epoch?.confirmed ?? 0;
@@ -111,9 +112,9 @@ export class Exchange {
   }
 
   /**
-   * Detects a restore of this site with the help of sites that a MinIO peer lists and that joined after the backup;
-   * MinIO itself cannot detect one. All of them must respond, because one may have been removed without knowing it. The
-   * one with the latest list of sites decides.
+   * Detects a restore of this site if `peer` runs MinIO, which keeps no checkpoints. It asks the sites that MinIO lists
+   * but this site does not know, because they may have joined after the backup. The one with the latest list of sites
+   * decides, and only if all respond: any one of them may have been removed without knowing it.
    */
   async #askLaterSites(peer: Peer): Promise<void> {
     const { clients, epochs, recorder } = this.context;

@@ -152,7 +152,7 @@ async function enterGroup(context: SiteContext, first: string): Promise<void> {
   await standings.reset(first === deploymentId ? {} : { isJoining: true, brings });
 }
 
-/** A restored site takes over the sites that were added and removed since its backup. */
+/** Replaces this site's list of sites with the peer's if that is newer. Used after a restore from a backup. */
 export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
   return context.outbox.exclusively('membership', async (lock) => {
     const before = await context.recorder.state();
@@ -335,7 +335,7 @@ function refuseForgottenRemoval({ clients }: SiteContext, state: SiteState, remo
   for (const site of kept) {
     const missed = clients.removals.removalOf(state, site);
     const remover = removed.find(({ name }) => name === missed?.remover);
-    // If two sites have removed each other, the administrator chooses one.
+    // If the two sites have removed each other, allow the removal: it is how the administrator chooses between them.
     const isForgotten = remover !== undefined && clients.removals.removalOf(state, remover, remover) === undefined;
     if (missed !== undefined && (site === state.self || isForgotten)) throw missed;
   }

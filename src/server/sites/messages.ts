@@ -65,7 +65,7 @@ export const joinSchema = defineSchema((v) =>
     svcAcctParent: required(v),
     peers: sitesField(v),
     updatedAt: timeField(v),
-    /** The sender has aligned the joining sites with the members. */
+    /** True if the sender has already prepared the joining sites for the join, so that the receiver skips that step. */
     mtsAligned: flag(v),
     /** The deployment ID of the site whose state a new group starts with. */
     mtsFirst: text(v),
@@ -159,7 +159,7 @@ export const identityItemSchema = defineSchema((v) => {
         from: text(v),
         /** The LDAP groups of temporary credentials. */
         groups: v.nullish(v.array(v.string())),
-        /** Tells the user of temporary credentials from another one with the same name. */
+        /** When the user of temporary credentials was created. It distinguishes a recreated user with the same name. */
         userCreatedAt: v.optional(v.string()),
       }),
       {},

@@ -98,8 +98,8 @@ async function accountInfo({ changes, recorder }: SiteContext): Promise<object> 
 async function bucketInfo(context: SiteContext, state: SiteState, query: InfoQuery): Promise<object> {
   const { store } = context;
   const isForMinio = query['minio-view'] === 'true';
-  // MinIO's healing copies the settings of the site that lists the latest time, and keeps no time for removed tags or
-  // encryption. It would therefore restore them from a site that has yet to copy the removal from the primary.
+  // List no settings when MinIO's healing asks. It copies the settings of the site with the latest time, and keeps no
+  // time for removed tags or encryption. It would restore those from this site until this site has copied the removal.
   const isForHealing = isForMinio && query['showDeleted'] === 'true';
   const isOne = query['entity'] === 'bucket';
   const wantsBucket = selection(query, 'buckets', 'bucket');

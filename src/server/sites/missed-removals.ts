@@ -15,7 +15,10 @@ const FRESH_MS = 2000;
  * until the request times out.
  */
 const WAIT_MS = 1000;
-/** A site that has stopped responding delays only the first change after a pause of this length. */
+/**
+ * A check that comes this long after the previous one waits again for a peer that has stopped responding. Checks in
+ * quicker succession share one wait, so that such a peer does not delay every change.
+ */
 const PAUSE_MS = 4000;
 
 type SiteList = SiteInfo['State'];
@@ -74,7 +77,7 @@ export class MissedRemovals {
    * was restored from a backup, or is about to add the site.
    */
   async #removedIn({ peers, updatedAt }: SiteList, peer: Site, own: SiteState): Promise<string[]> {
-    // MinIO's list has no time after a removal.
+    // After a removal, MinIO's list has no time. Such a list counts as later than every join.
     const listMs = timeMs(updatedAt) || Infinity;
     const hadJoined = async (site: Site): Promise<boolean> =>
       site === own.self || ((await this.peers.joinedMs(site)) ?? own.updatedMs) <= listMs;
@@ -156,7 +159,11 @@ export class MissedRemovals {
     return this.#returnedMs.get(id) ?? -Infinity;
   }
 
-  /** @param sinceMs an earlier request may have failed only because this site was disconnected */
+  /**
+   * Requests the site's list of members, unless the last result is still valid.
+   * @param sinceMs when the last outage ended. Results from before then are not used, because a request may have failed
+   * only because this site was disconnected.
+   */
   async #refresh(site: Site, sinceMs: number): Promise<void> {
     const isMts = await this.peers.isMts(site);
     const [last, nowMs] = [this.#last.get(site.deploymentID), this.clock.monotonicMs()];

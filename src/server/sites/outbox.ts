@@ -81,7 +81,9 @@ const stored = storedDocument<Entry>({
     }),
 });
 
-/** A change together with what the peer still needs of the one before it. */
+/**
+ * Merges a change with the queued one for the same subject, keeping the earlier bucket deletions and a pending restore.
+ */
 function combined(before: Change | undefined, change: Change): Change {
   if (before === undefined) return change;
   const removals = [...(before.removals ?? []), ...(change.removals ?? [])]

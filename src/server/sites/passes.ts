@@ -18,7 +18,10 @@ export class Passes {
     }));
   }
 
-  /** @param limitsMs each further limit applies only if `isProgressing` */
+  /**
+   * Waits for a pass, but only for a limited time.
+   * @param limitsMs consecutive waits. Those after the first apply only if `isProgressing` returns true.
+   */
   async waitFor(pass: Promise<void>, limitsMs: readonly number[], isProgressing = (): boolean => true): Promise<void> {
     if (this.#isOverdue) return;
     let isDone = false;

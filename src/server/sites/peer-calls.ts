@@ -70,9 +70,9 @@ export class PeerCalls {
   }
 
   /**
-   * Refuses a change from a node of release 0.6 whose site already follows a primary, as during a rolling upgrade. That
-   * node takes any success for a delivery. After a refusal it keeps the change queued, so that its site stops and
-   * reports the change instead of undoing it.
+   * Refuses a change from a node of release 0.6 if other nodes of its site already follow a primary, as during a
+   * rolling upgrade. The change would not be applied here, yet after a success that node would drop it from its queue.
+   * While it stays queued, the sending site stops replication and reports the change, instead of overwriting it.
    */
   async #refuseOldNode(sender: string): Promise<void> {
     const { term, peers } = await this.service.context.standings.read();

@@ -216,8 +216,9 @@ export class PeerClients {
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
     const client = await this.of(site);
-    // A site that holds an older checkpoint than it has confirmed counts as restored from a backup. Checkpoints advance
-    // during this call, so the confirmed one is read first; otherwise it could be newer than the held one.
+    // Read this site's record before asking the peer. Checkpoints keep advancing, so a record read afterwards could
+    // name a newer checkpoint than the peer's response does, and the peer would seem to have been restored from a
+    // backup.
     const own = await this.epochs.of(site);
     const { info, state } = await this.removals.observe(site, await this.recorder.state(), () =>
       this.#readState(site, client),

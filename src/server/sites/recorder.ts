@@ -100,7 +100,8 @@ export class SiteRecorder {
         const calls = sites();
         if (calls.changeIdentities === undefined || (await this.state()) === undefined)
           return attempt(through(refuseDuringJoin));
-        // Writes are serial: the primary counts changes one by one, and any write may end the attempt on another site.
+        // Write one document at a time. The primary numbers its changes one by one, and on a follower any write can
+        // abort the attempt, which is then repeated.
         return calls.changeIdentities((write) => attempt({ ...through(write), isSerial: true }));
       },
       settled: async () => {

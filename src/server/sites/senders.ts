@@ -13,11 +13,16 @@ import { unshared } from '../../engine/cluster/index.js';
 
 /** How soon a node notices that another node has removed a site. */
 const VERDICT_MS = 2000;
-/** A confirmed node is asked for again this often. It stays confirmed while its site does not respond. */
+/**
+ * How often a sender's site is asked again to confirm the node. The node stays confirmed if the site does not respond.
+ */
 const CONFIRMATION_MS = 30_000;
 const SENDERS_MAX = 4096;
 
-/** This document holds this site's endpoint once the site has reached itself there. Some networks prevent that. */
+/**
+ * Stores this site's endpoint once the site has reached itself there. Only from then on must the endpoint confirm this
+ * node, because in some networks a site can never reach its own endpoint.
+ */
 const REACHED_PATH = `${OWN_PREFIX}reached-endpoint`;
 
 type Recent<T> = Map<string, { readonly atMs: number; readonly value: T }>;
@@ -98,8 +103,8 @@ export class SenderChecks {
   }
 
   /**
-   * Throws while these drives may be from before the site's last join. From a MinIO peer, that can only be ruled out by
-   * the time of its list of sites.
+   * Throws until a peer has confirmed that these drives are not a backup from before the site's last join. A MinIO peer
+   * counts as a confirmation only if its list of sites is no newer than this site's.
    */
   async requireCurrentDrives(): Promise<void> {
     if (this.#isWitnessed) return;
@@ -109,7 +114,7 @@ export class SenderChecks {
     if (own.every(({ held }) => held === 0)) return;
     const confirm = async (site: Site): Promise<void> => {
       const { epoch, state } = await clients.connect(site);
-      // MinIO before 2024 does not show when its sites last changed.
+      // MinIO before 2024 does not show when its sites last changed, so it never confirms.
       if (epoch === undefined && (timeMs(state.updatedAt) || Infinity) > updatedMs)
         throw new Error(`site ${site.name} cannot tell`);
     };

@@ -148,7 +148,10 @@ export class SiteService {
     throw new SiteError(`No peer site has the deployment ID ${JSON.stringify(deploymentId.slice(0, 64))}`);
   }
 
-  /** A task that is running at its short interval is not woken, because a join calls this for each bucket. */
+  /**
+   * Starts the check of the buckets that await a peer's versions. Does nothing if that check already repeats every
+   * CATCH_UP_MS, because a join calls this once for each bucket.
+   */
   wakeCatchUp(): void {
     if (!this.#isCatchingUp) this.#catchingUp.wake();
     this.#isCatchingUp = true;
@@ -167,8 +170,8 @@ export class SiteService {
     this.exchange.run(state);
     if (state === undefined) return this.delivery.reset();
     this.primary.tick();
-    // This also records that the site can reach its own endpoint, which must be known before its drives are ever
-    // copied.
+    // Called for its side effect: it records that the site can reach its own endpoint. Without that record, a server
+    // that is later started on a copy of these drives would not insist on a response from that endpoint.
     this.senders.refuseCopy().catch(() => undefined);
     if (this.delivery.hasFailures) await this.delivery.run(state);
   }

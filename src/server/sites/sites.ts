@@ -42,7 +42,8 @@ export class Sites implements SiteCalls {
           service.recorded(change),
         ),
       requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
-      // A read-only server runs no site service, so it cannot check its membership.
+      // A read-only server proxies no requests to peers. It runs no site service, so it cannot check that it is still
+      // a member.
       mayAsk: async (deploymentId) =>
         this.#isStarted &&
         this.service()

@@ -18,7 +18,10 @@ async function awaitedWitness({ clients, epochs }: SiteContext, { peers }: SiteS
   return undefined;
 }
 
-/** The sites that MinIO lists, and that may have joined since this site's backup. MinIO's list has no time after a removal. */
+/**
+ * The sites that a MinIO peer lists and this site does not, and that may have joined since this site's backup. MinIO's
+ * list has no time after a removal, so a site that was never a peer of this one counts whatever the time of the list.
+ */
 export async function laterSites({ recorder, epochs }: SiteContext, { isMts, state }: Peer): Promise<Site[]> {
   const own = isMts ? undefined : await recorder.state();
   if (own === undefined) return [];

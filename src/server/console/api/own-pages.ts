@@ -7,15 +7,16 @@ import { ConsoleError } from '../errors.js';
 const MARK = 'x-mts-console';
 
 /**
- * Throws OriginRefused.
+ * Throws OriginRefused if a page of another origin may have sent the request.
  *
- * @param isForm the request is a form submission, which cannot set headers, and it changes nothing
+ * @param isForm true for a form submission that changes nothing. It needs no MARK header, which a form cannot set.
  */
 export function refuseOtherPages(message: IncomingMessage, addresses: Addresses, isForm: boolean): void {
   const { method, headers } = message;
   const site = headers['sec-fetch-site'];
   const isRead = method === 'GET' || method === 'HEAD';
-  // Browsers send Sec-Fetch-Site only over TLS or to localhost, but Origin with every write.
+  // Browsers send Sec-Fetch-Site only over TLS or to localhost, so it may be missing. They send Origin with every
+  // write, so only a read may lack that header.
   const isOwnSite = site === undefined || site === 'same-origin' || (site === 'none' && isRead);
   const isOwnOrigin = headers.origin === undefined ? isRead : addresses.isOwnOrigin(headers.origin, message);
   if (!isOwnSite || !isOwnOrigin || (!isRead && !isForm && headers[MARK] === undefined))

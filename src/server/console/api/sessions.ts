@@ -1,6 +1,6 @@
 /**
- * Browser sessions: temporary credentials, encrypted in an HttpOnly cookie. The key is derived from the user's secret
- * key, so changing that key or deleting the user ends the session on every node.
+ * Browser sessions: temporary credentials, encrypted in an HttpOnly cookie. The encryption key is derived from the
+ * user's secret key, so changing the secret key or deleting the user ends the session on every node.
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';

@@ -18,7 +18,7 @@ import { decodeSettings } from './settings.js';
 type Of<Type> = Extract<BucketChange, { readonly type: Type }>;
 type Documents = BucketSettings['documents'];
 
-/** @param local further settings, which only this site has */
+/** @param local documents that are stored with the change on this site only, and are not replicated */
 export async function acceptBucket(
   context: SiteContext,
   state: SiteState,

@@ -20,13 +20,16 @@ const PAGES_PER_ROUND = 20;
 const FIRST_PAGE_KEYS = 50;
 const CONCURRENT_READS = 16;
 /**
- * How long after a join the first listing waits. A listing makes MinIO send the listed versions, and it should send the
- * bucket's settings and its users first.
+ * How long after a join the first listing waits. Listing a bucket on MinIO makes MinIO replicate the listed versions,
+ * and those should arrive here only after the bucket's settings and the users.
  */
 const JOIN_MS = 15_000;
 const FIRST_CHECK_WAIT_MS = 1000;
 
-/** Ends the reason for a wait that a resync cannot end: MinIO skips a null version if the target has an earlier one. */
+/**
+ * Appended to the reason for a wait if this site has an earlier null version of the key. `commandsFor` then suggests a
+ * repair instead of a resync, because MinIO's resync skips such a key.
+ */
 const REWRITTEN = ', which was written again';
 
 interface Progress {
@@ -42,7 +45,8 @@ function commandsFor({ self }: SiteState, peer: Peer, bucket: string, reason = '
   if (!peer.isSettled) return [`mts admin replicate status ${name}`];
   if (peer.epoch !== undefined) return [`mts replicate status ${name}/${bucket}`];
   const repair = `mts replicate verify --repair ${name} ${self.name}`;
-  // MinIO refuses every further resync of a site after one that started before a bucket had its rule.
+  // Offer the repair as a fallback. If a resync once started before a bucket had its replication rule, MinIO refuses
+  // every further resync of that site.
   return reason.endsWith(REWRITTEN) ? [repair] : [`mts admin replicate resync start ${name} ${self.name}`, repair];
 }
 
@@ -158,7 +162,8 @@ export class CatchUp {
     progress: Progress,
   ): Promise<string | undefined> {
     const { signal } = this.context;
-    // Delete markers are not awaited. The wait protects deletions on this site from missing an object version.
+    // Delete markers are not awaited: the wait exists only so that a deletion on this site cannot overlook an object
+    // version that has yet to arrive.
     const isAwaited = ({ key, isDeleteMarker, modifiedAt }: VersionEntry): boolean =>
       !isDeleteMarker && modifiedAt.getTime() <= progress.untilMs && !hasExcludedPrefix(settings, key);
     const startAfter = progress.afterKey;
@@ -194,7 +199,8 @@ export class CatchUp {
     const { key, versionId, modifiedAt } = listed;
     const own = await this.#own(bucket, listed);
     if (own === undefined) return false;
-    // A folder object has no data to wait for, and no repair sends one that differs only in its time.
+    // Any copy of an empty folder object counts, even an older one. It has no data, and a repair does not send one that
+    // differs only in its time, so the wait would never end.
     if (key.endsWith('/') && listed.sizeBytes === 0) return true;
     return versionId !== NULL_VERSION_ID || isHidden(own) || nsToMs(own.header.modTimeNs) >= modifiedAt.getTime();
   }

@@ -135,7 +135,8 @@ async function applyDeletion(
   const settings = await findBucket(store, name);
   if (settings === undefined) return false;
   const own = bucketSiteState(name, settings);
-  // The members' deletions concern their own earlier buckets, not the bucket that a joining site brings.
+  // A joining site ignores the recorded deletions. They concern earlier buckets of the member sites, not the bucket of
+  // the same name that it brings.
   const removal = view.standing.isJoining ? undefined : removals.find(({ atMs }) => own.liveMs <= atMs);
   const isGone = !isLive(remote) || replaces(remoteIdentity(remote), own);
   if (!isGone && removal === undefined && (peer.isMts || !lostItsLock(settings, remote))) return false;

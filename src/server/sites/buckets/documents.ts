@@ -64,7 +64,8 @@ export function withExpiry(ownRules: readonly LifecycleRule[], bytes: Document, 
     const { transitions, noncurrentTransitions, deleteMarkerDays, abortUploadDays } = own;
     const shared = rules.get(own.id);
     if (shared !== undefined) {
-      // Keep this site's own actions only if the rule's filter is unchanged, or they would delete other objects.
+      // With `isMinioView`, the received rule lacks the actions for delete markers and incomplete uploads, so keep this
+      // site's. Drop them if the rule's filter has changed, because they would then delete other objects.
       const keepsActions = isMinioView && isDeepStrictEqual(own.filter, shared.filter);
       rules.set(own.id, {
         ...shared,

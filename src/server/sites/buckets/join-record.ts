@@ -102,7 +102,8 @@ async function record(
 
 /**
  * Restores the recorded settings on MinIO where it has reset them. All sites then copy them from there.
- * @param passed a bucket that MinIO's first synchronization has passed; without it, all are checked
+ * @param passed the one bucket to restore, once MinIO has finished with it; its record is then deleted. By default,
+ * all recorded buckets are checked.
  */
 export async function restoreAfterJoin(context: SiteContext, minio: Peer, passed?: string): Promise<void> {
   const { documents, clients, clock } = context;

@@ -78,7 +78,10 @@ export async function writeOnMinio(
   await readText(response.body);
 }
 
-/** MinIO gives its buckets the rules for a new site only if it has added that site itself. */
+/**
+ * Makes a MinIO peer add the replication rules that its buckets lack. MinIO adds the rules for a new site by itself
+ * only if the site was added through that MinIO.
+ */
 export async function linkOnMinio({ store, signal }: SiteContext, { sites }: SiteState, peer: Peer): Promise<void> {
   const { Buckets: buckets } = await peer.client.info(peer.site, { buckets: 'true' });
   const others = sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID);

@@ -32,7 +32,10 @@ export async function firstPending(
   return undefined;
 }
 
-/** The peer's side of `firstPending`: an index, or -1. */
+/**
+ * Answers another site's `firstPending` call: the index of the first of `versions` that this site will still send
+ * there, or -1. While any of them may still be sent, as during a resync, the result is 0.
+ */
 export async function indexOfPending(
   context: SiteContext,
   site: Site,

@@ -108,8 +108,8 @@ export async function deleteIfEmpty(context: SiteContext, bucket: string, lock: 
 }
 
 /**
- * Deletes the versions that the deleting site `by` has had. They are deleted one by one, so that a version that is
- * written meanwhile survives, and the bucket with it.
+ * Applies a forced deletion of the bucket on the site `by` (a deployment ID): deletes the versions that were replicated
+ * to that site, and keeps the rest. Versions are deleted one by one, so that one that is written meanwhile survives.
  */
 export async function deleteReplicated(
   { store, signal }: SiteContext,

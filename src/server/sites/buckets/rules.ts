@@ -38,7 +38,8 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
     const peers = (await recorder.state())?.peers ?? [];
     const settings = await store.bucketSettings(bucket);
     const secretKey = peers.length === 0 ? '' : await recorder.secretKey();
-    // The setting gets the bucket's creation time, so that it cannot override a peer's later excluded prefixes.
+    // Enable versioning, dated with the bucket's creation time. With the current time, this default document would win
+    // over a peer's versioning configuration that excludes prefixes.
     if (peers.length > 0 && settings.versioning !== 'enabled')
       await store
         .under(lock)

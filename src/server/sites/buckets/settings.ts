@@ -32,8 +32,9 @@ const row = <const Row extends { readonly type: string; readonly canonical: (byt
 ): Row & { readonly isMtsOnly?: true; readonly isMinioView?: true } => fields;
 
 /**
- * In the order in which they are stored. `resource` is the name in a request; `listed` and `time` are those in `metainfo`.
- * `canonical` gives equal texts for equal settings, and the empty text for one that has no effect.
+ * The shared settings, in the order in which they are stored. `resource` is the query parameter of the setting's own
+ * request. `listed` and `time` are the fields for its value and its time in a peer's `metainfo` response. `canonical`
+ * returns equal texts for equal settings, and the empty text for a setting that has no effect.
  */
 export const SETTINGS = [
   row({

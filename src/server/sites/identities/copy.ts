@@ -26,9 +26,11 @@ export interface IdentityCopy {
   /** This site's identities from before `theirs` was read. */
   readonly own: ReadonlyMap<string, Stored>;
   readonly scope: Scope;
-  /** True if both sites have each user's `createdAt` from the same primary, so that another time means another user. */
+  /**
+   * True if both sites got each user's `createdAt` from the same primary. A different time then means a recreated user.
+   */
   readonly hasSameOrigin: boolean;
-  /** The peers to notify when this site revokes temporary credentials: MinIO keeps those of a removed user. */
+  /** The peers that must be told of each revoked temporary credential, because MinIO keeps those of a removed user. */
   readonly unaware: readonly Site[];
 }
 
@@ -36,7 +38,7 @@ interface Step extends Subject {
   readonly path: string;
   readonly before: Document | undefined;
   readonly after: Document | undefined;
-  /** The user is removed or new, or may be another one with the same name. */
+  /** Revokes the temporary credentials under the user's name: the user is removed, new, or may have been recreated. */
   readonly endsSessions: boolean;
 }
 
@@ -69,7 +71,7 @@ async function stepsOf({ theirs, own, scope, hasSameOrigin }: IdentityCopy): Pro
  * through this site may have been undone on the primary before the read, and would go unnoticed.
  */
 async function hasChangedHere({ changes }: SiteContext, { theirs, own }: IdentityCopy): Promise<boolean> {
-  // Take the lock, which a change in progress holds until it is stored here.
+  // Read under the lock of the identities, which waits for a change that is on the primary but not stored here yet.
   const now = await changes.make((draft) => Promise.resolve(sharedIdentities(draft.directory, draft.root)));
   for await (const path of inSlices(theirs.paths ?? new Set([...own.keys(), ...now.keys()])))
     if (JSON.stringify(now.get(path)?.()) !== JSON.stringify(own.get(path)?.())) return true;
@@ -86,7 +88,8 @@ export async function copyIdentities(context: SiteContext, copy: IdentityCopy): 
     for (const [path, reason] of theirs.unknown) problems.skipped.set(path, `the IAM document ${path} (${reason})`);
   }
   const steps = await stepsOf(copy);
-  // Other processes do not announce the temporary credentials that they issue.
+  // Load the temporary credentials that other processes have issued. They do not announce them, so the revocation
+  // below would miss them.
   if (steps.some(({ endsSessions, before }) => endsSessions && before !== undefined)) await changes.latestDependents();
   let isComplete = !theirs.hasOrigins || !(await hasChangedHere(context, copy));
   const apply = async (draft: Draft, held: ReadonlySet<string>, step: Step): Promise<void> => {

@@ -59,7 +59,8 @@ export class MinioExport {
       }
     };
     for await (const [name, policy] of inSlices(read('policies')))
-      // A built-in policy has no time unless it was replaced. Releases differ in these policies.
+      // Copy a built-in policy only if an administrator has replaced it, which gives it a time. The unchanged ones
+      // differ between releases, and each site keeps its own.
       if (!builtIn.includes(name) || timeMs(listed.get(name)?.updatedAt) > 0)
         add(pathOf.policy(name), () => ({
           Version: 1,
@@ -161,7 +162,9 @@ function accountFrom(accessKey: string, entry: ExportedEntry, updatedAt: string)
   };
 }
 
-/** An access key signs its own token, which has its policy. */
+/**
+ * The IAM document of an exported access key. The key's policy goes into its session token, signed with its secret key.
+ */
 function keyDocument(accessKey: string, key: ExportedEntry, updatedAt: string): Document {
   const account = accountFrom(accessKey, key, updatedAt);
   const { 'sessionPolicy-extracted': _, sessionPolicy: sealed, ...claims } = key.claims ?? {};

@@ -60,8 +60,8 @@ export async function sendTemporary(
     return revoke(siteSecret)
       .catch(async (error: unknown) => {
         ignoreUnverified(error);
-        // Before signing with this site's root secret, check that the peer has the credentials. If not, there is
-        // nothing to revoke, and its root secret may be another one.
+        // The peer is an old MinIO that accepts only tokens signed with the root secret. First check that it has the
+        // credentials: if not, there is nothing to revoke, and its root secret may differ from this site's.
         await peer.client.call('GET', 'temporary-account-info', { query: { accessKey } });
         await revoke(context.rootSecret);
       })
@@ -81,7 +81,10 @@ export async function sendTemporary(
   await send({ type: 'sts-account', stsCredential }, { groups, userCreatedAt }).catch(ignoreUnverified);
 }
 
-/** Until February 2024, MinIO accepted only session tokens that its root secret had signed. */
+/**
+ * Ignores the error with which MinIO before February 2024 refuses a token that is signed with the sites' shared key. It
+ * accepts only tokens that are signed with its root secret.
+ */
 function ignoreUnverified(error: unknown): void {
   if (!isS3Error(error) || !error.message.includes('STS credential could not be verified')) throw error;
 }
@@ -93,7 +96,10 @@ export function isTemporaryItem({ type, policyMapping: mapping }: IdentityItem):
   return isOutsider && isLoginRecord(pathOf.attachedToOutsider(mapping.userOrGroup));
 }
 
-/** Temporary credentials whose user this site lacks, or has from another creation. One of the two sites is behind. */
+/**
+ * Thrown for temporary credentials whose user does not exist here, or was deleted and created again on one of the two
+ * sites. One of the sites has not copied the primary's latest changes yet.
+ */
 export class UnknownUser extends SiteError {}
 
 export async function receiveTemporary(context: SiteContext, item: IdentityItem): Promise<void> {

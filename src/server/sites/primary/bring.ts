@@ -40,7 +40,8 @@ export async function bring(
   const directory = await changes.directory();
   const own = sharedIdentities(directory, changes.root);
   const { documents } = theirs.identities;
-  // The grants of a user here must not go to another user who has the same name there.
+  // True unless the primary has a different identity under this path. Access keys, policies and memberships of a user
+  // here are left out in that case, because they would go to the primary's user of the same name.
   const isSame = (path: string): boolean => {
     const [subject, there] = [subjectAt(path), documents.get(path)];
     if (subject === undefined || there === undefined) return own.has(path);

@@ -248,7 +248,8 @@ export class ClientChanges {
         await context.store.under(lock).deleteBucket(bucket, { force: true });
         await this.#copy(to, () => copyLockedBucket(context, source, bucket, lock));
       });
-    // MinIO keeps no record from which the other sites could learn that the deletion was forced.
+    // MinIO keeps no record from which the other sites could learn that the deletion was forced. So delete each version
+    // as a client would, which replicates, and then delete the empty bucket.
     if (isForced) await lockingBucket(context, bucket, (lock) => deleteEverywhere(context, bucket, lock));
     else await requireCaughtUp(context, to.view.state, bucket);
     await requireEmpty(context, bucket);

@@ -124,7 +124,7 @@ export class Following {
     const { site } = (await owner()) ?? {};
     if (site === undefined) return void (problems.copying[name] = undefined);
     const peer = await clients.connect(site).catch((error: unknown) => {
-      // MinIO does not repeat a message that it could not deliver.
+      // Read everything after an outage of MinIO, which does not repeat the messages that it could not deliver.
       lane.readsAll ||= clients.last(site)?.product !== 'mts';
       throw error;
     });
@@ -213,7 +213,10 @@ export class Following {
     }
   }
 
-  /** Gives the primary what it must have before it is copied. True if there was anything. */
+  /**
+   * Sends the primary the changes that a copy would overwrite here: the identities and buckets that this site brings to
+   * a join, and the accounts that were disabled only here. Returns true if there were any.
+   */
   async #send(view: View, peer: Peer): Promise<boolean> {
     const { context, tools } = this;
     const { standings, changes, problems } = context;

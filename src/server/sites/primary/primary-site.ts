@@ -27,8 +27,8 @@ const SETTLE_WAIT_MS = 5000;
 const MINIO_HINT_WAIT_MS = 1000;
 const BUCKET_HINT_WAIT_MS = 10_000;
 /**
- * How often to look for a new bucket on the primary. A second MinIO site announces it here while still creating it
- * there.
+ * How many times to look on the primary for a bucket that was announced as new. With two MinIO sites, the one that is
+ * not the primary can announce a bucket here before it has created the bucket on the primary.
  */
 const CREATION_POLLS = 10;
 const CREATION_POLL_MS = 200;
@@ -50,7 +50,10 @@ export class PrimarySite {
   readonly #links = new Map<string, Link>();
   readonly #terms = new Passes();
   #contacted: Promise<void> | undefined;
-  /** A second MinIO site sends its change here and to the primary at once, so the first read may have missed it. */
+  /**
+   * Makes the next tick read the primary once more. With two MinIO sites, the one that is not the primary sends a
+   * change here and to the primary at the same time, so the read that its message triggered may have come too early.
+   */
   #readsAgain = false;
 
   constructor(
@@ -73,7 +76,7 @@ export class PrimarySite {
     });
   }
 
-  /** The fallback for lost hints. It waits for no peer. */
+  /** Called by the timer: polls the peers and copies the primary, in case a hint was lost. Returns without waiting. */
   tick(): void {
     const polled = this.#poll().catch(() => undefined);
     this.#contacted ??= withLimit(polled, CONTACT_WAIT_MS);
@@ -169,7 +172,10 @@ export class PrimarySite {
     await withLimit(Promise.all([this.#following.run(), this.#following.runExtras()]), SETTLE_WAIT_MS);
   }
 
-  /** Polls the peers until one has shown the term, so that an offline one delays nothing. */
+  /**
+   * Contacts all peers to learn of the term with this number. Resolves as soon as one reports it, or all have failed
+   * to.
+   */
   async #awaitTerm(number: number): Promise<void> {
     const { context } = this;
     const { state } = await context.standings.view();
@@ -193,11 +199,15 @@ export class PrimarySite {
     if (accessKey !== undefined) this.#minio.changedKeys.add(accessKey);
     this.#readsAgain ||= state.peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
     const round = following.run({ readsAll: true });
-    // MinIO sends this site's own change back before it responds, and the copy waits for that change.
+    // Do not wait while this site is sending a change to MinIO. MinIO echoes the change here before it responds, and
+    // the copy waits for that response, so each would wait for the other.
     if (!this.context.clients.isCallingMinio) await following.waitFor(round, MINIO_HINT_WAIT_MS);
   }
 
-  /** Reads the primary completely, as for a user whose temporary credentials have arrived first. */
+  /**
+   * Copies the primary now, and waits a limited time for that. A MinIO primary is read completely, because it has no
+   * change counter. Used, for example, when temporary credentials arrive before their user.
+   */
   async readAll(): Promise<void> {
     const isCounted = (await this.context.standings.read()).term.source === '';
     await withLimit(this.#following.run({ readsAll: !isCounted }), SETTLE_WAIT_MS);

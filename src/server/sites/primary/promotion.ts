@@ -229,7 +229,10 @@ export class Promotion {
     );
   }
 
-  /** No copy runs meanwhile. The sites are contacted first, so that an offline one does not hold up the copies. */
+  /**
+   * Runs work under the locks that keep this site from copying another. The peers are contacted before the locks are
+   * taken, so that an offline peer does not hold up the copying.
+   */
   async #exclusively<T>(work: (situation: Situation) => Promise<T>): Promise<T> {
     const { context } = this;
     const { outbox, standings } = context;
@@ -243,7 +246,7 @@ export class Promotion {
   }
 }
 
-/** The sites that run this release, or may, and do not respond. */
+/** The offline sites that run this release of mts, or whose software is not known. */
 const offlineFollowers = ({ standing, offline }: Situation): Site[] =>
   [...offline.keys()].filter(({ deploymentID }) => (standing.peers[deploymentID]?.product ?? 'mts') === 'mts');
 

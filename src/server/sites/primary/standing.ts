@@ -64,7 +64,8 @@ export interface Standing {
   /** What a joining site has yet to add to the primary, named as in `recent`. */
   readonly brings?: readonly string[] | undefined;
   /**
-   * The sites that have joined in this term. A MinIO site among them receives everything before it becomes the primary.
+   * The sites that have joined in this term. If several sites run MinIO, one that is not in this list is preferred as
+   * the primary, because a newcomer may not have received all identities and buckets yet.
    */
   readonly newcomers: readonly string[];
   /** By deployment ID: what each peer ran and had copied when it last responded. */
@@ -222,7 +223,10 @@ export function counted(standing: Standing, subject: string, newRun: string | un
   };
 }
 
-/** A follower's standing once it may have changes up to the end of the leader's runs. */
+/**
+ * Moves a follower's position to the end of the leader's `runs`. The position is an upper bound: the follower may have
+ * changes up to there, while `copied` says which ones it certainly has.
+ */
 export function reaching(standing: Standing, runs: readonly Run[]): Standing {
   const isFirst = standing.runs.at(-1)?.term !== standing.term.number;
   if (!isFirst && contains(standing.runs, runs.at(-1))) return standing;
@@ -244,7 +248,8 @@ export function unsharedSubjects({ runs, copied, recent }: Standing, theirs: rea
 /** The standing of a site that begins a term. */
 export function leading(standing: Standing, term: Term): Standing {
   const { copied } = standing;
-  // A MinIO primary's changes are not counted, so no position shows whether a follower has some that this site lacks.
+  // Drop the runs if the promotion was forced while MinIO was the primary. MinIO's changes are not counted, so the runs
+  // could make a follower look up to date although it has changes that this site lacks.
   const hasHistory = copied >= 0 && (standing.term.source === '' || term.forced < term.number);
   const runs = hasHistory ? standing.runs.map((run) => ({ ...run, last: Math.min(run.last, copied) })) : [];
   const last = Math.max(copied, 0);

@@ -51,7 +51,7 @@ export function requireRoles({ state, standing }: View): Roles {
 }
 
 export class Standings {
-  /** True once this process has counted a change. */
+  /** False until this process has counted a change. Its first change begins a new run in the leader's history. */
   #hasCounted = false;
 
   constructor(

@@ -56,7 +56,10 @@ async function create(name: string, query: Readonly<Record<string, string>>, bod
   await call(adminPath(name, query), { method: 'PUT', headers: { 'if-none-match': '*' }, body: JSON.stringify(body) });
 }
 
-/** The names that the user added and removed between `seen` and `wanted`, except changes that `current` already has. */
+/**
+ * The names to add and to remove. `seen` is the list that the dialog showed, `wanted` the list after the user's edit,
+ * and `current` the list on the server now. Changes that `current` already has are left out.
+ */
 function difference(seen: Names, wanted: Names, current: Names): { readonly added: Names; readonly removed: Names } {
   return {
     added: wanted.filter((name) => !seen.includes(name) && !current.includes(name)),

@@ -38,7 +38,7 @@ export const listing = (action: string, bucket: string, prefix: string, isDeep =
 const PER_CALL = 100;
 /** Questions per control, such as a button. For a larger selection of objects, only the first ones are checked. */
 const PER_CONTROL = 200;
-/** Further questions are not sent and count as allowed. The server still authorizes each real request. */
+/** The most questions that one view sends. The rest count as allowed; the server still authorizes each real request. */
 const QUESTIONS_MAX = 1000;
 
 type Controls<Name extends string> = Readonly<Record<Name, readonly Question[]>>;

@@ -11,7 +11,7 @@ export interface Session {
   readonly isRoot: boolean;
   readonly expires: string;
   readonly version: string;
-  /** The allowed actions among those that views check: `admin:ListUsers`. */
+  /** The admin actions that the user is allowed, such as `admin:ListUsers`. Lists only actions that a view checks. */
   readonly may: readonly string[];
   readonly mayChangePassword: boolean;
   readonly hasLdap: boolean;
@@ -66,7 +66,7 @@ export async function changePassword(current: string, secretKey: string): Promis
   session.set(await json<Session>('password', { method: 'POST', body: JSON.stringify({ current, secretKey }) }));
 }
 
-/** Rejects if the session may still be valid. */
+/** Ends the session. Rejects if the server has not confirmed that, so that the user is not shown as logged out. */
 export async function logOut(): Promise<void> {
   await call('session', { method: 'DELETE' }).catch((error: unknown) => {
     if (!(error instanceof CallError && error.status === 401)) throw error;

@@ -38,7 +38,9 @@ interface SwitchProps {
   readonly label: string;
   readonly isOn: boolean;
   readonly onEnable: () => Promise<void>;
-  /** Asks for confirmation; the switch stays on until `isOn` changes. */
+  /**
+   * Called when the user turns the switch off. It asks for confirmation, so the switch stays on until `isOn` changes.
+   */
   readonly onDisable: () => void;
   readonly isFixed?: boolean;
 }

@@ -21,7 +21,8 @@ export function NotificationTargets({ subsystem: { key, description }, onClose }
   const { help = [], config } = loaded.value ?? {};
   const targets = [...(config?.targets.keys() ?? [])];
   const isEnabled = (one: string): boolean => valuesIn(config?.targets.get(one)).get('enable') !== 'off';
-  // The server always lists the target without a name, even if it was never set up.
+  // The server always lists the default target (named `key`), even if it was never set up. Preselect it only if it is
+  // enabled.
   const target = selected ?? targets.find((one) => one !== key || isEnabled(one)) ?? NEW;
   const done = (outcome: string): void => {
     showToast(outcome);

@@ -19,7 +19,7 @@ async function filesOf(entry: FileSystemEntry, prefix: string): Promise<NewFile[
     ];
   const reader = (entry as FileSystemDirectoryEntry).createReader();
   const files: NewFile[] = [];
-  // A folder is read a hundred entries at a time.
+  // `readEntries` returns only part of a folder (100 entries in Chromium), so call it until it returns none.
   for (;;) {
     const some = await new Promise<FileSystemEntry[]>((resolve, reject) => reader.readEntries(resolve, reject));
     if (some.length === 0) return files;

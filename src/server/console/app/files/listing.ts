@@ -52,7 +52,7 @@ export class Listing {
   readonly opened: Promise<void>;
   #next: Next = { 'max-keys': FIRST_PAGE };
   #isLoading = false;
-  /** The folders that the user's policies name. The first page shows them all. */
+  /** The folders that the user's policies name. They are all added with the first page, so later pages skip them. */
   #named: ReadonlySet<string> | undefined;
 
   constructor(readonly query: ListingQuery) {

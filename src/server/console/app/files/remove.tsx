@@ -17,7 +17,9 @@ interface RemoveProps {
   readonly bucket: string;
   readonly entries: readonly Entry[];
   readonly isVersioned: boolean;
-  /** Also called if the deletion failed or was canceled partway. */
+  /**
+   * Called after an attempt to delete, even one that failed or was canceled partway, because some objects may be gone.
+   */
   readonly onChange: () => void;
   readonly onDone: () => void;
   readonly onClose: () => void;

@@ -176,7 +176,7 @@ interface DeleteAllProps {
   readonly bucket: string;
   readonly objectKey: string;
   readonly seen: readonly Version[];
-  /** Also called if only some versions were deleted. */
+  /** Reloads the versions after an attempt to delete them, even one that deleted only some. */
   readonly onChange: () => Promise<void>;
   readonly onDone: () => void;
 }

@@ -16,7 +16,7 @@ import { History } from './history.js';
 import '../style/cluster.css';
 
 const SHOWN_MAX = 300;
-/** A busy server sends events faster than a page can render them. */
+/** New events are drawn in batches at this interval, because a busy server sends them faster than a page can render. */
 const DRAWN_EVERY_MS = 250;
 const AGAIN_MS = 2000;
 

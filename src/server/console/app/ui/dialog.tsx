@@ -26,8 +26,7 @@ export function Dialog(props: DialogProps): JSX.Element {
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();
-    // `close()` returns the focus to the element that had it before. While a modal is open, no outside element can take
-    // the focus.
+    // Close the dialog before it is removed, so that the browser returns the focus to the element that had it before.
     return () => dialog?.close();
   }, []);
   const submit = (event: Event): void => {
