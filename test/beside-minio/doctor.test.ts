@@ -11,7 +11,7 @@ import { ServerProcess } from '../support/servers/server-process.js';
 import { reservePort } from '../support/ports.js';
 import { MINIO } from './servers.js';
 
-it('diagnoses MinIO and lists the features that it uses', async () => {
+it('doctor reports the problems of a MinIO server, and with --migration lists the features that it uses', async () => {
   using folder = temporaryFolder('doctor');
   const root = folder.toString();
   const drives = join(root, 'drive{1...4}');

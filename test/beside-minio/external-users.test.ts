@@ -56,7 +56,7 @@ async function takeTurns(
   expect(known).toHaveLength(3 * forms.length);
 }
 
-it('credentials of OpenID users stay valid, with policies from claims and from a role', async () => {
+it('OpenID credentials that mts or MinIO issued stay valid when the other serves the same drives, with policies from claims and from a role', async () => {
   await using provider = await OpenIdProvider.start({ ada: { policy: 'readwrite' } }, ['app', 'staff']);
   const of = (id: string, suffix = ''): Form => ({
     [`MINIO_IDENTITY_OPENID_CONFIG_URL${suffix}`]: provider.settingsUrl,
@@ -72,7 +72,7 @@ it('credentials of OpenID users stay valid, with policies from claims and from a
   ]);
 });
 
-it('credentials of LDAP users stay valid, with the policies of their groups', async () => {
+it('LDAP credentials that mts or MinIO issued stay valid when the other serves the same drives, with the policies of their groups', async () => {
   await using ldap = await LdapServer.start();
   const settings = Object.entries(ldap.settings).map(([key, value]) => [
     `MINIO_IDENTITY_LDAP_${key.toUpperCase()}`,

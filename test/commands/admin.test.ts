@@ -28,7 +28,7 @@ const environment = (): Record<string, string> => ({
 const run = (...words: string[]): Promise<Ended> => runMts(words, environment());
 
 describe('admin jobs and admin scanner', () => {
-  it('show the scan cycle', async () => {
+  it('report the state and the recent progress of the scanner', async () => {
     expect((await run('admin', 'jobs', 'status', '--wait', 'loc', 'scanner')).stdout).toMatch(/^Kind: +scanner$/m);
     expect((await run('admin', 'jobs', 'list', '--json', 'loc')).objects).toMatchObject([{ id: 'scanner' }]);
     expect((await run('admin', 'scanner', 'status', 'loc')).stdout).toMatch(/^Last minute: +\d+ objects? scanned/m);

@@ -60,7 +60,7 @@ it.each([
   ['mts admin info h', ['home']],
   ['mts server ho', ['holiday/', 'hotel bill.txt']],
   ['mts ls home/nosuch/', []],
-])('bash offers for %s: %j', async (line, words) => {
+])('bash completes commands, aliases, buckets, keys and local paths: %s', async (line, words) => {
   expect(await offered(line)).toEqual(words);
 });
 

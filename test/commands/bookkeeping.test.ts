@@ -37,14 +37,17 @@ describe('folder objects', () => {
     await harness.put('d/a/new', 'x');
   });
 
-  it.each(['ls', 'ls -r', 'ls --versions', 'tree'])('`%s --json` names the listed folder `/`', async (command) => {
-    const { objects } = await mts(`${command} --json loc/bkt/d/a/`);
-    expect(objects.map(({ key, type }) => [key, type])).toEqual([
-      ['/', 'folder'],
-      ['new', 'file'],
-      ['old', 'file'],
-    ]);
-  });
+  it.each(['ls', 'ls -r', 'ls --versions', 'tree'])(
+    'appear under the key `/` in a listing of the folder itself: `%s --json`',
+    async (command) => {
+      const { objects } = await mts(`${command} --json loc/bkt/d/a/`);
+      expect(objects.map(({ key, type }) => [key, type])).toEqual([
+        ['/', 'folder'],
+        ['new', 'file'],
+        ['old', 'file'],
+      ]);
+    },
+  );
 
   it('are not counted by du', async () => {
     expect(await lines('du -r loc/bkt/d')).toEqual([

@@ -198,19 +198,22 @@ describe('cp, mv, put and get', () => {
     ['loc/bkt/self', 'loc/bkt/'],
     ['loc/bkt/self', 'far/bkt/self'],
     ['loc/bkt/self', 'named/bkt/self'],
-  ])('does not move %s onto itself as %s', async (source, target) => {
-    h.file('self/file', 'only copy');
-    await h.put('self', 'only copy');
-    const { url, accessKey, secretKey } = h.server;
-    if (target.startsWith('named'))
-      await h.run('alias', 'set', 'named', url.replace('127.0.0.1', 'localhost'), accessKey, secretKey);
-    expect(await h.run('mv', source, target)).toMatchObject({
-      code: 1,
-      stderr: expect.stringContaining('are the same') as string,
-    });
-    expect([readFileSync(h.path('self/file'), 'utf8'), String(await h.bytes('self'))]).toEqual([
-      'only copy',
-      'only copy',
-    ]);
-  });
+  ])(
+    'mv refuses a target that is the source under another name, and keeps the data: %s to %s',
+    async (source, target) => {
+      h.file('self/file', 'only copy');
+      await h.put('self', 'only copy');
+      const { url, accessKey, secretKey } = h.server;
+      if (target.startsWith('named'))
+        await h.run('alias', 'set', 'named', url.replace('127.0.0.1', 'localhost'), accessKey, secretKey);
+      expect(await h.run('mv', source, target)).toMatchObject({
+        code: 1,
+        stderr: expect.stringContaining('are the same') as string,
+      });
+      expect([readFileSync(h.path('self/file'), 'utf8'), String(await h.bytes('self'))]).toEqual([
+        'only copy',
+        'only copy',
+      ]);
+    },
+  );
 });

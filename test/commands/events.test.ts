@@ -34,7 +34,7 @@ const alias = (): Record<string, string> => ({
   MC_HOST_srv: server.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`),
 });
 
-it('rules are added, shown and removed one by one', async () => {
+it('event add, list and remove manage single notification rules, and refuse a duplicate or a rule that does not exist', async () => {
   const run = (...words: string[]): Promise<Ended> => runMts(['event', ...words, '--json'], alias());
   const arn = 'arn:minio:sqs::_:webhook';
   const rule = ['--event', 'get', '--prefix', 'seen/'];
@@ -150,7 +150,7 @@ function sampleFile(): string {
   return path;
 }
 
-it('changes are shown as they happen', async () => {
+it('mts watch prints the events that match its filters as they happen', async () => {
   const watching = spawnMts(['watch', 'srv/photos', '--events', 'put', '--suffix', 'watch.ts'], alias());
   let shown = '';
   watching.stdout?.on('data', (chunk: Buffer) => (shown += chunk.toString()));

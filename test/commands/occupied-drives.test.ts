@@ -228,7 +228,7 @@ it.each([
 it.each([
   ['objects', 'n4', UNREADABLE],
   ['a nested drive', 'n4/old', /contains the drive .*n4\/old/],
-])("formats no drive of a new pool while a peer's directory holds %s", async (kind, place, refusal) => {
+])('no drive of a new pool is formatted while the directory of another node holds %s', async (kind, place, refusal) => {
   for (const name of ['1', '2', '3', '4']) mkdirSync(at(`n${name}`));
   if (kind === 'objects') mount('other4', place);
   else renameSync(at('other4'), at(place));

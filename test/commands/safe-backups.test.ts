@@ -163,7 +163,7 @@ test.each([
   ['mirror src loc/bkt', 'put', 6],
   ['cp loc/locked/a a', 'get', 2],
   ['ls loc/bkt', 'list', 3],
-])('`%s` attempts a failing %s request %i times if --retries has that value', async (line, failing, retries) => {
+])('--retries sets the number of attempts of a failing request: `%s`', async (line, failing, retries) => {
   let count = 0;
   rule = ({ kind }) => kind === failing && ++count > 0 && { respond: errorResponse(503, 'ServiceUnavailable') };
   expect([(await run(`${line} --retries ${retries}`)).code, count]).toEqual([1, retries]);

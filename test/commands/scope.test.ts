@@ -36,9 +36,12 @@ test.each([
   ['share upload -r loc//bkt/', 'empty path element'],
   ['share download --version-id null loc/bkt', 'single object'],
   ['replicate remove --all --force loc//bkt', 'empty path element'],
-])('`mts %s` is rejected with the reason', async (line, reason) => {
-  expect(await run(line)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) as string });
-});
+])(
+  'a command whose arguments could select more than was meant is refused with the reason: `mts %s`',
+  async (line, reason) => {
+    expect(await run(line)).toMatchObject({ code: 1, stdout: '', stderr: expect.stringContaining(reason) as string });
+  },
+);
 
 test('find --maxdepth does not run a command on a prefix because one object in it matches', async () => {
   const exec = async (...filter: string[]): Promise<string> =>

@@ -34,9 +34,12 @@ test.each([
 test.each([
   ['stat -r loc/bkt/missing', /does not exist/],
   ['rm -r --force --include report* --exclude * loc/bkt/', /--include 'report\*' before --exclude '\*' is ambiguous/],
-])('`mts %s` fails with the reason', async (line, message) => {
-  expect(await run(line)).toMatchObject({ code: 1, stderr: expect.stringMatching(message) as string });
-});
+])(
+  'a script gets exit code 1 and the reason for a missing path or an ambiguous filter: `mts %s`',
+  async (line, message) => {
+    expect(await run(line)).toMatchObject({ code: 1, stderr: expect.stringMatching(message) as string });
+  },
+);
 
 test('tree and ls do not follow a link back to an enclosing directory', async () => {
   h.file('loop/a/file', 'data');

@@ -22,7 +22,7 @@ async function run(line: string): Promise<void> {
   expect(await h.run(...line.split(' '))).toMatchObject({ code: 0, stderr: '' });
 }
 
-test('patterns apply below the argument of cp, mv and rm', async () => {
+test('--include and --exclude patterns of cp, mv and rm are relative to the directory or prefix that is given', async () => {
   for (const name of ['a.jpg', 'b.txt', 'keep/c.jpg', 'tmp/d.jpg']) h.file(`tree/${name}`, name);
   await run('cp -r --exclude tmp/* tree loc/bkt/');
   await run('mv -r --no-overwrite --include *.jpg --exclude keep/* loc/bkt/tree loc/bkt/moved/');

@@ -12,7 +12,7 @@ const OFFICE = {
   Condition: { IpAddress: { 'aws:SourceIp': ['10.0.0.0/8'] } },
 };
 
-it('explains decisions in the simulator and in traces', async () => {
+it('admin policy simulate and admin trace name the policy statement or the unmet condition behind a decision', async () => {
   const server = await AccessServer.start();
   const ada = await server.addUser('ada', OFFICE);
   await server.status(ROOT, 'PUT', '/shop');

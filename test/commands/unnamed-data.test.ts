@@ -60,7 +60,7 @@ it.each([
   },
 );
 
-it('resolves .. after a link as the kernel does', async () => {
+it("rm resolves .. after a symbolic link from the link's destination, as the kernel does", async () => {
   sh('ln -s ../t/keep s/inner; echo x > t/a');
   await mts('rm s/inner/../a');
   expect(files()).toBe('s/a t/keep/a.jpg');

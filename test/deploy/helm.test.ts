@@ -50,7 +50,7 @@ it.each([
   expect({ status, stderr }, stdout).toEqual({ status: 0, stderr: '' });
 });
 
-it('accepts numbers and booleans as text', () => {
+it('the chart renders a numeric image tag and numeric or boolean environment values as strings', () => {
   const values = {
     image: { repository: 'mts', tag: 20240101 },
     environment: { A: 10_000_000, B: false },
@@ -118,7 +118,7 @@ it('serves an existing claim as one node, without a disruption budget', () => {
   expect(template.spec.containers[0].args.at(-1)).toBe('/export');
 });
 
-it('gives a cluster a disruption budget, the scrape jobs of the alert rules and literal variables', () => {
+it('the chart gives a cluster a disruption budget and the scrape jobs that the alert rules expect, and escapes $( in environment values', () => {
   const resources = render(ALL_FEATURES);
   const specOf = (wanted: string): unknown => resources.find(({ kind }) => kind === wanted)?.spec;
   expect(specOf('PodDisruptionBudget')).toMatchObject({ maxUnavailable: 1 });

@@ -55,7 +55,7 @@ function watch(node: TestNode) {
 }
 
 it.each(SEEDS.flatMap((seed) => [1, 2].map((nodes) => ({ nodes, seed }))))(
-  'mts keeps $nodes node(s) within 512 MiB and 1,024 descriptors in burst $seed',
+  'under a random burst of requests, each node stays within 512 MiB and 1,024 file descriptors: $nodes node(s), seed $seed',
   async ({ nodes, seed }) => {
     const drivesPerNode = DRIVE_COUNTS[seed % DRIVE_COUNTS.length]! / nodes;
     await using cluster = await TestCluster.prepare({ nodes, drivesPerNode, env: ENVIRONMENT });

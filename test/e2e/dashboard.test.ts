@@ -169,52 +169,56 @@ describe('the dashboard', () => {
     expectRestored(terminal, screen, 1);
   });
 
-  it('responds to its keys', { tags: ['long'] }, async () => {
-    using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
-    // Last of the tests: objects are counted in each scan cycle, and the first one found none.
-    await terminal.shows(/ photos +3\.8 MiB +200 obj/);
-    expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
+  it(
+    'responds to the keys for help, filters, panels and quitting, and to a resize, on a real terminal',
+    { tags: ['long'] },
+    async () => {
+      using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
+      // Last of the tests: objects are counted in each scan cycle, and the first one found none.
+      await terminal.shows(/ photos +3\.8 MiB +200 obj/);
+      expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
 
-    terminal.keys('?');
-    await terminal.shows(/heal the selected set, drive[^]*✖ offline/);
-    terminal.keys('?');
-    await terminal.shows(/▶ Drives \(6\)/);
+      terminal.keys('?');
+      await terminal.shows(/heal the selected set, drive[^]*✖ offline/);
+      terminal.keys('?');
+      await terminal.shows(/▶ Drives \(6\)/);
 
-    terminal.keys('/', 'e2');
-    await terminal.shows(/Drives \(3\) \/e2[^]*Filter: e2_/);
-    terminal.keys('Enter', 'Escape');
-    await terminal.shows(/Drives \(6\)/);
+      terminal.keys('/', 'e2');
+      await terminal.shows(/Drives \(3\) \/e2[^]*Filter: e2_/);
+      terminal.keys('Enter', 'Escape');
+      await terminal.shows(/Drives \(6\)/);
 
-    // Several keys arrive in one read, as over a slow connection.
-    terminal.keys('Tab', 'Tab', 'h');
-    await terminal.shows(/Heal bucket photos of prod\?/);
-    terminal.keys('n');
-    await terminal.shows(/photos: [\d.]+ MiB in 200 objects/);
-    terminal.keys('h', 'y');
-    await terminal.shows(/Healed bucket photos:/);
+      // Several keys arrive in one read, as over a slow connection.
+      terminal.keys('Tab', 'Tab', 'h');
+      await terminal.shows(/Heal bucket photos of prod\?/);
+      terminal.keys('n');
+      await terminal.shows(/photos: [\d.]+ MiB in 200 objects/);
+      terminal.keys('h', 'y');
+      await terminal.shows(/Healed bucket photos:/);
 
-    terminal.keys('t');
-    await terminal.shows(/Live trace of S3 requests/);
-    // A trace shows only the requests that begin after it has started.
-    for (const deadline = Date.now() + 30_000; !/404 .*HeadObject \/photos\/nothing/.test(terminal.screen);) {
-      if (Date.now() > deadline) throw new Error(`the trace shows no request:\n${terminal.screen}`);
-      await head(cluster.node(2), 'nothing', 'photos').catch(() => undefined);
-    }
-    terminal.keys('t');
-    // A long duration wraps the path to the next line, which begins with the panel on the left.
-    await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
+      terminal.keys('t');
+      await terminal.shows(/Live trace of S3 requests/);
+      // A trace shows only the requests that begin after it has started.
+      for (const deadline = Date.now() + 30_000; !/404 .*HeadObject \/photos\/nothing/.test(terminal.screen);) {
+        if (Date.now() > deadline) throw new Error(`the trace shows no request:\n${terminal.screen}`);
+        await head(cluster.node(2), 'nothing', 'photos').catch(() => undefined);
+      }
+      terminal.keys('t');
+      // A long duration wraps the path to the next line, which begins with the panel on the left.
+      await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
 
-    terminal.resize(200, 60);
-    const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8 MiB +200 obj/m, /^tab panel/m]);
-    expect(large.split('\n')[59]).toMatch(/^tab panel/);
-    terminal.resize(50, 10);
-    await terminal.shows(/50x10 is too small/);
-    terminal.resize(80, 24);
-    await terminal.shows(/▶ Buckets \(1\)/);
+      terminal.resize(200, 60);
+      const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8 MiB +200 obj/m, /^tab panel/m]);
+      expect(large.split('\n')[59]).toMatch(/^tab panel/);
+      terminal.resize(50, 10);
+      await terminal.shows(/50x10 is too small/);
+      terminal.resize(80, 24);
+      await terminal.shows(/▶ Buckets \(1\)/);
 
-    terminal.keys('q');
-    expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), 0);
-  });
+      terminal.keys('q');
+      expectRestored(terminal, await terminal.shows(/ended \d+[^]*echo/), 0);
+    },
+  );
 });
 
 function expectRestored(terminal: Terminal, screen: string, status: number): void {

@@ -216,7 +216,7 @@ describe(`${WORKERS} request workers`, () => {
   });
 });
 
-it('audits the requests that workers hold during startup', { tags: ['soak'] }, async () => {
+it('requests that arrive at request workers during startup get audit records', { tags: ['soak'] }, async () => {
   let audited = '';
   const webhook = createServer((message, response) => {
     void text(message).then(

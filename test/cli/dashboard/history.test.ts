@@ -14,7 +14,7 @@ const textOf = (state: State): string => linesOf(state).map(plainText).join(' ')
 const rows = Array.from({ length: 50 }, (_, n) => eventRow(deletionEvent({ id: `${n}`, user: `user${n}` })));
 const opened = update(press(dashboard(), 'e'), { rows, warnings: [] });
 
-it('shows whole sentences at 80x24, and scrolls and filters them', () => {
+it('the history view shows each event as a whole sentence at 80x24, and can be scrolled and filtered', () => {
   const sentence = (n: number): string => `objects user${n} (10.0.0.31) deleted 12,408 objects below invoices/2024/`;
   expect(linesOf(opened).map(lineWidth)).toEqual(Array<number>(24).fill(80));
   expect(textOf(opened)).toContain(sentence(0));

@@ -120,7 +120,7 @@ describe('a filter', () => {
     expect(textOf(state)).toContain('No matches.');
   });
 
-  it('applies only to lists', () => {
+  it('cannot be started in a panel that is not a list, and a notice says so', () => {
     expect(after(['tab', 'tab', 'tab', '/'])).toMatchObject({
       typing: undefined,
       notice: expect.stringContaining('cannot be filtered') as string,

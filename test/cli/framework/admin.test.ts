@@ -317,7 +317,7 @@ it('a scrape configuration names job, token and target', () => {
   ]);
 });
 
-it('durations are formatted in a short form', () => {
+it('durations are formatted as "2 days" for ages, "4d 15h" for time left and "35ms" for calls', () => {
   expect([40_000, 3_700_000, 200_000_000].map(formatRoughDuration)).toEqual(['40 seconds', '1 hour', '2 days']);
   expect([900, 61_000, 3_660_000, 400_000_000].map(formatRemaining)).toEqual(['1s', '1m 1s', '1h 1m', '4d 15h']);
   expect([0.191, 2, 35, 1250].map(formatCallTime)).toEqual(['191µs', '2.0ms', '35ms', '1.25s']);

@@ -30,9 +30,12 @@ test.each([
   ['ls -- -json', 'ls -- -json'],
   ['bogus -json', 'bogus -json'],
   ['ls loc alias', 'ls loc alias'],
-])('the command line %s is normalized to %s', (typed, meant) => {
-  expect(normalizeArguments(typed.split(' '), table).join(' ')).toBe(meant);
-});
+])(
+  'global flags before the command are moved behind it, and long flags with one dash get two: %s becomes %s',
+  (typed, meant) => {
+    expect(normalizeArguments(typed.split(' '), table).join(' ')).toBe(meant);
+  },
+);
 
 test('an ordinary command line skips normalization, unlike one with a single-dash long flag or a leading global flag', () => {
   expect(needsNormalizing(['ls', 'loc', '--json', '-r'])).toBe(false);

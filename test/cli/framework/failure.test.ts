@@ -11,7 +11,7 @@ it.each([
   ],
   [{ code: 'EACCES', path: '/mnt/a' }, 'Insufficient permissions to access this path `/mnt/a`.'],
   [{ code: 'EIO' }, 'EIO: as the system says it.'],
-])('a failed file system call has a hint: %o', (facts, sentence) => {
+])('a failed file system call is explained in plain words, with a remedy if there is one: %o', (facts, sentence) => {
   const error = Object.assign(new Error(`${facts.code}: as the system says it`), facts);
   expect(failureSentence(error)).toBe(sentence);
 });

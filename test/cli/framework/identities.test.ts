@@ -96,7 +96,7 @@ it('provider settings mark the values that the environment overrides', () => {
   expect(providerText({ type: 'openid', info: [] })).toBe('Not configured.');
 });
 
-it('imports report the result for each kind of entry', () => {
+it('the report of an IAM import lists the added and the failed names for each kind of entry', () => {
   const report = {
     added: { users: ['bob', 'alice'], userPolicies: [{ alice: ['readwrite'] }] },
     failed: { groups: [{ name: 'staff', error: {} }] },

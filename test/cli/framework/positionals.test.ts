@@ -17,7 +17,7 @@ it.each([
     [1, Infinity],
   ],
 ] as const)(
-  'positional arguments that are declared as %j accept a minimum and maximum of %j values',
+  'the minimum and maximum number of positional arguments follow from which are optional or lists: %j',
   (counts, limits) => {
     expect(countsOf(Object.fromEntries(counts.map((count, index) => [index, argument('', count)])))).toEqual(limits);
   },

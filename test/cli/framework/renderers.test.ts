@@ -39,7 +39,7 @@ test('times in JSON have no trailing zeros', () => {
   expect(formatJsonTime(new Date('2026-11-22T18:55:30.000Z'))).toBe('2026-11-22T18:55:30Z');
 });
 
-test('durations begin with their largest unit', () => {
+test('a long duration is written from its largest nonzero unit down to seconds', () => {
   expect(formatLongDuration(604_800_000)).toBe('7 days 0 hours 0 minutes 0 seconds');
   expect(formatLongDuration(3_661_000)).toBe('1 hour 1 minute 1 second');
 });

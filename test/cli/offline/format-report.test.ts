@@ -183,7 +183,7 @@ describe('format inspect of synthetic drives', () => {
   it.each([
     ['half a document', '{"version":"1"', 'not JSON'],
     ['an unknown version', '{"version":"9","format":"xl"}', 'version "9"'],
-  ])('%s is unreadable, with the reason', async (_, content, reason) => {
+  ])('reports a drive as unreadable, with the reason, if its format.json is %s', async (_, content, reason) => {
     const report = await inspectFormats([drive(content), drive(formatOf(2))]);
     expect(report.drives[0]).toMatchObject({
       condition: 'unreadable',

@@ -31,7 +31,7 @@ it.each([
   expect(setup?.drives).toEqual(['/a', '/b']);
 });
 
-it('reaches HOST:PORT over TLS, and verifies its certificate by default', async () => {
+it('format inspect reaches a server given as HOST:PORT over TLS, and accepts an untrusted certificate only with --insecure', async () => {
   const folder = temporaryFolder('server-setup');
   onTestFinished(() => folder[Symbol.dispose]());
   const credentials = { accessKey: 'operator', secretKey: 'operator-secret' };

@@ -19,7 +19,10 @@ test.each<[PathPatterns, string[]]>([
   [{ name: '[0-9].*' }, ['keep/1.tar']],
   [{ name: 'é[1]' }, ['daily/é[1]']],
   [{ name: '?\\[1\\]' }, ['daily/é[1]']],
-])('find with %j selects %j', (patterns, selected) => {
-  const matches = makePathTest(patterns, { prefix: 'm/bkt/', anchor: 'm/bkt/', hasLeadingSlash: false });
-  expect(NAMES.filter((name) => matches(`m/bkt/${name}`))).toEqual(selected);
-});
+])(
+  'the --name, --regex and --ignore patterns of find select the expected names, with or without the alias and bucket in the pattern: %j',
+  (patterns, selected) => {
+    const matches = makePathTest(patterns, { prefix: 'm/bkt/', anchor: 'm/bkt/', hasLeadingSlash: false });
+    expect(NAMES.filter((name) => matches(`m/bkt/${name}`))).toEqual(selected);
+  },
+);

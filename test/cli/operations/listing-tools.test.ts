@@ -106,7 +106,7 @@ test('find filters by base name, whole name, size and age', () => {
   expect(() => fits({ regex: '(' })).toThrow('not a valid regular expression');
 });
 
-test('commands are split as a shell splits them', () => {
+test('the command of find --exec is split into words as a shell would, and an unterminated quote is refused', () => {
   expect(splitCommand(`cp {} '/tmp/a b/' "q\\"x" a\\ b x''y`)).toEqual(['cp', '{}', '/tmp/a b/', 'q"x', 'a b', 'xy']);
   expect(() => splitCommand("echo 'open")).toThrow('unterminated quote');
 });

@@ -37,9 +37,12 @@ test.each<[slip: string, uses: readonly LocationUse[], said: RegExp]>([
   ['/.', REMOVALS, /root directory/],
   ['site//', ['clear'], /empty path element/],
   ['nosuch/bkt/', ['look', ...CHANGES], /`nosuch` is neither an alias nor a local directory/],
-])('the path `%s` is rejected as a likely typo for a command with %j', (slip, uses, said) => {
-  for (const use of uses) expect(() => session.location(slip, use), use).toThrow(said);
-});
+])(
+  'a path that looks like a typo or an empty shell variable is refused by the commands that it could harm: `%s`',
+  (slip, uses, said) => {
+    for (const use of uses) expect(() => session.location(slip, use), use).toThrow(said);
+  },
+);
 
 test.each<[text: string, uses: readonly LocationUse[]]>([
   ['S/bkt', CHANGES],
@@ -53,7 +56,7 @@ test.each<[text: string, uses: readonly LocationUse[]]>([
   [join(folder, 'new', 'one'), CHANGES],
   [`${folder}//site/one`, ['source', 'target', 'remove']],
   ['/.', ['source', 'target']],
-])('the path `%s` is accepted for a command with %j', (text, uses) => {
+])('an ordinary remote or local path is not mistaken for a typo: `%s`', (text, uses) => {
   for (const use of uses) expect(session.location(text, use).text).toBe(text);
 });
 

@@ -27,11 +27,14 @@ describe('a duration', () => {
     expect(parseDurationMs(text)).toBe(milliseconds);
   });
 
-  test.each(['', '7', 'd7', '7x', '-1h', '1 month', '7 days ago', '7dogs', 'h'])('refuses the text %j', (text) => {
-    expect(parseDurationMs(text)).toBeUndefined();
-    expect(() => parseAgeMs(text, '--expire')).toThrow(UsageError);
-    expect(() => parseCutoff(text, '--older-than', 0)).toThrow(UsageError);
-  });
+  test.each(['', '7', 'd7', '7x', '-1h', '1 month', '7 days ago', '7dogs', 'h'])(
+    'is refused if it lacks a number or a known unit, or is negative: %j',
+    (text) => {
+      expect(parseDurationMs(text)).toBeUndefined();
+      expect(() => parseAgeMs(text, '--expire')).toThrow(UsageError);
+      expect(() => parseCutoff(text, '--older-than', 0)).toThrow(UsageError);
+    },
+  );
 
   test('is parsed as it was displayed', () => {
     const seconds = fc.integer({ min: 1, max: 40_000_000 });
@@ -80,7 +83,7 @@ describe('a time', () => {
     ['2026-11-22T25:00', 'date or time is out of range'],
     ['2026-11-22 18:55:35 CST', "CST is not this machine's time zone"],
     ['yesterday', 'unknown format'],
-  ])('%s is refused: %s', (text, reason) => {
+  ])('is refused with the reason if its format, range or time zone is invalid: %s', (text, reason) => {
     process.env['TZ'] = 'Europe/Berlin';
     expect(() => parseRewind(text, 0)).toThrow(reason);
   });

@@ -55,7 +55,7 @@ const has = (tool: string): boolean =>
 const urls = (): string[] =>
   servers.map(({ scheme, port }) => `${scheme}://${scheme === 'http' ? '127.0.0.1' : DOMAIN}:${port}`);
 
-describe('client libraries, over HTTP and over TLS with virtual-hosted-style requests', () => {
+describe('a client library completes a session of S3 operations, over HTTP and over TLS with virtual-hosted-style requests', () => {
   it('minio for JavaScript', { tags: ['soak'] }, async () => {
     for (const url of urls()) await minioJsSession(new URL(url), ACCESS_KEY, SECRET_KEY, readFileSync(certificate));
   });

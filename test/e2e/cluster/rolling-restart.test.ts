@@ -138,13 +138,17 @@ async function restartUnderLoad(nodes: number, drivesPerNode: number, workers: n
 
 const timeout = (ROUNDS + 1) * WAIT_MS;
 
-it('restarts three nodes of two drives under load', { timeout }, () => restartUnderLoad(3, 2, scaled(1, 2)));
-
-it('restarts four nodes of four drives with workers under load', { timeout, tags: ['soak'] }, () =>
-  restartUnderLoad(4, 4, 2),
+it('cluster restart restarts three nodes of two drives in turn while clients keep working', { timeout }, () =>
+  restartUnderLoad(3, 2, scaled(1, 2)),
 );
 
-it('restarts no node while another is offline', async () => {
+it(
+  'cluster restart restarts four nodes of four drives, with request workers, in turn while clients keep working',
+  { timeout, tags: ['soak'] },
+  () => restartUnderLoad(4, 4, 2),
+);
+
+it('cluster restart restarts no node while another is offline', async () => {
   await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '1' } });
   const [first, , third] = cluster.nodes;
   await first!.seesOthers();

@@ -25,9 +25,12 @@ describe('parity', () => {
     ['3', undefined, 'not a valid parity'],
     ['EC:', undefined, 'not a valid parity'],
     [undefined, 'EC:x', 'not a valid parity'],
-  ])('with the storage classes STANDARD %s and RRS %s is refused for sets of 4 drives', (standard, reduced, words) => {
-    expect(() => storageClasses({ setSizes: [4], standard, reduced })).toThrow(words);
-  });
+  ])(
+    'is refused if it is malformed, too high for 4 drives, or higher for reduced redundancy than for standard: STANDARD %s, RRS %s',
+    (standard, reduced, words) => {
+      expect(() => storageClasses({ setSizes: [4], standard, reduced })).toThrow(words);
+    },
+  );
 });
 
 describe('the erasure layout of a write', () => {

@@ -150,7 +150,7 @@ it.each<[string, Partial<CompressionRules>, Partial<Parameters<typeof isCompress
   ['an encrypted one', {}, { isEncrypted: true }, false],
   ['an encrypted one where that is wanted', { includesEncrypted: true }, { isEncrypted: true }, true],
 ])(
-  'an object is compressed only if its extension or type is selected, it exceeds 4 KiB, and it is unencrypted or that is allowed: %s',
+  'an object is compressed only if the settings select it, it exceeds 4 KiB, and its format is not already compressed: %s',
   (_, rules, object, expected) => {
     expect(
       isCompressible(

@@ -192,7 +192,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
   });
 });
 
-it.each(SHORTAGES)('overwrites the keys of a pool without free %s in another pool', async (shortage) => {
+it.each(SHORTAGES)("an overwrite goes to another pool if the key's pool has no free %s", async (shortage) => {
   const fresh = mounted(4);
   const before = storeOf({ ...fresh, drives: fresh.drives.slice(0, 2) });
   await before.makeBucket('bucket', {});

@@ -294,9 +294,12 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     await expect(testSet.get('pinned')).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
-  it.each(['', 'a//b', '/a', '../a', 'a/./b', 'a\0b', '\ud800'])('cannot be named %j', async (key) => {
-    await expect(testSet.put(key, content(1))).rejects.toMatchObject({ code: 'object-name-invalid' });
-  });
+  it.each(['', 'a//b', '/a', '../a', 'a/./b', 'a\0b', '\ud800'])(
+    'are refused if their key is empty, has an empty, "." or ".." element, a NUL or invalid Unicode: %j',
+    async (key) => {
+      await expect(testSet.put(key, content(1))).rejects.toMatchObject({ code: 'object-name-invalid' });
+    },
+  );
 
   it('may have any name that a drive can store, and no other', async () => {
     await expect(testSet.put('x'.repeat(1025), content(1))).rejects.toMatchObject({ code: 'object-name-too-long' });

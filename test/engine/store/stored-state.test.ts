@@ -97,19 +97,22 @@ describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
     await expect.poll(() => jobs.status(id), WAIT).toMatchObject({ state: 'completed' });
   });
 
-  it.each(['params.json', '0-0.json'])('stops only its job if it is %s', async (file) => {
-    const { job, start, damage, interruptedJob, isLogged } = await setUp();
-    const { id, folder } = await interruptedJob();
-    const repair = await damage(`${folder}/${file}`, change);
-    const { jobs } = start();
-    await isLogged(`${file} ${message}`);
-    const other = await jobs.start(REQUEST);
-    await expect.poll(() => jobs.status(other.id), WAIT).toMatchObject({ state: 'completed' });
-    expect(job.runs).toBe(2);
-    expect((await jobs.list()).find((one) => one.id === id)?.error).toContain(`${file} ${message}`);
-    await repair();
-    await expect.poll(() => jobs.status(id), WAIT).toMatchObject({ state: 'completed', error: '' });
-  });
+  it.each(['params.json', '0-0.json'])(
+    "stops only its own job, until it is repaired, if it is that job's %s",
+    async (file) => {
+      const { job, start, damage, interruptedJob, isLogged } = await setUp();
+      const { id, folder } = await interruptedJob();
+      const repair = await damage(`${folder}/${file}`, change);
+      const { jobs } = start();
+      await isLogged(`${file} ${message}`);
+      const other = await jobs.start(REQUEST);
+      await expect.poll(() => jobs.status(other.id), WAIT).toMatchObject({ state: 'completed' });
+      expect(job.runs).toBe(2);
+      expect((await jobs.list()).find((one) => one.id === id)?.error).toContain(`${file} ${message}`);
+      await repair();
+      await expect.poll(() => jobs.status(id), WAIT).toMatchObject({ state: 'completed', error: '' });
+    },
+  );
 
   it('stops the scanner', async () => {
     const { testSet, start, stop, damage, isLogged } = await setUp();

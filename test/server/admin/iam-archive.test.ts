@@ -77,7 +77,7 @@ it('an IAM import keeps an existing access key if its replacement is refused, an
   }
 });
 
-it('creates no unrestricted access key from a misspelt request', async () => {
+it('a request for an access key with a misspelt policy field is refused, instead of creating an unrestricted key', async () => {
   const { server } = await withKey();
   for (const body of [{ policy: { Statment: [ALL] } }, { polcy: policyOf(ALL) }]) {
     const answer = await server.admin('PUT', 'add-service-account', { targetUser: 'shop', ...body });

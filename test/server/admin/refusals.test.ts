@@ -141,7 +141,7 @@ it('refuses identity provider settings that would admit the wrong users, and the
   ]);
 });
 
-it('refuses a deletion, a move or a restart whose scope is unclear', async () => {
+it('admin calls that delete, move or restart are refused if a parameter is missing or malformed', async () => {
   const server = await start();
   const reclaim = 'POST mts/space/reclaim?';
   const tier = { Version: 'v1', Name: 'COLD' };

@@ -37,7 +37,7 @@ describe('the check of a new drive for a resize', () => {
     ['is of another layout', format(OWN, uuid(2)), 'new', 'formatted for another layout'],
     ['has a damaged format.json', { 'new/.minio.sys/format.json': '{' }, 'new', 'format.json'],
   ])(
-    'accepts an empty or missing directory, and refuses one with other data or another format.json: the path %s',
+    'accepts a missing or empty directory or one from an earlier attempt, and refuses one with other data or another format.json: the path %s',
     async (_, files, name, outcome) => {
       using folder = temporaryFolder('new-drives');
       const at = (...names: string[]): string => join(String(folder), ...names);

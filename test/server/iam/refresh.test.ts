@@ -20,7 +20,7 @@ beforeEach(async () => {
   await identities.load();
 });
 
-it('loads a change that an earlier, failed refresh had already listed', async () => {
+it('an IAM refresh loads a change that an earlier refresh had listed before it failed', async () => {
   documents.stored.set(ALICE, JSON.stringify(alice('on')));
   await identities.refresh();
   documents.stored.set(ALICE, JSON.stringify(alice('off')));

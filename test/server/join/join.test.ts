@@ -222,24 +222,28 @@ it('site replication refuses replicated changes from a clone of a site, and from
   expect(await a.keys('docs')).toEqual([]);
 });
 
-it('joins as planned when both listings have several pages', { tags: ['soak'] }, async () => {
-  await using a = await Member.start('a');
-  await using b = await Member.start('b');
-  await a.makeBucket('docs');
-  const keys = Array.from({ length: 3000 }, (_, index) => `${['a', 'a/', 'a-', 'ü', '😀', 'ｚ'][index % 6]}${index}`);
-  const ids = new Map<string, string>();
-  await forEachParallel(keys, 16, async (key) => void ids.set(key, await a.put('docs', key)));
-  await a.join([b]);
-  await settled(a, b);
-  await a.sites.removeSites(['b'], false);
-  await forEachParallel([...keys.entries()], 16, async ([index, key]) => {
-    if (index % 5 === 0) await a.s3.delete('docs', key, { versionId: ids.get(key)! });
-    if (index % 7 === 0) await b.mark('docs', key);
-    if (index % 11 === 0) await b.put('docs', key);
-  });
-  const expectPlanned = await planReturn([a], b, false);
-  await a.join([b], true);
-  await settled(a, b);
-  await expectPlanned();
-  expect(await b.quarantined()).toHaveLength(600);
-});
+it(
+  'a site that rejoins with thousands of differing keys gets exactly the changes that its plan showed',
+  { tags: ['soak'] },
+  async () => {
+    await using a = await Member.start('a');
+    await using b = await Member.start('b');
+    await a.makeBucket('docs');
+    const keys = Array.from({ length: 3000 }, (_, index) => `${['a', 'a/', 'a-', 'ü', '😀', 'ｚ'][index % 6]}${index}`);
+    const ids = new Map<string, string>();
+    await forEachParallel(keys, 16, async (key) => void ids.set(key, await a.put('docs', key)));
+    await a.join([b]);
+    await settled(a, b);
+    await a.sites.removeSites(['b'], false);
+    await forEachParallel([...keys.entries()], 16, async ([index, key]) => {
+      if (index % 5 === 0) await a.s3.delete('docs', key, { versionId: ids.get(key)! });
+      if (index % 7 === 0) await b.mark('docs', key);
+      if (index % 11 === 0) await b.put('docs', key);
+    });
+    const expectPlanned = await planReturn([a], b, false);
+    await a.join([b], true);
+    await settled(a, b);
+    await expectPlanned();
+    expect(await b.quarantined()).toHaveLength(600);
+  },
+);

@@ -43,19 +43,22 @@ it("the main process refuses a relayed request without the workers' key, and the
   expect(handler).not.toHaveBeenCalled();
 });
 
-it.each([true, false])('delivers a response that precedes the end of the body (keep-alive: %s)', async (keepAlive) => {
-  const url = await open((_, response) => {
-    response.shouldKeepAlive = keepAlive;
-    response.end('early');
-  });
-  for (let round = 0; round < 20; round++) {
-    const answer = await new Promise<IncomingMessage>((resolve, reject) => {
-      const put = request(url, { method: 'PUT', agent: false, headers: { 'Content-Length': 1_000_000 } }, resolve);
-      put.on('error', reject).write(Buffer.alloc(20_000));
+it.each([true, false])(
+  'the relay from a request worker delivers a response that is sent before the request body has ended (keep-alive: %s)',
+  async (keepAlive) => {
+    const url = await open((_, response) => {
+      response.shouldKeepAlive = keepAlive;
+      response.end('early');
     });
-    expect([answer.statusCode, await text(answer)]).toEqual([200, 'early']);
-  }
-});
+    for (let round = 0; round < 20; round++) {
+      const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+        const put = request(url, { method: 'PUT', agent: false, headers: { 'Content-Length': 1_000_000 } }, resolve);
+        put.on('error', reject).write(Buffer.alloc(20_000));
+      });
+      expect([answer.statusCode, await text(answer)]).toEqual([200, 'early']);
+    }
+  },
+);
 
 it.each(PARSER_FAULTS)("the main process gets no complete body if the worker's HTTP parser %s chunk", async (fault) => {
   const onComplete = vi.fn();

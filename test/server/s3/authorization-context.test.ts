@@ -204,7 +204,7 @@ it('the server applies a condition on the copy source to every spelling of the o
   }
 });
 
-it('authorizes the copy source and the lock that a query names', async () => {
+it('a copy source or a legal hold that is given in the query needs the same permission as in a header', async () => {
   const server = await AccessServer.start();
   await server.status(ROOT, 'PUT', '/files', { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } });
   await server.status(ROOT, 'PUT', '/files/secret', { body: 'x' });

@@ -105,7 +105,7 @@ describe('unusual but valid keys', () => {
 
 describe('bucket names', () => {
   it.each(['..', '.minio.sys', 'minio', 'a', '%00ab', 'a..b', '-ab', 'a%2Fb%2F..%2Fc'])(
-    '"%s" is never served',
+    'that are invalid or reserved get status 400: "%s"',
     async (bucket) => {
       expect((await request(api.port, { method: 'PUT', target: `/${bucket}`, body: '' })).status).toBe(400);
       expect((await request(api.port, { method: 'GET', target: `/${bucket}/` })).status).toBe(400);

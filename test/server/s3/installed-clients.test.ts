@@ -35,7 +35,7 @@ it('the server applies a signed header from the query, with the limits of a head
   expect((await putWithQueryHeader('/photos/a', 'content-type', 'a\nb')).code).toBe('InvalidArgument');
 });
 
-it('blocks a public ACL in the query', async () => {
+it('BlockPublicAcls also refuses an x-amz-acl that is given in the query', async () => {
   await send('PUT', '/blocked');
   const block =
     '<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>';

@@ -66,7 +66,7 @@ it('S3 Select accepts an expression that is much longer than other XML values', 
   expect((await select(`SELECT name FROM S3Object WHERE id IN (${ids}) AND id > 0`)).rows).toBe('name 19999\n');
 });
 
-it('splits a long row between characters', async () => {
+it('S3 Select splits a long row over several Records events without splitting a character', async () => {
   const { rows, events } = await select('SELECT a, a FROM S3Object', { Key: 'wide.csv' });
   expect(rows === `${WIDE},${WIDE}\n`).toBe(true);
   expect(events).toEqual(['Records', 'Records', 'Stats', 'End']);

@@ -53,7 +53,7 @@ describe('real-world files', () => {
     [gzipSync(TABLE), ALL, /compressed with gzip/],
     [Buffer.from('89504e470d0a1a0a', 'hex'), ALL, /PNG image/],
   ])(
-    'names the likely cause if a file cannot be read as CSV, such as another delimiter, encoding or format: %j',
+    'names the likely cause of a failing query, such as another delimiter, a title line, an encoding or a misspelt column: %j',
     async (content, expression, message) => {
       await expect(query(expression, content)).rejects.toThrow(message);
     },

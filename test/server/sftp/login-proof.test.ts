@@ -112,7 +112,7 @@ it('the cases in this test include every login method of the server', () => {
   expect(methods).toEqual(['byPassword', 'byKey']);
 });
 
-it.each(USERS)('the password of $user must be correct', async ({ user, accessKey }) => {
+it.each(USERS)('an SFTP login as $user succeeds only with the exact password', async ({ user, accessKey }) => {
   const logIn = (password: string) => openLogins().byPassword(user, password, CLIENT);
   for (const password of ['', 'wrong', 'right '])
     await expect(logIn(password)).rejects.toThrow('password is incorrect');
@@ -130,26 +130,29 @@ describe.each([...SIGNATURE_ALGORITHMS.keys()])('with %s', (algorithm) => {
     );
   });
 
-  it.each(USERS)('the $method of $user must be trusted and sign the session', async ({ user, method, accessKey }) => {
-    const isCertificate = method === 'certificate';
-    const trusted = isCertificate ? own.certificate(ca) : own.encoded;
-    const untrusted = isCertificate ? [other.certificate(other), other.certificate(ca, other)] : [other.encoded];
-    const signedBy = (key: SshKey, data = SESSION) => (isCertificate ? key.signature(data) : key.bareSignature(data));
-    const logIn = (data: Buffer, signature?: Buffer) => {
-      const request = { username: user, key: { data }, signature, blob: signature && SESSION };
-      return logins.byKey(
-        request as PublicKeyAuthContext,
-        algorithm + (isCertificate ? CERTIFICATE_SUFFIX : ''),
-        CLIENT,
-      );
-    };
+  it.each(USERS)(
+    'a login as $user by $method succeeds only with a trusted key and a valid signature of this session',
+    async ({ user, method, accessKey }) => {
+      const isCertificate = method === 'certificate';
+      const trusted = isCertificate ? own.certificate(ca) : own.encoded;
+      const untrusted = isCertificate ? [other.certificate(other), other.certificate(ca, other)] : [other.encoded];
+      const signedBy = (key: SshKey, data = SESSION) => (isCertificate ? key.signature(data) : key.bareSignature(data));
+      const logIn = (data: Buffer, signature?: Buffer) => {
+        const request = { username: user, key: { data }, signature, blob: signature && SESSION };
+        return logins.byKey(
+          request as PublicKeyAuthContext,
+          algorithm + (isCertificate ? CERTIFICATE_SUFFIX : ''),
+          CLIENT,
+        );
+      };
 
-    expect(await logIn(trusted)).toBeUndefined();
-    for (const signature of [signedBy(other), signedBy(ca), signedBy(own, Buffer.from('another session'))])
-      await expect(logIn(trusted, signature)).rejects.toThrow('the signature is invalid');
-    await expect(logIn(trusted, Buffer.alloc(0))).rejects.toBeInstanceOf(Error);
-    for (const key of untrusted)
-      await expect(logIn(key, signedBy(other))).rejects.toThrow(/not signed by|not an sshPublicKey|not an SSH key/);
-    expect(await logIn(trusted, signedBy(own))).toMatchObject({ credentials: { accessKey } });
-  });
+      expect(await logIn(trusted)).toBeUndefined();
+      for (const signature of [signedBy(other), signedBy(ca), signedBy(own, Buffer.from('another session'))])
+        await expect(logIn(trusted, signature)).rejects.toThrow('the signature is invalid');
+      await expect(logIn(trusted, Buffer.alloc(0))).rejects.toBeInstanceOf(Error);
+      for (const key of untrusted)
+        await expect(logIn(key, signedBy(other))).rejects.toThrow(/not signed by|not an sshPublicKey|not an SSH key/);
+      expect(await logIn(trusted, signedBy(own))).toMatchObject({ credentials: { accessKey } });
+    },
+  );
 });

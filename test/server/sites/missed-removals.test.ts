@@ -81,7 +81,7 @@ it("a site waits for a slow MinIO site's member list after a start, and after an
   expect(await group.check(100)).toEqual([REMOVED, 8000]);
 });
 
-it('delays changes only once when a third site that runs MinIO stops responding', async () => {
+it('a third site that runs MinIO and stops responding delays changes for one second in total, not for each change', async () => {
   const group = new Group();
   await group.check();
   group.silenceThird();

@@ -42,7 +42,7 @@ describe('a default retention', () => {
     ['Days', 36_500, '2132-02-04T12:00:00Z'],
     ['Years', 1, '2033-02-28T12:00:00Z'],
     ['Years', 100, '2132-02-28T12:00:00Z'],
-  ])('with the unit %s and the count %i ends on %s', (unit, count, end) => {
+  ])('ends after its number of days or calendar years: %s %i', (unit, count, end) => {
     const sent = document(MODE + xml(unit, String(count)));
     const stored = Buffer.from(objectLockDocument(parseObjectLock(sent)));
     expect(retentionBy(stored)).toEqual({ mode: 'COMPLIANCE', untilMs: Date.parse(end) });

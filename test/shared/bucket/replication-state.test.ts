@@ -32,7 +32,7 @@ it.each([
   expect(replicationStatus(version(internal))).toBe(status);
 });
 
-it('reads the status of old releases from the user metadata, and that of a deletion', () => {
+it('the replication status is also read from user metadata, where old releases stored it, and a deletion is pending while any target is', () => {
   for (const status of ['REPLICA', 'FAILED'])
     expect(replicationStatus(version({}, { 'X-Amz-Replication-Status': status }))).toBe(status);
   expect(purgeStatus(version({ purgestatus: `${A}=COMPLETE;${B}=PENDING;` }))).toBe('PENDING');

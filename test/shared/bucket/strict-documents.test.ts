@@ -27,7 +27,7 @@ describe('a new document', () => {
     ],
     [xml('AllVersionsExpiration/Days', '1'), 'Rule[1]/AllVersionsExpiration is not supported'],
   ])(
-    'is refused with the path of the mistake if a lifecycle rule has a misspelt, misplaced or unsupported element: %s',
+    'is refused with the path of the mistake if a lifecycle rule has a misspelt, invalid or unsupported element: %s',
     (inner, message) => {
       expect(() => bucket.parseLifecycle(lifecycle(inner))).toThrow(message);
     },

@@ -25,11 +25,14 @@ test.each([
   ['s3.amazonaws.com', 'example.com/', 'data.s3.amazonaws.com'],
   [PRIVATE_LINK, 'eu-west-1', PRIVATE_LINK],
   ['s3-1.eu-west-1.elb.amazonaws.com:9000', 'eu-west-1', 's3-1.eu-west-1.elb.amazonaws.com:9000'],
-])('at %s, a bucket in %s has the host %s', (host, region, expected) => {
-  const routes = routesOf(host);
-  routes.setRegion('data', region);
-  expect(routes.of('data').origin.host).toBe(expected);
-});
+])(
+  'the host of a bucket on Amazon S3 follows from its region, and keeps the kind of endpoint: %s, region %s',
+  (host, region, expected) => {
+    const routes = routesOf(host);
+    routes.setRegion('data', region);
+    expect(routes.of('data').origin.host).toBe(expected);
+  },
+);
 
 test("requests are signed for the endpoint's region, and an old bucket name stays in the path", () => {
   expect(routesOf('s3.us-gov-west-1.amazonaws.com').of('').region).toBe('us-gov-west-1');

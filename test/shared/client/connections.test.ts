@@ -142,7 +142,7 @@ describe('inactivity', () => {
   });
 });
 
-it('identifies the client and asks for the stored bytes', async () => {
+it('every request has the user agent of mts and Accept-Encoding: identity', async () => {
   await withServer([answer(200)], async (s3, requests) => {
     await s3.headBucket('bkt');
     expect(requests[0]?.headers).toMatchObject({

@@ -86,12 +86,15 @@ test.each([
   ['a web page', '<html><body>Welcome</body></html>'],
   ['a listing that breaks off', '<?xml version="1.0"?><ListBucketResult><Contents><Key>a</Key>'],
   ['nothing', ''],
-])('%s is not mistaken for an empty bucket', async (_, body) => {
-  await withServer([answer(200, body)], async (s3) => {
-    await expect(s3.listObjects('bkt')).rejects.toThrow(/not a valid S3 response/);
-    await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(/not a valid S3 response/);
-  });
-});
+])(
+  'a response with status 200 that is not a complete S3 document is an error, not an empty listing: %s',
+  async (_, body) => {
+    await withServer([answer(200, body)], async (s3) => {
+      await expect(s3.listObjects('bkt')).rejects.toThrow(/not a valid S3 response/);
+      await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(/not a valid S3 response/);
+    });
+  },
+);
 
 test('a HEAD error without a body still identifies the missing resource', async () => {
   await withServer([answer(404)], async (s3) => {

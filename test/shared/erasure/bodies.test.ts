@@ -65,7 +65,7 @@ describe('full blocks', () => {
     [2, 2],
     [3, 3],
     [12, 4],
-  ])('of 1 MiB at %i+%i match the output of the package', (k, m) => {
+  ])('of 1 MiB get the same parity from the SIMD implementation as from the wasm package, at %i+%i', (k, m) => {
     const size = Math.ceil((1024 * 1024) / k);
     const slab = arena.tryAcquire(size * (k + m))!;
     slab.bytes.set(noise(size * k, k));

@@ -212,7 +212,7 @@ describe('the reader', () => {
     ['an extension cut off', 'c7ff05', 'skip'],
     ['arrays in arrays in arrays', '9f'.repeat(100_000), 'skip'],
     ['another extension than the time', 'c70c07' + '00'.repeat(12), 'time'],
-  ] as const)('refuses %s', (_, hex, method) => {
+  ] as const)('refuses malformed or oversized input with a StorageError: %s', (_, hex, method) => {
     const reader = new MsgpackReader(fromHex(hex));
     expect(() => reader[method]()).toThrow(StorageError);
   });

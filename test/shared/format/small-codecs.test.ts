@@ -288,7 +288,7 @@ describe('checksum records', () => {
 });
 
 describe('names on a drive', () => {
-  it('keep a trailing slash', () => {
+  it("encode a key's trailing slash as __XLDIR__", () => {
     expect(encodeObjectPath('a/dir/')).toBe('a/dir__XLDIR__');
     expect(encodeObjectPath('a/dir')).toBe('a/dir');
     expect(decodeObjectPath('a/dir__XLDIR__')).toBe('a/dir/');

@@ -568,7 +568,7 @@ describe('damage to an xl.meta', () => {
   });
 });
 
-it('serializes in the old header format without changing the entries', () => {
+it('serializing an xl.meta in the old header format does not modify the entries that it is given', () => {
   const encoded = encodeVersion(MARKER, { shardIndex: 1 });
   // The slice of a Buffer is a view.
   const entry = { ...encoded, headerBytes: Buffer.from(encoded.headerBytes) };

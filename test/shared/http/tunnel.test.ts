@@ -152,13 +152,16 @@ describe('the S3 client behind a forwarding proxy', () => {
     ['HEAD', 'no-cache'],
     // It would be stored with the object.
     ['PUT', 'none'],
-  ])('sends %s with the cache directive %s', async (method, directive) => {
-    const { headers } = await sendThrough(
-      (request, response) => response.setHeader('x-seen', request.headers['cache-control'] ?? 'none').end(),
-      method,
-    );
-    expect(headers['x-seen']).toBe(directive);
-  });
+  ])(
+    'sends Cache-Control: no-cache with reads, but not with a PUT, which would store it: %s',
+    async (method, directive) => {
+      const { headers } = await sendThrough(
+        (request, response) => response.setHeader('x-seen', request.headers['cache-control'] ?? 'none').end(),
+        method,
+      );
+      expect(headers['x-seen']).toBe(directive);
+    },
+  );
 
   test("does not mistake the proxy's error page for a response of the server", async () => {
     const page = { 'content-type': 'text/html' };

@@ -268,9 +268,10 @@ describe('an address', () => {
     ['[::]:80', { host: undefined, port: 80 }],
     ['0.0.0.0:80', { host: '0.0.0.0', port: 80 }],
     ['storage.example:9000', { host: 'storage.example', port: 9000 }],
-  ])('%s is understood', (text, address) => expect(parseListenAddress(text)).toEqual(address));
-  it.each(['', '9000', ':', ':70000', ':x', 'host', 'http://host:9000', '::1:80', ':-1'])('"%s" is refused', (text) =>
-    expect(() => parseListenAddress(text)).toThrow(UsageError),
+  ])('is parsed into its host and port: %s', (text, address) => expect(parseListenAddress(text)).toEqual(address));
+  it.each(['', '9000', ':', ':70000', ':x', 'host', 'http://host:9000', '::1:80', ':-1'])(
+    'is refused unless it has the form [HOST]:PORT with a valid port: "%s"',
+    (text) => expect(() => parseListenAddress(text)).toThrow(UsageError),
   );
 
   it('whose port is in use is refused, with a command that finds the process', async () => {

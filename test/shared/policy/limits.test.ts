@@ -94,7 +94,7 @@ it.each([
     ],
   ],
 ])(
-  'evaluates the longest key within the per-decision budget, without the reserve, under a policy with many %s',
+  'a policy with many %s can be evaluated repeatedly for the longest key without exhausting the evaluation budget',
   (_, statements) => {
     const Statement = [...statements, { ...ALLOW, Effect: 'Deny', Resource: 'arn:aws:s3:::other/*' }];
     const policy = parsePolicy(validatePolicy({ Statement }));

@@ -9,7 +9,7 @@ it.each([
   ['Bool', false, 'false', 'False'],
   ['NumericEquals', '010', 10, '8'],
 ])(
-  'treats the %s value %s as equal to the normalized form that MinIO stores, and as different from another value',
+  'comparing policies treats a condition value as equal to the normalized form that MinIO stores: %s %s',
   (operator, written, stored, other) => {
     const permissions = (key: unknown): string[] =>
       policyPermissions({ Statement: { Condition: { [operator]: { key } } } });

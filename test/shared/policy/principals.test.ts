@@ -61,7 +61,7 @@ it.each([
   '111122223333',
   '${aws:username}',
   '',
-])('bucket policy validation refuses a Deny for %j', (principal) => {
+])('a bucket policy is refused if its Deny names a principal that no requester can match: %j', (principal) => {
   expect(() => checkPrincipals(denying(principal))).toThrow(/^Statement\[0\]\.Principal: .* matches no requester/);
 });
 

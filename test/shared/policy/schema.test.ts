@@ -85,7 +85,7 @@ it('still loads a stored policy that would be refused today', () => {
 });
 
 it.each([{ Principal: {} }, { Principal: '' }, { NotPrincipal: null }])(
-  'policy validation reads %j as not set',
+  'policy validation treats an empty Principal or NotPrincipal as absent: %j',
   (changes) => {
     expect(validatePolicy(policy(changes))).toEqual(validatePolicy(policy({})));
     expect(() => validatePolicy(policy(changes), 'docs')).toThrow('Principal');

@@ -98,7 +98,7 @@ it.each<[object, string | undefined]>([
   },
 );
 
-it('recognizes what clients send for an access key without a policy', () => {
+it('null, {} and a document with an empty Version and no Statement mean that an access key has no policy', () => {
   for (const document of [null, {}, { Version: '', Statement: null }]) expect(isNoPolicy(document)).toBe(true);
   for (const document of [[], '', of(READ), { Version: '2012-10-17' }]) expect(isNoPolicy(document)).toBe(false);
 });
@@ -126,7 +126,7 @@ it('finds the buckets and prefixes that a policy grants', () => {
   expect(['docs', 'doc'].map((bucket) => isAboutBucket(policy, bucket))).toEqual([true, false]);
 });
 
-it("keeps a peer site's policy that would be refused as a new one, unless it is no policy", () => {
+it('a policy from a peer site is accepted with unknown fields, but not if it is empty, huge or has an unknown version', () => {
   const old = of({ ...PUBLIC, Comment: 'for the docs team' });
   expect([heldPolicy(old), heldPolicy(old, 'docs')]).toEqual([old, old]);
   const huge = of({ ...READ, Comment: 'x'.repeat(2 ** 20) });

@@ -11,7 +11,7 @@ it('substitutes a variable that follows any number of unclosed ones', () => {
   ).toBe(`${unclosed}ada/${unclosed}`);
 });
 
-it('charges the budget for the whole text, and substitutes nothing once it is spent', () => {
+it('substituting variables costs one budget step for each character, and yields nothing if the budget is too small', () => {
   const text = `${'a'.repeat(1000)}\${aws:username}`;
   const within = (steps: number): unknown => substituted(text, { rules: 'aws', conditionValues, budget: { steps } });
   expect([within(text.length), within(text.length - 1)]).toEqual([`${'a'.repeat(1000)}ada`, undefined]);

@@ -294,7 +294,7 @@ describe('a change of bucket settings', () => {
     ['the end of a default retention', lock({ Days: 1 }), lock()],
     ['tags beside a default retention', lock({ Days: 1 }), { ...lock({ Days: 1 }), tags: { a: 'b' } }],
   ])(
-    'needs a confirmation only if it can delete, lock or expose more data than before: %s',
+    'needs a confirmation only if it can delete or lock more data than before: %s',
     async (_, before, settings, reason) => {
       expect((await apply(settings, { before })).changes).toMatchObject([
         { confirmation: reason && (expect.stringContaining(reason) as string) },

@@ -83,11 +83,14 @@ it.each<[object, object]>([
   [key({ expiration: 'never', policy: {} }), { user: 'ann', expiration: 'never', policy: {} }],
   [key({ policy: policyOf({ ...READ, Action: '$(env:ACTIONS)' }) }), { user: 'ann', policy: policyOf(READ) }],
   [key({ policy: policyOf({ ...READ, Action: '$(env:ACTION)' }) }), { user: 'ann', policy: policyOf(READ) }],
-])('parses the valid provisioning file %j', async (content, entry) => {
-  const variables = { NAME: 'team', LIST: '[b, a, b]', ACTION: 's3:GetObject', ACTIONS: '["s3:GetObject"]' };
-  const { declared } = await fileOf(content, variables);
-  expect(Object.values(declared).flatMap((entries) => [...entries.values()])).toEqual([entry]);
-});
+])(
+  'a valid provisioning file is parsed into normalized entries, with its references resolved: %j',
+  async (content, entry) => {
+    const variables = { NAME: 'team', LIST: '[b, a, b]', ACTION: 's3:GetObject', ACTIONS: '["s3:GetObject"]' };
+    const { declared } = await fileOf(content, variables);
+    expect(Object.values(declared).flatMap((entries) => [...entries.values()])).toEqual([entry]);
+  },
+);
 
 it.each<[string, RequestListener]>([
   [

@@ -147,9 +147,12 @@ it.each([
 );
 
 describe('empty text in a policy for MinIO, as an unset variable of a template leaves it', () => {
-  it.each([{ Condition: '' }, { Action: 'kms:*', Resource: '' }])('does not lift a restriction: %j', (fields) => {
-    expect(() => minioPolicy(policyOf({ ...READ, ...fields }), false)).toThrow('must not be empty');
-  });
+  it.each([{ Condition: '' }, { Action: 'kms:*', Resource: '' }])(
+    'is refused where MinIO would read it as no restriction: %j',
+    (fields) => {
+      expect(() => minioPolicy(policyOf({ ...READ, ...fields }), false)).toThrow('must not be empty');
+    },
+  );
 
   it('is dropped from a field that restricts nothing', () => {
     expect(minioPolicy(policyOf({ ...READ, Sid: '' }), false).Statement[0]).not.toHaveProperty('Sid');

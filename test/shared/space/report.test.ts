@@ -16,7 +16,7 @@ it('the space report has no figures until a drive is counted', () => {
   expect(spaceReport([count({ uncounted: UNCOUNTED })], 0, 0)).toEqual({ drives: 1, uncounted: UNCOUNTED });
 });
 
-it('sums the sets, takes the latest figures of a shared file system, and explains the rest as the remainder', () => {
+it('the space report sums the erasure sets, counts a shared file system once, and shows unexplained space as the remainder', () => {
   const { drives, counted } = spaceReport(
     [
       count({

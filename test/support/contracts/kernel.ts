@@ -118,7 +118,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     },
   );
 
-  it.each([0, 1, 15, 16, 17, 4097])('does not change the bytes around targets of %i bytes', (length) => {
+  it.each([0, 1, 15, 16, 17, 4097])('writes nothing outside its output buffers of %i bytes', (length) => {
     withBody((body) => {
       const codec = body.codec(3, 2);
       const data = [1, 2, 3].map((seed) => location(body, noise(length, seed)));

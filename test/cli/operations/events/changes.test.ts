@@ -21,7 +21,7 @@ it('the queue of watched changes records that events were missed instead of keep
   expect([changes.take(1_000).length, changes.takeGap(), changes.takeGap()]).toEqual([10_000, true, false]);
 });
 
-it('wakes its reader at the first changed name and after missed events, and says how long the reader may wait', () => {
+it('the queue of watched changes wakes its reader at the first change and after missed events, and says how long the reader may wait', () => {
   let wakes = 0;
   const changes = new Changes(() => wakes++);
   const steps = [() => {}, () => changes.add('a', 0), () => changes.add('b', 0), () => changes.addGap()];

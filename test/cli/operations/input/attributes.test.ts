@@ -51,7 +51,7 @@ describe('--tags', () => {
     ['share=50%', 'does not allow in tags'],
     [`a=${'x'.repeat(257)}`, 'too long'],
     [Array.from({ length: 11 }, (_, number) => `k${number}=v`).join('&'), 'at most 10 tags'],
-  ])('%s is refused: %s', (text, reason) => {
+  ])('are refused if one lacks a key or value, has a forbidden character, or exceeds a limit: %s', (text, reason) => {
     expect(() => parseTags([text])).toThrow(reason);
   });
 });

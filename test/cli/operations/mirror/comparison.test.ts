@@ -165,7 +165,7 @@ describe('a comparison', () => {
     [s3Error(503, 'SlowDown'), false, /^!SlowDown/],
     [REFUSED, true, /^!refused/],
   ])(
-    'counts an object that it may not read as different, unless it is strict, and fails on other download errors: %s, strict: %s',
+    'counts an object that it may not read as different, but fails with --exit-code or on other download errors: %s, --exit-code: %s',
     async (error, isStrict, expected) => {
       const scene = new Scene('s/a x/b/a=2');
       vi.spyOn(scene.x, 'get').mockRejectedValue(error);

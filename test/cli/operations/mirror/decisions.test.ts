@@ -217,7 +217,7 @@ it.each(['head', 'deleteMany'] as const)(
   },
 );
 
-it('goes on with other buckets if one is missing', async () => {
+it('a mirror of all buckets continues with the other buckets if one is missing', async () => {
   const scene = new Scene('x/a/k x/b/k y/b/z');
   expect(await mirror(scene, 'x y', REMOVE)).toMatch(/!y\/a\/k\(NoSuchBucket\) .*\+y\/b\/k$/);
 });

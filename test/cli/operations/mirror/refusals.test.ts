@@ -111,7 +111,7 @@ it('mirror reports a failure for a name whose target time cannot be read for --u
   );
 });
 
-it('plans no more copies after a failure that affects all of them', async () => {
+it('mirror starts no more copies after a failure that affects all of them', async () => {
   const scene = new Scene(Array.from({ length: 10_100 }, (_, index) => `x/b/${index}`).join(' '));
   const put = vi.spyOn(scene.y, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
   await mirror(scene, 'x/b y/b');
@@ -141,7 +141,7 @@ it('mirror excludes a mount point in the target, and excludes a folder object on
   ]);
 });
 
-it('maps a version ID of Amazon S3 to one UUID for each key', () => {
+it('mirror --versions derives a stable UUID, different for each key, from a version ID of Amazon S3', () => {
   const idOf = (name: string): string =>
     copyIdOf({ versionId: '3HL4kqtJlcpXroDTDmJ' } as VersionEntry, { name, originals: [], copies: [] });
   expect([idOf('a'), idOf('a') === idOf('a'), idOf('a') === idOf('b')]).toEqual([

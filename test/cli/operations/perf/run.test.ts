@@ -24,7 +24,7 @@ async function endpoint(name: string, turns: string[]): Promise<PerfEndpoint> {
   };
 }
 
-it('alternates between the endpoints during a long warm-up, as it does while measuring', async () => {
+it('perf alternates between two endpoints during a long warm-up, as it does while measuring', async () => {
   const turns: string[] = [];
   const results = runPerf([await endpoint('A', turns), await endpoint('B', turns)], {
     ops: ['put'],

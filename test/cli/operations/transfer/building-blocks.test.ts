@@ -319,7 +319,7 @@ it('cuts an empty stream into one part, and reuses the memory of a part of the s
   ]);
 });
 
-it('plans items ahead up to a limit, reports reaching the limit, and stops when its reader stops', async () => {
+it('reading ahead plans items up to a limit, reports reaching the limit, and stops when its reader stops', async () => {
   const [seen, onEnd] = [[] as string[], vi.fn()];
   const items = readAhead(
     Readable.from([1, 2, 3, 4, 5, 6]),
@@ -506,7 +506,7 @@ describe('the target of a transfer (sink)', () => {
     expect([scene.state, readdirSync(scene.path('d'))]).toEqual(['d/f=abc x/b/k=abc', ['f']]);
   });
 
-  it.each([4, 200_000])('sends the chosen checksum of %i bytes', async (size) => {
+  it.each([4, 200_000])('uploads a file of %i bytes with the checksum that --checksum selects', async (size) => {
     const scene = new Scene(`f=${'a'.repeat(size)}`);
     await copy(scene.at('f'), scene.at('x/b/k'), scene.context({ checksum: parseChecksum('sha1') }));
     expect(scene.x.objects.get('b/k')![0]!.headers['x-amz-checksum-sha1']).toBe(

@@ -328,7 +328,7 @@ it.each<[ReadChoice, string | RegExp]>([
   expect(text).toMatch(matching(expected));
 });
 
-it('streams a growing file as it was, and verifies a range that is the whole object', async () => {
+it('cat prints a growing file only up to its original size, and verifies a range that covers the whole object', async () => {
   const scene = new Scene(`f=${'a'.repeat(2 ** 21)} x/b/k=12`);
   let bytes = 0;
   const append = ({ length }: Uint8Array): Promise<void> => {
@@ -356,7 +356,7 @@ it.each([
   ['f', 'x/b/k', 'uploadLimit'],
   ['x/b/k', 'g', 'downloadLimit'],
   ['f', 'g', 'downloadLimit'],
-])('a copy from %s to %s counts each byte once against the %s', async (from, to, name) => {
+])('a copy counts each byte once against its rate limit: %s to %s, %s', async (from, to, name) => {
   const scene = new Scene(`${from}=${LARGE.slice(0, 70_000)}`);
   const limit = parseRateLimit('1GiB/s', '')!;
   const take = vi.spyOn(limit, 'take');

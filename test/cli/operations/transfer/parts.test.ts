@@ -51,7 +51,10 @@ describe('reading sizes', () => {
     expect(parseSize(text, 'a test')).toBe(bytes);
   });
 
-  it.each(['', 'MiB', '-1', '12 potatoes', '1.2.3K'])('refuses %j', (text) => {
-    expect(() => parseSize(text, 'a test')).toThrow(/is not a valid size/);
-  });
+  it.each(['', 'MiB', '-1', '12 potatoes', '1.2.3K'])(
+    'refuses text that is not a non-negative number with a known unit: %j',
+    (text) => {
+      expect(() => parseSize(text, 'a test')).toThrow(/is not a valid size/);
+    },
+  );
 });

@@ -346,7 +346,7 @@ it('a copy lists no excluded bucket, and refuses a source that is a pipe or whos
   expect(await plan('x/c/e', { beforeMs: 1e9 })).toMatch(/age|time/);
 });
 
-it('enters no excluded directory', async () => {
+it('a recursive copy does not enter an excluded directory', async () => {
   const scene = new Scene('d/a/b d/c');
   const entries = walkTree(scene.path('d'), signal, { skipsDirectory: (name) => name === 'a/' });
   expect(await scene.list(entries, ({ name }) => name)).toBe('c');

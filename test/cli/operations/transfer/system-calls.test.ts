@@ -37,17 +37,20 @@ it.each([
   ['a large object', 200_000, {}, false, 'sync rename'],
   ['an object in ranges', 200_000, { partSizeBytes: 150_000, partParallel: 1 }, false, /^(sync ){2,3}rename$/],
   ['an object whose temporary file is removed', 200_000, {}, true, 'sync sync rename'],
-])('syncs %s before it gets its name', async (_, size, context, isRemoved, expected) => {
-  const [scene, calls] = [new Scene(`x/b/k=${'a'.repeat(size)}`), [] as string[]];
-  spyOnCall('fdatasync', () => calls.push('sync'));
-  spyOnCall('rename', () => calls.push('rename'));
-  const onBytes = (): void => {
-    for (const name of isRemoved ? fs.readdirSync(scene.root) : []) fs.rmSync(scene.path(name));
-  };
-  const evidence = await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context), { onBytes });
-  expect(calls.join(' ')).toMatch(matching(expected));
-  expect(evidence?.targetState).toBe(stateOf(fs.statSync(scene.path('g'), { bigint: true })));
-});
+])(
+  'a download is synced to disk before it is renamed to its final name: %s',
+  async (_, size, context, isRemoved, expected) => {
+    const [scene, calls] = [new Scene(`x/b/k=${'a'.repeat(size)}`), [] as string[]];
+    spyOnCall('fdatasync', () => calls.push('sync'));
+    spyOnCall('rename', () => calls.push('rename'));
+    const onBytes = (): void => {
+      for (const name of isRemoved ? fs.readdirSync(scene.root) : []) fs.rmSync(scene.path(name));
+    };
+    const evidence = await copy(scene.at('x/b/k'), scene.at('g'), scene.context(context), { onBytes });
+    expect(calls.join(' ')).toMatch(matching(expected));
+    expect(evidence?.targetState).toBe(stateOf(fs.statSync(scene.path('g'), { bigint: true })));
+  },
+);
 
 it('a download runs one background sync at a time, and reports a failed one in its final sync', async () => {
   const ends: ((error: Error | null) => void)[] = [];

@@ -322,7 +322,8 @@ describe('drive arguments are refused with the reason and a hint', () => {
 
 describe('mounts inside a drive', () => {
   const mounts = 'proc /proc proc rw 0 0\n/dev/sdb /mnt/d1 ext4 rw 0 0\n/dev/sdc /mnt/d1/inner\\040one ext4 rw 0 0\n';
-  it('are refused by name', () => expect(() => checkSubmounts(mounts, ['/mnt/d1'])).toThrow('/mnt/d1/inner one'));
+  it('cause the drive to be refused, with the path of the mount', () =>
+    expect(() => checkSubmounts(mounts, ['/mnt/d1'])).toThrow('/mnt/d1/inner one'));
   it('do not affect other drives', () =>
     expect(() => checkSubmounts(mounts, ['/mnt/d', '/mnt/d1/inner one'])).not.toThrow());
 });

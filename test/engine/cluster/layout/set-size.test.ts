@@ -24,7 +24,7 @@ describe('the size of erasure sets', () => {
     expect(size(count)).toBe(count),
   );
   it('32 drives make two sets of 16', () => expect(size(32, 32)).toBe(16));
-  it.each([17, 19, 23, 289])('%i drives cannot be divided', (count) =>
+  it.each([17, 19, 23, 289])('cannot be chosen for %i drives, which no allowed size divides', (count) =>
     expect(() => size(count, count)).toThrow('cannot be divided'),
   );
   it('17 hosts of 2 drives are refused, because no set size spreads evenly over them', () =>

@@ -43,7 +43,7 @@ class Writer extends DriveQueues {
   }
 }
 
-it('commits and settles on all drives', async () => {
+it('a transaction on healthy drives is committed and then cleaned up on every drive', async () => {
   const writer = new Writer();
   expect(await writer.write()).toEqual({ committed: [0, 1, 2, 3], missed: [], unreachable: [], changed: true });
   expect(await writer.changes()).toEqual([DONE, DONE, DONE, DONE]);

@@ -125,18 +125,21 @@ it('the store keeps a loss in memory while it cannot be stored', async () => {
   expect([await scene.listed(), scene.losses.unsaved()]).toMatchObject([[], [{ key: 'key' }]]);
 });
 
-it.each([true, false])('acknowledges only the named loss, and removes its remains (dry run: %s)', async (isDryRun) => {
-  await using scene = await lossScene();
-  const { losses } = scene;
-  for (const key of ['a', 'b']) scene.destroy(await scene.put(key, content(100)));
-  await scene.heal({ isDryRun });
-  const { id } = (isDryRun ? losses.unsaved() : await scene.listed()).find(({ key }) => key === 'a')!;
-  expect(await losses.acknowledge([id, id, '0'.repeat(32)])).toBe(1);
-  expect(losses.unsaved().map(({ key }) => key)).toEqual(isDryRun ? ['b'] : []);
-  expect(await scene.listed()).toMatchObject([{ key: 'b' }]);
-  await scene.store.idle();
-  expect([readdirSync(join(scene.testSet.paths[0]!, 'data')), scene.records('closed')]).toEqual([['b'], []]);
-});
+it.each([true, false])(
+  'acknowledging a lost version removes only that one from the list, and deletes its remaining files (found by a dry run: %s)',
+  async (isDryRun) => {
+    await using scene = await lossScene();
+    const { losses } = scene;
+    for (const key of ['a', 'b']) scene.destroy(await scene.put(key, content(100)));
+    await scene.heal({ isDryRun });
+    const { id } = (isDryRun ? losses.unsaved() : await scene.listed()).find(({ key }) => key === 'a')!;
+    expect(await losses.acknowledge([id, id, '0'.repeat(32)])).toBe(1);
+    expect(losses.unsaved().map(({ key }) => key)).toEqual(isDryRun ? ['b'] : []);
+    expect(await scene.listed()).toMatchObject([{ key: 'b' }]);
+    await scene.store.idle();
+    expect([readdirSync(join(scene.testSet.paths[0]!, 'data')), scene.records('closed')]).toEqual([['b'], []]);
+  },
+);
 
 it('remembers an acknowledged loss for as long as a drive can still have files of that version', async () => {
   await using scene = await lossScene();

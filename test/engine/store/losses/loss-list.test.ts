@@ -80,7 +80,7 @@ it('the store keeps a lost version listed, and keeps its remaining files, when t
   ]);
 });
 
-it('quarantines nothing until the loss is stored', async () => {
+it('a heal does not quarantine a lost version until the record of its loss is stored', async () => {
   await using setup = await begin();
   const { testSet, store } = setup;
   setup.remove('data/key');

@@ -59,7 +59,7 @@ it.each<[string, (scene: LossScene) => void]>([
 });
 
 it.each([false, true])(
-  "reclassifies a loss record of release 0.5, and keeps the version's remaining files (quarantined: %s)",
+  'a loss record of release 0.5 for a version that MinIO probably deleted no longer counts as a loss, and its files are kept (quarantined: %s)',
   async (remove) => {
     await using scene = await lossScene();
     const { context } = scene.testSet;

@@ -25,7 +25,7 @@ it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
   ],
   ['the same content, which is destroyed too', true, async (scene) => scene.destroy(await scene.put('key', LOST))],
 ])(
-  'a lost version leaves the list of lost versions only if the same content is written again and is intact: after %s',
+  'a lost version leaves the list of lost versions only after an intact write of the same content, or of the same size if either is multipart: after %s',
   async (_, stays, write, etag) => {
     await using scene = await lossScene();
     scene.destroy(await scene.put('key', LOST, etag));

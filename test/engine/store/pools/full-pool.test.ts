@@ -222,34 +222,37 @@ it.each(READS)('a %s that overlaps a deletion does not return the replaced copy'
   expect([[], [NEW.length]]).toContainEqual(await result);
 });
 
-it.each(READS)('frees the replaced copy only after a slow %s has found the key', async (_, look) => {
-  await using pools = await begin();
-  const { result, release } = await stalled(pools, 0, () => look(pools.store));
-  let [asked, isReachable] = [0, false];
-  const other = storeOn(pools, async () => {
-    asked++;
-    if (isReachable) await pools.store.pools.refresh();
-    return isReachable;
-  });
-  try {
-    for (const bytes of [OLD, NEW]) await put(pools.store, 'key', bytes);
-    other.healing.start();
-    await until(() => asked > 0 && other.healing.scanner().cycle > 0);
-    const before = asked;
-    isReachable = true;
-    other.healing.wakeScanner({ rescans: true });
-    await until(() => asked > before);
-    expect(pools.has(0, 'key')).toBe(true);
-    release();
-    expect(await result).toHaveLength(1);
-    await until(() => !pools.has(0, 'key'));
-    expect(await read(pools.store, 'key')).toEqual(NEW);
-  } finally {
-    release();
-    await other.healing.close();
-    await other.idle();
-  }
-});
+it.each(READS)(
+  'the replaced copy in a full pool is deleted only after a slow %s that began earlier has finished',
+  async (_, look) => {
+    await using pools = await begin();
+    const { result, release } = await stalled(pools, 0, () => look(pools.store));
+    let [asked, isReachable] = [0, false];
+    const other = storeOn(pools, async () => {
+      asked++;
+      if (isReachable) await pools.store.pools.refresh();
+      return isReachable;
+    });
+    try {
+      for (const bytes of [OLD, NEW]) await put(pools.store, 'key', bytes);
+      other.healing.start();
+      await until(() => asked > 0 && other.healing.scanner().cycle > 0);
+      const before = asked;
+      isReachable = true;
+      other.healing.wakeScanner({ rescans: true });
+      await until(() => asked > before);
+      expect(pools.has(0, 'key')).toBe(true);
+      release();
+      expect(await result).toHaveLength(1);
+      await until(() => !pools.has(0, 'key'));
+      expect(await read(pools.store, 'key')).toEqual(NEW);
+    } finally {
+      release();
+      await other.healing.close();
+      await other.idle();
+    }
+  },
+);
 
 it('a write of a key that a full pool holds removes the replaced copy in the full pool without waiting for the scanner, because a bulk delete on MinIO would expose it', async () => {
   await using pools = await begin();

@@ -57,7 +57,7 @@ it.each<[string, Parameters<typeof interrupted>, string]>([
   ['a majority agrees beside a stale drive', [NEW, 1, OLD, OLD, OLD, ABSENT, 'offline'], 'dropped'],
   ['an unreadable drive may have it', [NEW, 1, OLD, OLD, ABSENT, 'drive-faulty'], 'open'],
 ])(
-  'recovery completes the change of a dead writer if a drive shows it as committed, drops it if the drives rule that out, and otherwise waits: %s',
+  'recovery completes the change of a dead writer if the drives show that it was committed, drops it if they rule that out, and otherwise waits: %s',
   async (_, scenario, outcome) => {
     const { set, drives } = interrupted(...scenario);
     const leftovers = drives.flatMap((drive) => drive.staged.map((transaction) => ({ drive, transaction })));

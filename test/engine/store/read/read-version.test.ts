@@ -156,7 +156,7 @@ it('a lookup finds a damaged object even if the caller passes no callback for da
   expect(await new Lookup(ABSENT, one).find({ onDamage: undefined as never })).toBe('1 on 3');
 });
 
-it('knows whether a named version is the latest, apart from free versions', async () => {
+it('a lookup by version ID reports whether that version is the latest, ignoring free versions', async () => {
   for (const [queryAll, count] of [
     [false, 2],
     [true, 4],

@@ -93,7 +93,7 @@ it.each<[Response[], Partial<SurveyedVersion>, string]>([
   expect(classifyVersion(version, { responses: held.map(responseOf), versions: [version] }, 4).outcome).toBe(outcome);
 });
 
-it('says how many drives have a dangling version', () => {
+it('the reason for a dangling version says how many drives have it', () => {
   const version = surveyed([[one], 'absent', 'absent', 'absent']);
   expect(classifyVersion(version, { responses: [], versions: [] }, 4).reason).toContain('only 1 of 4 drives');
 });

@@ -23,9 +23,12 @@ it.each([
   ['40MiB', 2, 'each server process needs 16 MiB'],
   ['1GiB', 1, 'has only 600 MiB'],
   ['much', 1, 'MTS_MEMORY_BUDGET'],
-])('a memory budget of %s with %i workers is refused', (text, workerCount, message) => {
-  expect(() => processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toThrow(message);
-});
+])(
+  "a memory budget is refused if it is malformed, below 16 MiB for each process, or above the machine's memory: %s with %i workers",
+  (text, workerCount, message) => {
+    expect(() => processBudget({ MTS_MEMORY_BUDGET: text }, 600 * MIB, workerCount)).toThrow(message);
+  },
+);
 
 it('a server applies the budget of its environment', async () => {
   using _restored = withBudget(256);

@@ -134,7 +134,7 @@ it.each<[string, Partial<S3Question>, Record<string, Decision>, string]>([
   },
 );
 
-it('suggests the keys and folders of a bucket that policies name and permit', async () => {
+it("sample keys and usable folders are derived from the paths that a user's policies name, with whether each folder is writable", async () => {
   const paths = [
     'b/in/*.jpg',
     'b/in/',

@@ -123,13 +123,16 @@ onEachStore((backend) => {
       ['', undefined],
       ['us-east-1', 'us-east-1'],
       ['eu-central-1', 'eu-central-1'],
-    ] as const)('report their location as MinIO does: in region "%s", %s', async (region, location) => {
-      const other = await openApi({ region, realTime: true });
-      await other.store.makeBucket('one', {});
-      const client = other.client({ region: region || 'us-east-1' });
-      expect((await client.send(new GetBucketLocationCommand({ Bucket: 'one' }))).LocationConstraint).toBe(location);
-      await other.close();
-    });
+    ] as const)(
+      'report the server\'s region as their location, or none if no region is set: "%s"',
+      async (region, location) => {
+        const other = await openApi({ region, realTime: true });
+        await other.store.makeBucket('one', {});
+        const client = other.client({ region: region || 'us-east-1' });
+        expect((await client.send(new GetBucketLocationCommand({ Bucket: 'one' }))).LocationConstraint).toBe(location);
+        await other.close();
+      },
+    );
 
     it('that do not exist return NoSuchBucket for every operation', async () => {
       for (const target of [

@@ -104,17 +104,20 @@ it.each([
   ['enabled', '1', 'unknown value'],
   ['Enabled', '1.5', 'expected a whole number'],
   ['Enabled', '-1', 'must not be negative'],
-])('a lifecycle rule with the status %s and %s days is refused', async (status, days, message) => {
-  await api.store.makeBucket('bkt', {});
-  const rule = `<Rule><Status>${status}</Status><Filter/><Expiration><Days>${days}</Days></Expiration></Rule>`;
-  expect(await send('PUT', '?lifecycle', {}, `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`)).toMatchObject(
-    {
+])(
+  'a lifecycle rule with an invalid status or number of days is refused and not stored: %s, %s days',
+  async (status, days, message) => {
+    await api.store.makeBucket('bkt', {});
+    const rule = `<Rule><Status>${status}</Status><Filter/><Expiration><Days>${days}</Days></Expiration></Rule>`;
+    expect(
+      await send('PUT', '?lifecycle', {}, `<LifecycleConfiguration>${rule}</LifecycleConfiguration>`),
+    ).toMatchObject({
       status: 400,
       body: expect.stringContaining(message) as string,
-    },
-  );
-  expect((await send('GET', '?lifecycle')).status).toBe(404);
-});
+    });
+    expect((await send('GET', '?lifecycle')).status).toBe(404);
+  },
+);
 
 it('a bucket policy of more than 20 KiB is refused', async () => {
   await api.store.makeBucket('bkt', {});

@@ -183,15 +183,20 @@ onEachStore((backend) => {
       expect(await tail.Body?.transformToString()).toBe('the');
     });
 
-    it.each(['bytes=0-99999999', 'bytes=5-', 'bytes=-5', '0-5', 'bytes=5-1'])('refuses the range %s', async (range) => {
-      const UploadId = await create('ranges');
-      const target = `/photos/ranges?partNumber=1&uploadId=${UploadId}`;
-      const headers = { 'x-amz-copy-source': '/photos/two', 'x-amz-copy-source-range': range };
-      expect(await request(api.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() })).toMatchObject({
-        status: 400,
-        code: 'InvalidArgument',
-      });
-    });
+    it.each(['bytes=0-99999999', 'bytes=5-', 'bytes=-5', '0-5', 'bytes=5-1'])(
+      'refuses an x-amz-copy-source-range that is malformed, open-ended or beyond the source: %s',
+      async (range) => {
+        const UploadId = await create('ranges');
+        const target = `/photos/ranges?partNumber=1&uploadId=${UploadId}`;
+        const headers = { 'x-amz-copy-source': '/photos/two', 'x-amz-copy-source-range': range };
+        expect(await request(api.port, { method: 'PUT', target, body: '', headers, timeMs: Date.now() })).toMatchObject(
+          {
+            status: 400,
+            code: 'InvalidArgument',
+          },
+        );
+      },
+    );
   });
 
   describe('a completion', () => {
@@ -255,14 +260,17 @@ onEachStore((backend) => {
   });
 
   describe('part numbers', () => {
-    it.each(['0', '-1', '10001', 'x', '', '1.5'])('"%s" is refused', async (number) => {
-      const UploadId = await create('numbers');
-      const target = `/photos/numbers?partNumber=${number}&uploadId=${UploadId}`;
-      expect(await request(api.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
-        status: 400,
-        code: 'InvalidArgument',
-      });
-    });
+    it.each(['0', '-1', '10001', 'x', '', '1.5'])(
+      'are refused unless they are integers from 1 to 10,000: "%s"',
+      async (number) => {
+        const UploadId = await create('numbers');
+        const target = `/photos/numbers?partNumber=${number}&uploadId=${UploadId}`;
+        expect(await request(api.port, { method: 'PUT', target, body: 'x', timeMs: Date.now() })).toMatchObject({
+          status: 400,
+          code: 'InvalidArgument',
+        });
+      },
+    );
 
     it('of an upload that does not exist are refused with NoSuchUpload', async () => {
       expect(
@@ -340,17 +348,20 @@ onEachStore((backend) => {
       ['CRC64NVME', 'COMPOSITE'],
       ['CRC32', 'PARTIAL'],
       ['MD5', 'COMPOSITE', 'InvalidArgument'],
-    ])('are refused with the algorithm %s and the type %s', async (algorithm, type, code = 'InvalidRequest') => {
-      const headers = { 'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': type };
-      expect(
-        await request(api.port, {
-          method: 'POST',
-          target: '/photos/x?uploads',
-          body: '',
-          headers,
-          timeMs: Date.now(),
-        }),
-      ).toMatchObject({ status: 400, code });
-    });
+    ])(
+      'are refused for an unsupported combination of algorithm and type: %s with %s',
+      async (algorithm, type, code = 'InvalidRequest') => {
+        const headers = { 'x-amz-checksum-algorithm': algorithm, 'x-amz-checksum-type': type };
+        expect(
+          await request(api.port, {
+            method: 'POST',
+            target: '/photos/x?uploads',
+            body: '',
+            headers,
+            timeMs: Date.now(),
+          }),
+        ).toMatchObject({ status: 400, code });
+      },
+    );
   });
 });

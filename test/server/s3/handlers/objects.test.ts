@@ -138,11 +138,14 @@ onEachStore((backend) => {
       });
     });
 
-    it.each(['bytes=a-b', 'bytes=3-1', 'lines=0-1', 'bytes=0-1,4-5', 'bytes=-'])('%s is ignored', async (Range) => {
-      const got = await s3.send(new GetObjectCommand({ Bucket, Key: 'ten', Range }));
-      expect(await got.Body?.transformToString()).toBe('0123456789');
-      expect(got.$metadata.httpStatusCode).toBe(200);
-    });
+    it.each(['bytes=a-b', 'bytes=3-1', 'lines=0-1', 'bytes=0-1,4-5', 'bytes=-'])(
+      'that are malformed or multiple are ignored, and the whole object is returned: %s',
+      async (Range) => {
+        const got = await s3.send(new GetObjectCommand({ Bucket, Key: 'ten', Range }));
+        expect(await got.Body?.transformToString()).toBe('0123456789');
+        expect(got.$metadata.httpStatusCode).toBe(200);
+      },
+    );
 
     it('a suffix range of an empty object is empty', async () => {
       await put('nothing', '');
@@ -339,7 +342,7 @@ onEachStore((backend) => {
     });
 
     it.each(['', 'nokey', 'photos/', '/photos', '..%2Fx/y', 'photos/a/../b'])(
-      'of the source "%s" are refused',
+      'are refused if x-amz-copy-source does not name a valid bucket and key: "%s"',
       async (source) => {
         const answer = await request(api.port, {
           method: 'PUT',
@@ -398,7 +401,7 @@ onEachStore((backend) => {
       expect(page.Contents?.map(({ Key }) => Key)).toContain('e%2Bf');
     });
 
-    it('of no keys are empty', async () => {
+    it('with max-keys=0 are empty and not truncated', async () => {
       const page = await s3.send(new ListObjectsV2Command({ Bucket: 'listed', MaxKeys: 0 }));
       expect(page).toMatchObject({ KeyCount: 0, IsTruncated: false });
     });
@@ -593,7 +596,7 @@ onEachStore((backend) => {
         'MalformedXML',
       ],
     ])(
-      'are refused with 400 if the digest or the XML body is missing or invalid: a request %s',
+      'are refused with 400 if the digest or the XML body is missing or invalid: requests %s',
       async (_, body, headers, code) => {
         expect(await send(body, headers)).toMatchObject({ status: 400, code });
       },

@@ -55,9 +55,12 @@ describe.each(['MD5', 'SHA512'])('a checksum of type %s, which the drive format 
     expect((await route({ [header]: value, 'x-amz-checksum-algorithm': name })).headers[header]).toBe(value);
   });
 
-  it.each(Object.entries(WITHOUT_DATA))('is refused by %s', async (_, route) => {
-    expect((await route({ [header]: value })).code).toBe('InvalidArgument');
-  });
+  it.each(Object.entries(WITHOUT_DATA))(
+    'is refused by a request without data to verify it against: %s',
+    async (_, route) => {
+      expect((await route({ [header]: value })).code).toBe('InvalidArgument');
+    },
+  );
 
   it('of a part is compared on completion', async () => {
     const { complete } = await uploadPart({ [header]: value }, EMPTY_TAR);

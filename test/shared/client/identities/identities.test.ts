@@ -22,7 +22,7 @@ it('encrypts the secret key of a new user with that of the caller', async () => 
   });
 });
 
-it('edits a key whose policy it may not read only on mts, which keeps the policy', async () => {
+it('the client edits an access key whose policy it may not read only on mts, because MinIO would drop the policy', async () => {
   const denial = (server: string): Reply => answer(403, '{"Code":"AccessDenied","Message":"Denied."}', { server });
   await withServer([denial('MinIO'), denial('mts'), answer(204)], async (s3, asked) => {
     const edit = (): Promise<void> => new Identities(s3).accessKeys.edit('app', { newStatus: 'on' });

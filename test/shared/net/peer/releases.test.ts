@@ -43,7 +43,7 @@ async function throughRelay({ dialing = 2, answering = 2 }: Versions = {}, rewri
 
 const sizes = fc.oneof(fc.nat(100), fc.nat(100_000), fc.nat(2_000_000));
 
-it('messages of any size arrive intact, and only their large data is readable on the way', async () => {
+it('messages between nodes arrive intact at any size, and are encrypted except for large shard data', async () => {
   const { peer, takeCapture } = await throughRelay();
   await stateOf(peer, 'connected');
   const property = fc.asyncProperty(fc.array(fc.tuple(sizes, sizes), { minLength: 1, maxLength: 5 }), async (calls) => {

@@ -53,7 +53,7 @@ it('needs seven samples of different days within the last 30', () => {
   expect(forecast(moved(({ timeMs }) => timeMs - 25 * DAY_MS))).toMatchObject({ samples: 6, pools: [] });
 });
 
-it('starts again when a pool is added, even before the next sample', () => {
+it('the forecast discards the samples from before a pool was added', () => {
   const samples = dailySamples(20, (day) => (day < 13 ? [800 + 10 * day] : [920 + (day - 13), 9 * (day - 13)]));
   expect(forecast(samples.slice(0, 13), 2)).toMatchObject({ samples: 0, pools: [] });
   expect(forecast(samples.slice(0, 19))).toMatchObject({ samples: 6, pools: [] });
@@ -68,7 +68,7 @@ it('does not take a rebalance for growth', () => {
   expect(pools.map(({ daysLeft }) => daysLeft)).toEqual([undefined, undefined]);
 });
 
-it('counts the space that the readable drives have now', () => {
+it('the days left are computed from the current free space of the readable drives only', () => {
   const drives = [
     { isReadable: true, totalBytes: 10, freeBytes: 5 },
     { isReadable: false, totalBytes: 10, freeBytes: 10 },
