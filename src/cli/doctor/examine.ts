@@ -85,7 +85,7 @@ class Examination {
       this.#attempt('jobs', async () => checkJobs(new (await loadAdmin()).JobsClient(s3), this.#alias, this.#signal)),
     ]);
     const findings = rest.flat();
-    // The alias's endpoint may be a node, which reports its own certificate.
+    // If the alias points at a node, both the connection and that node report the same certificate. Show it once.
     const isRepeated = ({ check, subject }: Finding): boolean =>
       check === 'certificate' && findings.some((other) => other.check === check && other.subject === subject);
     return [...connection.findings.filter((finding) => !isRepeated(finding)), ...findings];
@@ -136,7 +136,8 @@ class Examination {
       admin.backgroundHeal(signal).catch(() => undefined),
       this.#nodeTimes().catch(() => []),
     ]);
-    // Ignoring `nodes` must not hide that none of the checks below ran.
+    // Without `info`, none of the checks below can run. Its failure is a finding of the check `nodes`; if the user
+    // ignores that check, the severity becomes `unknown`, so that the finding is still shown.
     if ('check' in info) return [this.options.ignored.includes('nodes') ? { ...info, severity: 'unknown' } : info];
     const state = clusterState({ info, storage, background, nowMs: Date.now() });
     const drives = [...(info.servers ?? []).flatMap((server) => server.drives ?? []), ...(storage?.Disks ?? [])];

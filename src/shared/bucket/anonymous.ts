@@ -187,8 +187,8 @@ const holds = (statement: Statement, action: string, prefix: string): boolean =>
   isUnconditional(statement) || (action === LIST && prefix !== '' && listedPrefixes(statement).includes(prefix));
 
 /**
- * The anonymous actions of the longest patterns that match the resource, so a more specific statement can revoke
- * access.
+ * The actions that anonymous clients have on the resource. Only the statements with the longest matching pattern count,
+ * so a statement on `photos/private*` that allows nothing hides what one on `photos*` allows.
  */
 function mostExact(statements: readonly Statement[], resource: string): readonly string[] {
   const matches = statements.flatMap((statement) =>

@@ -63,7 +63,10 @@ const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {
   DelMarkerExpiration: '2024-05-01',
 };
 
-/** An element of a lifecycle configuration that the server would ignore. @param release as `minioRelease` */
+/**
+ * An element of a lifecycle configuration that the server would ignore, with the first release that knows it.
+ * @param release gives the date of the server's MinIO release; if that is undefined, every element counts as known
+ */
 export async function unknownLifecycleElement(
   document: string,
   release: () => Promise<string | undefined>,

@@ -35,7 +35,10 @@ type Provider = () => Promise<{
   readonly $source?: object;
 }>;
 
-/** The order of the AWS CLI. The SDK would prefer a profile to keys and to a web identity in the environment. */
+/**
+ * Looks for credentials in the order of the AWS CLI: keys in the environment, a web identity, then the profile. The
+ * SDK's own chain would prefer a profile to both.
+ */
 async function defaultChain(settings: object): Promise<Provider> {
   const { AWS_ACCESS_KEY_ID: accessKeyId, AWS_SECRET_ACCESS_KEY: secretAccessKey, ...env } = process.env;
   if (accessKeyId) {
@@ -77,7 +80,7 @@ export async function awsCredentials(
   const clientConfig = { requestHandler: requestHandler(options) };
   const parentClientConfig = { region, ...(profile !== undefined && { profile }) };
   const settings = { clientConfig, parentClientConfig };
-  // The default chain would replace a missing profile with the role of the machine.
+  // Read a named profile directly. If it does not exist, the default chain would silently use the machine's role.
   const provide: Provider =
     profile === undefined
       ? await defaultChain(settings)

@@ -124,7 +124,7 @@ export function errorFromResponse(answer: ErrorResponse): S3Error {
   const fields: S3ErrorFields = {
     Code: code,
     Message: message,
-    // MinIO names a copy's source where the target is missing.
+    // Prefer the request's bucket: if the target bucket of a copy is missing, MinIO's error names the source bucket.
     BucketName: answer.bucket || textOf(root, 'BucketName'),
     Key: textOf(root, 'Key') || answer.key,
     Resource: textOf(root, 'Resource'),

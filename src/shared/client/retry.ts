@@ -2,7 +2,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs, isTransientCode, isTransientStatus, withJitter, type Backoff } from '../base/index.js';
 
-/** Overrides the count of attempts, and bounds the delay before the next. */
+/**
+ * What to do after a failure: stop, or retry after a delay between `minMs` and `maxMs`. Without `isCounted`, the
+ * failure does not use up an attempt.
+ */
 export type RetryDecision = 'give-up' | { readonly isCounted: boolean; readonly minMs: number; readonly maxMs: number };
 
 export interface RetryPolicy extends Backoff {
@@ -21,7 +24,8 @@ export const RETRY_DEFAULT: RetryPolicy = { attempts: 5, firstMs: 200, maxMs: 10
 const CAUSES_MAX = 5;
 
 /**
- * For an error: how many attempts preceded it. A transfer counts its requests' attempts, so retries do not multiply.
+ * The attempts that were used up before an error was thrown. If a transfer retries around requests that retry too, it
+ * counts their attempts as its own, so that it makes five attempts in all and not five times five.
  */
 const attemptsBefore = new WeakMap<Error, number>();
 

@@ -63,7 +63,7 @@ export function versionEntry(row: XmlElement, decode: Decoder): Stated<VersionEn
 /** Orders the versions of one key: the latest first, then by descending time. */
 function newestFirst(versions: VersionEntry[]): VersionEntry[] {
   const byTime = (a: VersionEntry, b: VersionEntry): number => b.modifiedAt.getTime() - a.modifiedAt.getTime() || 0;
-  // SeaweedFS also marks the null version of a deleted key as latest.
+  // If several rows claim to be the latest, take the newest. SeaweedFS also marks the null version of a deleted key.
   const [latest] = versions.filter(({ isLatest }) => isLatest).sort(byTime);
   return versions.sort((a, b) => Number(b === latest) - Number(a === latest) || byTime(a, b));
 }
@@ -82,7 +82,8 @@ export function inVersionOrder(rows: readonly VersionEntry[]): VersionEntry[] {
     else versions.push(row);
   }
   const groups = [...byKey];
-  // Otherwise the server's key order is kept, because the next page continues it.
+  // Sort by key only if the page has all versions before all delete markers, or the reverse. Any other page keeps the
+  // server's order of keys, because the next page continues it.
   if (kindChanges === 1) groups.sort(([a], [b]) => compareKeys(a, b));
   return groups.flatMap(([, versions]) => (versions.length === 1 ? versions : newestFirst(versions)));
 }

@@ -226,7 +226,7 @@ export class S3Listings extends S3Connection {
     const isDeclared = textOf(root, 'EncodingType') !== '';
     if (isDeclared && isStandard(this)) return root;
     const keys = root.children.map((row) => textOf(row, 'Key') + textOf(row, 'Prefix')).join();
-    // Without encoding, XML cannot carry a control character.
+    // Keep the encoded page if a key has a control character (`%00` to `%1F`), which unencoded XML could not carry.
     const isAmbiguous = isDeclared ? keys.includes('+') && !/%[01]/.test(keys) : /[%+]/.test(keys);
     return isAmbiguous ? send(undefined) : root;
   }

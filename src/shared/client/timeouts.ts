@@ -31,7 +31,8 @@ export function limitConnecting(exchange: Writable, socket: Socket, limitMs = CO
 }
 
 export function limitSilence(outgoing: ClientRequest, limitMs: number, activity: Activity): void {
-  // A request reports only the first timeout of its socket.
+  // `outgoing.setTimeout` reports only the first timeout. That one may be dismissed because the client was busy, so
+  // from then on listen to the socket itself.
   outgoing.setTimeout(limitMs, () => {
     if (outgoing.socket !== null) handleTimeouts(outgoing, outgoing.socket, limitMs, () => isClientBusy(activity))();
   });

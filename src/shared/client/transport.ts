@@ -127,7 +127,7 @@ export class Transport {
     const link = this.#linkTo(target.origin);
     const { proxy } = link;
     const encoded = encodeHeaders(texts);
-    // With Expect, Node.js would encode headers outside ASCII twice.
+    // Do not send `Expect` together with non-ASCII headers: Node.js would then encode those twice.
     const waits = request.expectsContinue === true && encoded === undefined;
     const headers = encoded ?? (waits ? { ...texts, expect: '100-continue' } : texts);
     const options: RequestOptions = {
@@ -408,7 +408,7 @@ function afterContinue(outgoing: http.ClientRequest, send: () => void): void {
   const cancel = (): void => clearTimeout(timer);
   const onContinue = (): void => {
     cancel();
-    // A refusal can follow in the same packet.
+    // Send the body only after the rest of this packet is parsed. It may hold a refusal, which cancels the timer.
     timer = setTimeout(send);
   };
   outgoing.once('continue', onContinue).once('response', cancel).once('close', cancel);

@@ -115,7 +115,8 @@ function namesOf(request: AccessRequest, { principals }: Statement): readonly st
   const { action, bucket, key, aclKey } = request;
   if (key !== '') return [pathOfRequest(request)];
   if (aclKey !== undefined) return [bucket, `${bucket}/`, pathOfRequest({ bucket, key: aclKey })];
-  // In an identity policy, `BUCKET/*` matches the trailing slash, and so covers creating, listing and reading.
+  // Also offer the name `BUCKET/`, so that an identity policy on `BUCKET/*` covers creating, listing and reading the
+  // bucket. An action that changes the bucket, and any bucket action in a bucket policy, must name the bucket itself.
   const isExact = changesBucket(action) || (principals !== undefined && isBucketAction(action));
   return isExact ? [bucket] : [bucket, `${bucket}/`];
 }

@@ -40,7 +40,8 @@ function ofStatement(statement: Statement, question: ReachQuestion): Reach {
   const byMinio = minio.namesAction(statement, action, budget);
   const byAws = rules === 'aws' ? aws.namesAction(statement, aws.needOf(action), budget) : byMinio;
   if (!(isDeny ? byMinio || byAws : byMinio && byAws)) return 'none';
-  // MinIO ignores the resources of such a statement. A denial by either MinIO's or AWS's rules prevails.
+  // MinIO ignores the resources of an identity's statement that has an admin action or `*`, so it reaches every bucket.
+  // That decides for a Deny under both sets of rules, but for an Allow only if MinIO's rules alone apply.
   const isUnbounded =
     byMinio &&
     (family === 'admin' || family === 'sts') &&
@@ -66,6 +67,7 @@ function ofResource({ kind, pattern }: Resource, { principals }: Statement, ques
         : 'none';
   if (principals === undefined && hasSlash) return whole;
   if (!matchesWildcard(wide, bucket)) return 'none';
-  // MinIO's and AWS's rules disagree on a wildcard that matches the bucket's name only without a trailing slash.
+  // A pattern such as `*-prod` matches the bucket by AWS's rules, but not by MinIO's, which append a slash to its name.
+  // In an identity policy, its reach is therefore uncertain.
   return principals !== undefined || wide === bucket ? whole : 'some';
 }

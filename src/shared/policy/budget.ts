@@ -40,8 +40,9 @@ function sizeOf(policy: Policy): Size {
 }
 
 /**
- * One request can need thousands of decisions. Each has an allowance that grows with the size of the policies, so that
- * only patterns that backtrack can exceed it. They take the rest from a reserve that all decisions share.
+ * Limits the steps of all decisions of one request, which can need thousands. Each decision has an allowance that grows
+ * with the size of the policies, so that only patterns that backtrack can exceed it. The excess comes from a reserve
+ * that all decisions share; once that is used up, the request fails.
  */
 export class EvaluationBudget {
   /** The steps that all decisions have taken. */

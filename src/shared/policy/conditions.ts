@@ -231,7 +231,8 @@ export const EMPTY_IF_ABSENT: readonly string[] = [
 function byAwsRules(test: Test, { operator, key, values: wanted, isForAll }: Given): Test {
   const isForAny = operator.startsWith('ForAnyValue:');
   const ifAbsent = isForAll || operator.endsWith('IfExists') || (!isForAny && operator.includes('Not'));
-  // Policies for MinIO compare with "" to test whether a key is absent.
+  // Count MinIO's empty value as an absent key, unless the condition lists "": policies written for MinIO do that to
+  // test for an absent key, and must keep matching.
   const isEmptyAbsent = EMPTY_IF_ABSENT.includes(key) && !wanted.includes('');
   return (given, matching) => {
     const values = isEmptyAbsent && given.length === 1 && given[0] === '' ? [] : given;

@@ -148,7 +148,8 @@ class Proof {
           isBucketAction(action) && !pattern.includes('/') && /[*?]/.test(pattern) && !pattern.endsWith('*');
         if (missesSlash && !resources.some((one) => one.pattern === `${pattern}/*`)) return false;
         if (pattern === wanted && (this.comparison.isSameUser || !pattern.includes('${'))) return true;
-        // Only a `*` of the held pattern can match a wildcard of the wanted one.
+        // Match the wanted pattern as plain text. Not if the held pattern has a `?` or a variable: a `?` would match
+        // the character `*` of the wanted pattern, which stands for any number of characters.
         return !/[?$]/.test(pattern) && widened.some((name) => matchesWildcard(pattern, name, this.#budget));
       })
     );

@@ -61,7 +61,8 @@ export class Correction {
   allow(actions: readonly string[]): void {
     this.#serverActions = [...this.#serverActions, ...actions.filter(isOfServer)];
     this.#moreActions = actions.filter((action) => !isOfServer(action));
-    // The actions that only AWS has cannot be listed in Action.
+    // Give up for an action that only AWS has, which a server refuses in `Action`, and for one that would grant too
+    // much.
     if (!actions.every((action) => ACTION_NAMES.includes(action) && !WITH_TWO_USES.includes(action))) this.giveUp();
   }
 
@@ -70,7 +71,8 @@ export class Correction {
     if (this.#isNotAction) this.#actions = [...this.#actions, ...actions];
     else {
       this.#actions = ACTION_NAMES.filter((action) => isDenied(action) && !actions.includes(action));
-      // A list of actions must fit the statement's resources and condition keys; a pattern need not.
+      // The statement now lists its actions by name. Give up if it had a pattern, and also principals or conditions: a
+      // server checks each named action against the resources and condition keys, and could refuse the new statement.
       const { actions: listed, principals, conditions } = this.statement;
       if (listed.some((one) => /[*?]/.test(one)) && (principals !== undefined || conditions.length > 0)) this.giveUp();
     }
@@ -96,7 +98,8 @@ export class Correction {
     const others = patterns.filter((pattern) => !isHarmless(pattern));
     const isSeparable = !this.#isNotResource && this.#conditions.length === 0;
     if (others.some((pattern) => !isSeparable || pattern.includes('?') || !hasObjects(pattern))) this.giveUp();
-    // MinIO matches a bucket with a trailing slash, so that statement needs both patterns.
+    // The other patterns go into a separate statement with only the bucket actions. It lists `PATTERN/*` too, because
+    // MinIO appends a slash to the bucket's name before it matches it.
     if (others.length > 0) this.#ofBuckets = [actions, others.flatMap((one) => [one, `${one}/*`]).map(bucketArn)];
     this.#resources = [...this.#resources, ...patterns.filter(isHarmless).map(bucketArn)];
   }

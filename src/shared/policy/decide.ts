@@ -66,7 +66,10 @@ export const decideForService = (policy: Policy, service: string, request: Acces
     byBoth,
   ).decision;
 
-/** The result of a bucket policy on a signed request, if it is a denial. MinIO applies them to anonymous requests only. */
+/**
+ * Evaluates the Deny statements of a bucket policy for a signed request; undefined unless one applies. Only AWS's rules
+ * are used, because MinIO applies bucket policies to anonymous requests only.
+ */
 export function denialByBucket(
   policy: Policy,
   names: PrincipalNames,
@@ -124,8 +127,8 @@ function byAws(evaluation: Evaluation): AccessResult {
       (statement) => aws.namesAction(statement, need, budget) && aws.namesResource(statement, request, matching),
     );
   const result = evaluateNeed(aws.needOf(request.action));
-  // AWS may require further actions for the request. Only a Deny or a NotAction can refuse those once this one is
-  // allowed.
+  // AWS may require another action as well, such as `s3:GetObjectVersion` for a read with a version ID. An Allow of the
+  // request's own action covers it, so it needs a check only if some statement is a Deny or has a NotAction.
   if (result.decision === 'denied' || !policies.some(({ statements }) => statements.some(excludes))) return result;
   return aws.otherNeedsOf(request).map(evaluateNeed).reduce(stricter, result);
 }

@@ -52,11 +52,13 @@ function termsOf([operator, key, values]: Term): readonly Term[] {
   const stored = [...new Set(values.map((value) => storedValue(name, key, value)))];
   if (!/^(?:Numeric|Date|Bool$|Null$|(?:Not)?IpAddress$)/.test(name)) return [[operator, key, stored]];
 
-  // MinIO drops the set operator of these, which matters for a key with several values, or with none.
+  // MinIO stores these operators without `ForAllValues:` or `ForAnyValue:`. Refuse where that changes the meaning: for
+  // a key that can have several values, and for `ForAllValues` on a key that can be absent.
   const mayBeAbsent = /^(?:Numeric|Date)/.test(name) && name !== IF_EXISTS && !/^aws:\w+Time$/.test(key);
   if (set !== undefined && name !== 'Null' && (KEYS_WITH_SETS.test(key) || (set === 'ForAllValues' && mayBeAbsent)))
     refuse(`MinIO would store this as ${name}; remove ${set}, and test for an absent key with Null`);
-  // MinIO applies IfExists until it loads the policy again, but stores the operator without it.
+  // MinIO stores `NumericGreaterThanIfExists` without `IfExists`, so its meaning would change at the next load of the
+  // policy. Write it as two alternatives instead: the value is greater, or the key is absent.
   if (name !== IF_EXISTS) return [[name, key, stored]];
   return [
     ['NumericGreaterThan', key, stored],

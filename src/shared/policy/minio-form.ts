@@ -138,9 +138,9 @@ function principalsOf(principal: unknown = {}): string[] {
 }
 
 /**
- * The resources in a form that MinIO stores unchanged. MinIO refused `*` until April 2025, and has stored it as `**`
- * since. It matches an ARN by its pattern alone. It reads `*logs` as `logs`, so such a pattern is rewritten to
- * whichever of the two grants less.
+ * The resources in a form that MinIO stores unchanged. One that starts with `*` becomes an ARN, because MinIO refused
+ * `*` until April 2025 and has stored it as `**` since. MinIO also reads `*logs` as `logs`, so such a pattern gets the
+ * reading that grants less: `*logs` if the resources restrict access (`restricts`), and otherwise `logs`.
  */
 function storedResources(resources: readonly string[], prefix: string, restricts: boolean): string[] {
   const patternOf = (text: string): string => (restricts && /[^*]/.test(text) ? text : text.slice(1) || '*');

@@ -120,7 +120,7 @@ class Analysis {
     return ['the Deny applies to signed requests too, not only to anonymous ones'];
   }
 
-  /** Grants that reached beyond the statement's resources. */
+  /** Describes what an Allow granted on MinIO beyond its resources: other buckets, or actions on the whole server. */
   #scope(statement: Statement, correction: Correction): readonly string[] {
     const { family, resources, notResources } = statement;
     const names = (action: string): boolean => minio.namesAction(statement, action, this.budget);
@@ -231,7 +231,7 @@ class Analysis {
     });
     if (buckets.length === 0) return [];
     if ((isDeny ? notResources : resources).length > 0) correction.addBuckets(buckets, [...changed]);
-    // Without these patterns, the objects that they match would be granted too.
+    // Here the patterns would have to be removed instead, which would also grant the objects that they match.
     else correction.giveUp();
     const subject = `${listed([...changed])} on the bucket ${listed(buckets)}`;
     return [`${isDeny ? 'the Deny takes effect for' : 'it does not grant'} ${subject}`];
@@ -261,7 +261,9 @@ class Analysis {
       if (this.#grantsMoreWith(statement, condition, unqualified)) correction.giveUp();
       else correction.replaceCondition(condition.source, unqualified.source);
     }
-    // What remains are conditions that always held in an Allow, or failed for an absent key in a Deny.
+    // Dropping `ForAllValues:` or `ForAnyValue:` does not restore MinIO's meaning. Then either the condition of an
+    // Allow always held on MinIO, so it is removed, or that of a Deny failed for an absent key, so the Deny must
+    // require the key.
     else if (!statement.isDeny) correction.replaceCondition(condition.source, undefined);
     else if (plain === 'Null') correction.remove();
     else correction.addCondition(['Null', key, ['false']]);

@@ -38,7 +38,10 @@ export function policyPermissions(policy: unknown): string[] {
   return [...new Set(permissions)].sort();
 }
 
-/** MinIO stores `*` as `**`. It differs from the ARN of all buckets only for a pattern of several services' actions. */
+/**
+ * Gives `*`, and the `**` that MinIO stores for it, the form that it equals for this action: no resource for KMS, and
+ * the ARN of all buckets for S3 and admin actions. For any other action it stays `*`.
+ */
 function canonicalResource(action: string, resource: string): string {
   if (resource !== '*' && resource !== '**') return resource;
   return action.startsWith('kms:') ? '' : /^(?:s3:|admin:|\*$)/.test(action) ? `${S3}*` : '*';
@@ -65,7 +68,7 @@ function canonicalConditions(conditions: unknown): Json {
         .map((text) => {
           if (operator.includes('IpAddress')) return networkOf(text);
           if (operator.includes('Numeric') && /^[+-]?\d+$/.test(text)) return String(BigInt(text));
-          // On MinIO, no request matches another spelling of a Bool than "true" or "false".
+          // Ignore the case of a value only for Null. For Bool it matters, because on MinIO no request matches "True".
           if (operator.includes('Null')) return text.toLowerCase();
           return operator.includes('Date') ? Math.floor(Date.parse(text) / 1000) || text : text;
         }),

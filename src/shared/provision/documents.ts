@@ -23,7 +23,7 @@ export const tidied = (document: object): Json =>
 /** A server's policy in the form that the validator gives those of a file. */
 export function storedPolicy(document: object, bucket?: string): Json {
   const valid = unlessStorageError(() => validatePolicy(document, bucket)) ?? document;
-  // The values of conditions are text in a file.
+  // Convert numbers and booleans to text, as the values of conditions are in a file, so that the two compare as equal.
   return tidied(
     JSON.parse(
       JSON.stringify(valid, (_, value: unknown) =>

@@ -80,7 +80,8 @@ export async function makePlan(
     if (stage === 'hold')
       warnings.add(`All requests of ${subject} are denied until the run ends, by the policy ${HOLD_POLICY}.`);
 
-  // The policies of two buckets never apply to the same request.
+  // True if the run makes only one change. All bucket policies count as one, because no request is subject to two of
+  // them.
   const isAlone = others.length + namedPolicies.length + Math.min(bucketPolicies.length, 1) === 1;
   const writes = await policyWrites(target, [...bucketPolicies, ...namedPolicies], isAlone, transition);
   await checkBucketLockout(target, newBucketDenials(writes), current);

@@ -89,7 +89,9 @@ function union(a: unknown, b: unknown, path: readonly string[]): unknown {
   return list.length > 0 ? list : undefined;
 }
 
-/** MinIO has the limit of bucket policies for named ones too. */
+/**
+ * True if the server accepts a policy of this size. MinIO applies the limit for bucket policies to named policies too.
+ */
 export function fits(policy: Json, { bucket }: PolicyUpdate, isMinio: boolean): boolean {
   if (Buffer.byteLength(JSON.stringify(policy)) <= BUCKET_POLICY_BYTES_MAX) return true;
   return bucket === undefined && !isMinio && unlessStorageError(() => validatePolicy(policy)) !== undefined;

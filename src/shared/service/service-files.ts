@@ -26,7 +26,10 @@ const FILES = [
   '/lib/systemd/system/minio.service',
   '/usr/lib/systemd/system/minio.service',
 ];
-/** Exists after `systemctl enable mts`. A migration leaves MinIO's file behind, possibly with an old password. */
+/**
+ * Exists after `systemctl enable mts`. The file of mts is then read first, because a migration leaves MinIO's file
+ * behind, possibly with an old password.
+ */
 const ENABLED_UNIT = '/etc/systemd/system/multi-user.target.wants/mts.service';
 export const SERVICE_FILE_BYTES_MAX = 1024 * 1024;
 
@@ -43,7 +46,7 @@ export async function findServiceFile(read: ReadFile = readLocal): Promise<Servi
     const assignments = [unescaped(text), ...found(/^\s*Environment\s*=(.*)$/gm).flatMap(split)].join('\n');
     const variables = await withEnvironmentFile(variablesIn(assignments, path), read);
     const words = split(found(/^\s*ExecStart\s*=.*?\sserver\s(.*)$/gm).at(-1) ?? '');
-    // A unit file passes MINIO_OPTS and MINIO_VOLUMES as words, and the server reads both anyway.
+    // Skip words such as `$MINIO_VOLUMES` in `ExecStart`. If no literal drive remains, the variables supply the drives.
     const literal = serverCommand(words, variables).drives.filter((drive) => !drive.startsWith('$'));
     const drives = literal.length > 0 ? literal : serverCommand([], variables).drives;
     if (drives.length > 0) return { path, variables, words, drives };

@@ -146,7 +146,10 @@ export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned
   /** Data that looks orphaned, but is not proven to be unused. */
   readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;
   readonly failures: ReclaimList<string>;
-  /** Names all that a dry run has found, for the server only. Only a dry run has it. */
+  /**
+   * Only from a dry run: an opaque list of all that it has found. The real run passes it back, and removes nothing
+   * else.
+   */
   readonly shown?: string | undefined;
 }
 

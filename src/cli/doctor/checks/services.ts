@@ -14,7 +14,10 @@ export function checkTiers(unavailable: readonly UnavailableTier[], alias: strin
   }));
 }
 
-/** A KMS that is online can still hold other keys than those that encrypted the data. */
+/**
+ * Reports stored data that the server cannot decrypt. A KMS can be online and still hold other keys than the data
+ * needs.
+ */
 export async function checkDecryption(s3: S3, signal: AbortSignal): Promise<Finding[]> {
   const { problems = [] } = (await mtsReport<{ readonly problems: string[] }>(s3, 'undecryptable', signal)) ?? {};
   return problems.map((problem) => ({

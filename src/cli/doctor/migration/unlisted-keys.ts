@@ -10,7 +10,10 @@ import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/fo
 /** A larger directory is searched key by key, so that no request keeps the server busy for long. */
 const DIRECTORY_KEYS_MAX = 50_000;
 const WILDCARD = /[*?[\]\\]/g;
-/** Patterns that replace `**`, which does not work below a name with a wildcard character. */
+/**
+ * Patterns for one to four directory levels. They replace `**` below a key that contains a wildcard character, where
+ * MinIO's `**` does not work.
+ */
 const FIXED_DEPTHS = ['*', '*/*', '*/*/*', '*/*/*/*'];
 const FORMAT_FILE = '.minio.sys/format.json';
 

@@ -75,7 +75,7 @@ async function openKey(stores: Stores, versions: readonly VersionInfo[]): Promis
     return new KeyImport({ ...stores, from, copies }, missing);
   } catch (error) {
     if (!isStorageError(error)) throw error;
-    // Each version then reports the error as its own failure.
+    // Fall back to copying without batches. Each version then meets the error itself, and is reported as a failure.
     return new KeyImport({ ...stores, from: source, copies: target }, []);
   }
 }
@@ -98,7 +98,10 @@ class KeyImport implements KeyTarget {
     return { isFound, differences: [] };
   }
 
-  /** Imports the oldest missing versions, or leaves the oldest one to `takeVersion`. */
+  /**
+   * Imports the oldest missing versions in one batch, which is halved while it fails. If only one version is left in
+   * it, that version is just taken off `missing`, and the caller copies it alone.
+   */
   async #importBatch(): Promise<void> {
     for (let batch = this.#nextBatch(); batch.length > 1; batch = this.#nextBatch()) {
       try {

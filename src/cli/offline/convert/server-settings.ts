@@ -35,8 +35,8 @@ export async function prepareBucket(s3: S3, bucket: string, settings: BucketSett
     const present = isNew ? '' : await s3.versioningOf(bucket);
     // Versions can be created only while versioning is enabled.
     if (present !== 'Enabled') await s3.setVersioning(bucket, 'Enabled');
-    // Suspend afterwards if the source is suspended, even if the target is enabled: an interrupted run may have done
-    // that.
+    // Versioning ends suspended if the source has it suspended, even if the target had it enabled: an interrupted
+    // earlier run may have enabled it for the copy.
     endsSuspended = present === 'Suspended' || settings.versioning === 'suspended';
     if (present === 'Suspended' && settings.versioning === 'enabled')
       notes.push({ bucket, document: VERSIONING, reason: ALREADY_CONFIGURED });

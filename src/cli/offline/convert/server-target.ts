@@ -205,7 +205,7 @@ async function differencesOf(work: Work, version: ObjectInfo, versionId: string 
   const own = describeMetadata(version.metaUser);
   const wanted = compareFieldsOf({ ...own, lock: activeLock(own.lock), encryption: undefined });
   const tags = own.tags && (await tagsOfHead(s3, bucket, there, there.versionId));
-  // The target may add properties by default, such as a retention.
+  // Only a property that the source has can be lost. The target may add others by default, such as a retention.
   const isLost = differingFields(wanted, compareFieldsOfHead(there, tags)).some((name) => wanted[name]);
   const ownId = version.versionId === NULL_VERSION_ID ? undefined : version.versionId;
   const theirId = there.versionId === NULL_VERSION_ID ? undefined : there.versionId;

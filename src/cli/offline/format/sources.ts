@@ -26,7 +26,10 @@ export interface SourceAccess {
   readonly ssh: SshOptions;
   /** Credentials for servers without an alias. */
   readonly credentials: { readonly accessKey: string; readonly secretKey: string };
-  /** This machine's service, whose credentials replace those. Called only if a server has no alias. */
+  /**
+   * Reads this machine's service file, whose root credentials are used instead of `credentials`. Called only if a
+   * server has no alias.
+   */
   readonly service?: (() => Promise<LocalService | undefined>) | undefined;
   /** The server's drive arguments, if known; they determine each host's drives. */
   readonly layout: readonly string[];
@@ -251,13 +254,15 @@ async function originOf(host: string, port: string | undefined, access: SourceAc
   const nodes = ((await access.service?.())?.nodes ?? []).map((node) => new URL(node));
   const named = nodes.find((url) => url.hostname === host.toLowerCase() && (port ?? portOf(url)) === portOf(url));
   if (named !== undefined) return named.origin;
-  // The user may have typed the address of a node that the service's file knows by name.
+  // The user may have typed the IP address of a node that the service file lists by name. So take the default port, and
+  // HTTPS, from the first node of that file.
   const [model] = nodes;
   const tried = port ?? (model === undefined ? SERVER_PORT : portOf(model));
   const scheme = await probe(host.replace(/^\[|\]$/g, ''), Number(tried));
   if (scheme !== undefined || port !== undefined)
     return `${model?.protocol === 'https:' ? 'https' : (scheme ?? 'http')}://${host}:${tried}`;
-  // Several servers on one host can belong to different deployments.
+  // Nothing listens there. Use an alias with another port only if it is the host's only one, because several servers on
+  // a host can belong to different deployments.
   return new Set(ofHost.map(({ origin }) => origin)).size === 1 ? ofHost[0]?.origin : undefined;
 }
 

@@ -92,7 +92,8 @@ export async function completeArguments(
 }
 
 async function isPartOfPool(args: readonly string[]): Promise<boolean> {
-  // A malformed range is reported in the words of the server.
+  // Ignore a malformed range here. The check of the layout reports it later, with the message that the server would
+  // give.
   const report = await inspectFormats(args).catch(() => undefined);
   return (
     report !== undefined && report.missing.length > 0 && report.drives.every(({ condition }) => condition === 'ok')

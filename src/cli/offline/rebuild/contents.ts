@@ -31,7 +31,8 @@ export async function checkContents(
     for (const { path, driveId, pool, set: setIndex } of drives) {
       const format = tables.find(({ sets }) => sets[setIndex]?.includes(driveId)) ?? fail();
       const ids = format.sets[setIndex] ?? fail();
-      // A drive whose ID was erased belongs to a deployment of 2017, which has only one set.
+      // A peer is in this drive's erasure set if the set lists its ID. A peer whose ID was erased is in it too, because
+      // only deployments of 2017 have such drives, and they have only one set.
       const isMate = (peer: FormatObservation): boolean =>
         peer.format !== undefined && (peer.format.driveId === '' || ids.includes(peer.format.driveId));
       const witnesses = seen.flatMap((location) => witnessesAt(location, location.observations.filter(isMate), open));
@@ -42,7 +43,9 @@ export async function checkContents(
       const companions = drives
         .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
         .map((other) => open(other.path));
-      // A whole set may be restored only if the other sets have all its buckets, because healing would remove the rest.
+      // If no drive of this set is complete, the drives being rebuilt may vouch for each other's data. That is allowed
+      // only if the other sets have all of this drive's buckets, because healing would remove the buckets that they
+      // lack.
       const mayBeWholeSet = !hasSource && extra.length === 0 && (shared.length > 0 || format.sets.length === 1);
       const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(mayBeWholeSet && { companions }) };
       await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });

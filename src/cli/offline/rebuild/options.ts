@@ -85,7 +85,8 @@ export function optionsOf(
         'specify the directory of the lost drive, and drives of the same deployment with --from',
       );
     const [quiet] = silent;
-    // An unreadable peer occupies one of the slots that look free.
+    // Each peer that could not be read has one of the slots that look free. Refuse if that could account for all of
+    // them.
     if (quiet !== undefined && free.length <= silent.length) {
       throw new UsageError(
         `cannot determine the slot of ${path}: ${quiet.path} could not be read (${quiet.remark}), and ` +

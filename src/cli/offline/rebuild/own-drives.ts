@@ -92,7 +92,8 @@ async function ownHosts(hosts: readonly string[], observations: readonly FormatO
   const remedy = "give this machine's name in the layout with --host";
   if (unknown.length > 0) throw unsure(`${unknown.join(', ')} does not resolve, and could be this machine`, remedy);
   const own = hosts.filter((_, index) => verdicts[index]);
-  // A loopback name in a layout stands for the machine of the server that uses it.
+  // `localhost` in a layout means the machine of the server that reported the layout. So it is this machine only if
+  // that server runs here too.
   const loopback = own.find((host) => /^(localhost|127\.[\d.]+|::1)$/.test(host));
   if (loopback === undefined) return own;
   const servers = distinct(observations.flatMap(({ server }) => server?.replace(/^\[|\]$/g, '') ?? []));
@@ -100,7 +101,10 @@ async function ownHosts(hosts: readonly string[], observations: readonly FormatO
   throw unsure(`${loopback} in the layout may be the machine of the peer`, remedy);
 }
 
-/** Leaves out the nodes that answered a server. They may run in another container, where no process check finds them. */
+/**
+ * Leaves out the drives of nodes that a server reports as reachable, and throws if none remain. Such a node is running,
+ * but perhaps in another container, where a search for its process would not find it.
+ */
 function stoppedOnly(names: readonly string[], observations: readonly FormatObservation[]): string[] {
   const running = observations
     .filter(({ path, server, failure }) => server !== undefined && isUrl(path) && failure?.condition !== 'offline')
@@ -114,7 +118,10 @@ function stoppedOnly(names: readonly string[], observations: readonly FormatObse
   );
 }
 
-/** A new file system has `lost+found`, and a server that waited for its peers leaves a system directory without settings. */
+/**
+ * Throws a UsageError unless the directory is an empty drive. It may contain `lost+found`, as a new file system does,
+ * and a `.minio.sys` without `config`, which a server leaves behind when it has only waited for its peers.
+ */
 async function refuseUnlessEmpty({ path, failure }: FormatObservation): Promise<void> {
   if (failure?.condition === 'missing') throw unsure(`${path}: ${failure.remark}`, 'mount the drive there');
   if (failure?.condition !== 'unformatted')

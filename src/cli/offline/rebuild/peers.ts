@@ -125,7 +125,8 @@ export function slotsByLocation(
       if (given.length !== slots.length || (layout.length > 1 && given !== layout[pools[index] ?? fail()])) continue;
       const orders = isOld ? [[...given].sort(), given] : [given];
       const witnesses = given.filter((name) => slots.some(({ driveId }) => driveId === seen.get(locationKey(name))));
-      // Pools of one size are told apart by their peers only.
+      // With several pools, an equal number of drives does not identify the pool. One of its drives must have been
+      // seen.
       if (witnesses.length === 0 && tables.length > 1) continue;
       const order = orders.find((names) =>
         witnesses.every((name) => slots[names.indexOf(name)]?.driveId === seen.get(locationKey(name))),

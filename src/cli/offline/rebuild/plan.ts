@@ -48,7 +48,8 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
     const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '' && !isSource;
     return { path: observation.path, ...slot, bytes, replaces: observation.bytes, because, hasTracker, isDone };
   });
-  // If the lost drives fill all free slots, none of those belongs to a drive that was not seen.
+  // Warn that an unverified slot may belong to a healthy drive that was not seen. That cannot happen if there are no
+  // more free slots than lost drives.
   const warnings = chosen.flatMap(({ slot, isUnverified }, index) => {
     if (isUnverified !== true || free.length <= lost.length) return [];
     const name = names.get(slot.driveId);

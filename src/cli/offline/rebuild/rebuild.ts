@@ -86,7 +86,8 @@ async function planFrom(
   const lost = await Promise.all(paths.map(lookAt));
   const own = await realPaths(paths);
   const all = await eachOnce([...seen.flatMap(({ observations }) => observations), ...(found?.formatted ?? [])]);
-  // `--from /mnt/drive{1...4}` may include the lost drive itself, as does a server that reports it missing.
+  // Find the lost drives among the observations, so that they do not count as their own peers. `--from
+  // /mnt/drive{1...4}` may include one, and so does a server that reports it as missing.
   const isOwn = await Promise.all(
     all.map(
       async (observation) =>
@@ -135,7 +136,10 @@ async function refuseUnusable(paths: readonly string[]): Promise<void> {
   await refuseRunningServer(real);
 }
 
-/** The drives of each pool. A search for drives prefers the peers' layout, because a new machine may have a default one. */
+/**
+ * The drives of each pool: from `--layout`, this machine's settings, or the peers. If no drives were named, the peers
+ * come before this machine's settings, which on a new machine may still be the example of the package.
+ */
 function layoutOf(
   { drives, layout }: RebuildOptions,
   setup: ServerSetup,

@@ -77,9 +77,10 @@ export async function readChecked(
 }
 
 /**
- * Retries without one drive, then without two, until the content verifies: a drive with another drive's shards has
- * valid hashes. If all shards are consistent, the ETag is not an MD5, as with MinIO's --no-compat. Throws
- * checksum-mismatch if the content is corrupted.
+ * For content that has failed its check: returns a read that verifies, by leaving out one drive, then two. (A drive
+ * that holds another drive's shards passes the bitrot check, but gives wrong content.) If none verifies but all shards
+ * agree with their parity, the content is accepted: its ETag is then no MD5, as with MinIO's --no-compat. Otherwise it
+ * throws checksum-mismatch.
  */
 export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead> {
   for (const shards of alternativeShards(read)) {

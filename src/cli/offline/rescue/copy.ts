@@ -153,7 +153,7 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
   if (latest?.salvaged.version.kind === 'delete-marker') return [];
   const objects = objectsOf(key);
   const [newest] = objects;
-  // A key with only leftovers is not reported as lost.
+  // Nothing to copy. `unreadable` reports a loss only if no drive can read the key's metadata, not if it has leftovers.
   if (newest === undefined || isLeftover(newest)) return unreadable(key);
   let first: CopyResult | undefined;
   for (const candidate of objects) {

@@ -108,7 +108,10 @@ function tablesOf(looked: readonly Looked[]): FormatJson[] {
   return [...tables.values()];
 }
 
-/** Drives without objects join those of the same slot in the table, or each other. */
+/**
+ * Places the drives that have no objects, which sampling cannot group. Each joins the group whose drives are in the
+ * same erasure set according to format.json, or else stays a group of its own.
+ */
 function joinByFormat(groups: number[][], looked: readonly Looked[], tables: readonly FormatJson[]): number[][] {
   const positionIn = (i: number): string | undefined => {
     const format = looked[i]?.observation.format;
@@ -193,7 +196,8 @@ function setOf(
         : table.sets[set]?.indexOf(member.observation.format?.driveId ?? '');
     const found = identified(
       member,
-      // A record holds either the shard index or, rarely, the slot itself, so the first reading gets twice the weight.
+      // Each sample votes twice for the slot that follows from its shard index, and once for `slotInPlace`, which is
+      // right only for the rare records that MinIO has updated in place.
       mostFrequent([...member.samples.values()].flatMap(({ slot, slotInPlace }) => [slot, slot, slotInPlace])),
       formatSlot === -1 ? undefined : formatSlot,
     );

@@ -20,12 +20,16 @@ export interface KeyInSet extends SalvagedKey {
   readonly bucket: string;
 }
 
-/** A key, newest content first where pools hold it twice. */
+/**
+ * A key with what each erasure set has of it. If several pools hold it, the copy with the newest content comes first.
+ */
 export interface RescuedKey {
   readonly bucket: string;
   readonly key: string;
   readonly copies: readonly KeyInSet[];
-  /** True if the key is from a different deployment than most of the drives, and those have the same key. */
+  /**
+   * True if this key comes from the drives of a foreign deployment, and the main deployment has a key of the same name.
+   */
   readonly isNamesake: boolean;
 }
 

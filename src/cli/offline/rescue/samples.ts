@@ -19,7 +19,7 @@ export interface Sample {
   /** The object's folder in the volume. */
   readonly path: string;
   readonly setSize: number;
-  /** From 0, by the shard that the record names. */
+  /** The drive's slot in its set, from 0: the position of the record's shard index in the version's distribution. */
   readonly slot: number;
   /**
    * The slot if MinIO updated the object's metadata in place: such a record holds the slot instead of the shard index.

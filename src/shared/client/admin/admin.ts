@@ -105,7 +105,10 @@ const QUARANTINE_IDS_MAX = 2000;
 
 interface ReclaimPreview {
   readonly result: ReclaimResult;
-  /** The preview's age limit as of now, so that files which have reached it since then stay. */
+  /**
+   * The preview's minimum age plus the time since the preview. The real run uses it, so that it does not remove files
+   * that were too young for the preview and have aged while the user was deciding.
+   */
   readonly olderThanMs: () => number;
 }
 
@@ -275,7 +278,7 @@ export class Admin {
   async commandLines(signal?: AbortSignal): Promise<string[]> {
     for await (const health of this.#stream('healthinfo', { sysprocess: 'true', deadline: '10s' }, signal)) {
       const processes = (health as { sys?: { procinfo?: { cmd_line?: string }[] } }).sys?.procinfo ?? [];
-      // The first report covers only the queried node.
+      // Use the first report that has processes, although it covers only the node that was asked.
       if (processes.length > 0) return processes.map((one) => one.cmd_line ?? '');
     }
     throw new Error('the server does not report its command line');

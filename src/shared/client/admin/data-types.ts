@@ -11,7 +11,10 @@ export interface LostVersion {
   readonly size: number;
   readonly reason: string;
   readonly foundMs: number;
-  /** The key has no later version, so a restore replaces nothing newer. Absent while offline drives could have one. */
+  /**
+   * True if the key has no later version, so that restoring this one replaces nothing newer. Absent while that is
+   * unknown, because offline drives could have one.
+   */
   readonly isCurrent?: boolean | undefined;
   /** It is probably the remains of a deletion or a failed write by MinIO, and counts as no loss. */
   readonly isProbablyDeleted?: boolean | undefined;
@@ -25,7 +28,9 @@ export interface LossPage {
 
 export interface LossSummary {
   readonly count: number;
-  /** When the list was last read to its end. Absent if that has not succeeded, so that there may be more. */
+  /**
+   * When the server last read its whole list of losses. Absent if it has not managed to; `count` may then be too low.
+   */
   readonly countedMs?: number | undefined;
   /** At most `LOSS_PAGE_SIZE`. */
   readonly first: readonly LostVersion[];

@@ -123,7 +123,7 @@ export class AccessKeys {
   async info(accessKey: string): Promise<AccessKeyDetails> {
     const details = await this.#details('info-access-key', accessKey);
     if (details.userType !== 'STS') return details;
-    // MinIO reports every key with an expiration as STS.
+    // MinIO reports every key with an expiration as temporary (STS). Only a permanent one is found by `serviceAccount`.
     const isPermanent = await this.serviceAccount(accessKey).then(
       () => true,
       () => false,

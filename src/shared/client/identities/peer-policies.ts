@@ -35,7 +35,8 @@ const named = ([first, ...others]: readonly string[]): string =>
 
 /** Undefined if the server has no peers, or if all of them have this site's policies for these users. */
 async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promise<Obstacle | undefined> {
-  // The status of all users lists only those that differ, but each site reads all of its users for it.
+  // Ask about a single user by name. For several, ask about all users at once: the response lists only those that
+  // differ, but it makes each site read all of its users.
   const query = users.length === 1 ? { entity: 'user', entityvalue: users[0] } : { users: 'true' };
   const { Enabled, Sites, UserStats, mts } = await calls.json<SitesStatus>('GET', 'site-replication/status', { query });
   if (!Enabled || mts !== undefined) return undefined;
@@ -49,7 +50,7 @@ async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promi
   const count = (user: string, flag: string): number =>
     sites.filter(([id]) => stats.get(user)?.[id]?.[flag] === true).length;
   const mismatched = listed.filter((user) => count(user, 'PolicyMismatch') > 0 && count(user, 'HasPolicyMapping') > 0);
-  // This site may keep a record without policies, which an mts peer does not store.
+  // Ignore one harmless mismatch: this site records "no policies" as a comma, whereas an mts peer stores no record.
   const isOnOneSite = (user: string): boolean => count(user, 'HasPolicyMapping') === 1;
   const own: OwnRecords = mismatched.some(isOnOneSite)
     ? await calls.json('GET', 'site-replication/metainfo', { query })

@@ -26,7 +26,10 @@ export interface PeerReach {
 }
 
 export interface Revocation extends PeerWait {
-  /** False if the change takes no access away. Only MinIO is asked, and a failure counts as true. */
+  /**
+   * Resolves to false if the change takes no access away, so that the peers need no check. It is called only if the
+   * server may be MinIO. If it rejects, the change counts as a revocation.
+   */
   readonly isRevoking?: () => Promise<boolean>;
   /**
    * True for disabling an account, the only change that is made while a peer is offline, because it can be repeated
@@ -53,7 +56,7 @@ export class PeerSites {
           'Start the missing site, or remove it with "mts admin replicate remove". ' +
             'To block an account on the other sites now, use "mts admin user disable" or "mts admin accesskey disable".',
         );
-      // MinIO's response can take minutes, so the user may not wait for the error.
+      // Warn before the change. The error below comes only after MinIO's response, which can take minutes.
       notify?.(`The account may stay enabled on another site, because ${before.obstacle}.`);
     }
     await change();
@@ -67,8 +70,9 @@ export class PeerSites {
   }
 
   /**
-   * Repeats the disabling of those accounts whose status differs between the sites. MinIO shows the same for a site that
-   * lacks an account, so the result cannot be compared. Throws if a peer may have missed it.
+   * Disables again those of the accounts whose status differs between the sites, so that a peer gets a change that it
+   * has missed. Throws if a peer is unreachable before or afterwards. The statuses are not compared again, because
+   * MinIO also reports a difference for a site that lacks the account.
    */
   async keepDisabled(
     names: readonly string[],

@@ -57,7 +57,10 @@ export class Join {
     return new Join(sites, sides, replicatesExpiry);
   }
 
-  /** The site that gets the request. MinIO adds only sites without buckets. */
+  /**
+   * The site to which the request that adds the sites is sent. If a joining site has buckets, it must be a current mts,
+   * because MinIO adds only sites without buckets. Throws JoinRefusal if there is none.
+   */
   get adder(): InspectedSite {
     const { members, joiners } = this.sides;
     const able = members[0].group.length > 0 ? members : [...members, ...joiners];
@@ -107,7 +110,11 @@ export class Join {
       );
   }
 
-  /** Can be repeated after a failure. @param limits those of the confirmed plan; mc sends none */
+  /**
+   * Has each joining mts site take over the members' identities and bucket settings. Can be repeated after a failure.
+   * @param limits how many items of each kind the operator has agreed to remove, from `JoinPlan.limits`; a site stops
+   * before it removes more. Undefined sets no limit: mc, for example, shows no plan and so sends none.
+   */
   async align(limits: string | undefined): Promise<void> {
     for (const joiner of this.sides.joiners)
       if (joiner.history !== undefined && !isBlank(joiner)) await this.#align(joiner, false, limits);
@@ -142,7 +149,7 @@ export function siteAccess({ alias }: S3): { name: string; endpoints: string; ac
   return { name, endpoints: new URL(url).origin, accessKey, secretKey };
 }
 
-/** The `cause` of the refusal is set if a request has failed. */
+/** Turns a failure of `work` into a JoinRefusal that names the site. It has a `cause` only if a request has failed. */
 function naming<T>({ alias }: S3, work: Promise<T>): Promise<T> {
   return work.catch((cause: unknown) => {
     if (cause instanceof UsageError) throw new JoinRefusal(`${cause.message} ${cause.hint}`);

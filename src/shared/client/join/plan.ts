@@ -44,7 +44,8 @@ export class JoinPlan {
   readonly #changes = new Map<string, JoinChange>();
 
   /**
-   * @param doubtful the joining sites that would be the members if the operator had mixed up the aliases
+   * @param doubtful the joining sites that are not known to have been removed from the members. The operator may have
+   * mixed up the aliases, so every change to such a site, except a gain, needs a confirmation.
    * @param confirmed the `limits` of the plan that the operator has seen; recording more removals throws JoinRefusal
    */
   constructor(

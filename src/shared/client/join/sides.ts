@@ -10,7 +10,8 @@ import { JoinRefusal } from './plan.js';
 /** What an mts site remembers of site replication. */
 export interface SiteHistory {
   /**
-   * By peer's deployment ID (`*` for peers that an earlier release did not record): whether this site stayed or left.
+   * For each former peer, by deployment ID: whether this site stayed in the replication or left it when the two were
+   * separated. `*` stands for the peers that an earlier release did not record.
    */
   readonly peers: Readonly<Record<string, 'stayed' | 'left' | ''>>;
   /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 uses the times in this and in `removedMs`. */
@@ -101,7 +102,8 @@ function membersOf({ group }: InspectedSite, listed: readonly InspectedSite[]): 
   const missing = group.filter((site) => !listed.some(({ deploymentID }) => deploymentID === site.deploymentID));
   if (missing.length > 0) throw new JoinRefusal(`All existing sites must be listed too. Missing: ${namesOf(missing)}`);
   const members = listed.filter((site) => group.some(({ deploymentID }) => deploymentID === site.deploymentID));
-  // A join request would make a removed site a member again without aligning it.
+  // Refuse members that disagree on who is a member. The join would bring a removed site back without first aligning
+  // its state with the others.
   for (const site of members) {
     const other = members.find(
       (one) => one !== site && !site.group.some(({ deploymentID }) => deploymentID === one.deploymentID),

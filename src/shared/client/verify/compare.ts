@@ -128,7 +128,10 @@ function equivalentMarkers(versions: readonly ListedVersion[], others: readonly 
   );
 }
 
-/** The markers that `others` lacks, where both sides hide the same version, or where no object is older. */
+/**
+ * The delete markers that only `versions` has, and that change nothing: `others` has another marker above the same
+ * version, or the marker is older than every object version on both sides.
+ */
 function redundantMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
   const ids = new Set(others.map(({ versionId }) => versionId));
   const hiddenThere = new Set(hiddenBy(others).values());

@@ -147,7 +147,8 @@ async function copyObject(
       description: describeHead(head, await tagsOfHead(from.s3, from.bucket, head, versionId)),
       versionId,
       modTime: new Date(modifiedMs).toISOString(),
-      // MinIO refuses a replica that names the ETag which it has.
+      // If the target's copy already has this ETag, let the target compute it: MinIO would refuse the replica
+      // otherwise.
       etag: before?.etag === head.etag ? '' : head.etag,
     },
   );

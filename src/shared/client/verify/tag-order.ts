@@ -22,7 +22,8 @@ export async function hasLaterTags(route: Route, key: string, versionId: string)
       throw new Error(`dating the tags on ${side.s3.alias.name} needs ${needs}: ${errorMessage(cause)}`, { cause });
     });
   const [source, target] = await Promise.all([read(route.from), read(route.to)]);
-  // Different tags with equal times mean that one side has made an undated change.
+  // The tags differ although their times are equal, so one side has made a change without a time. If the target dates
+  // all of its changes, that side is the source.
   if (source.changedNs === target.changedNs) return target.isComplete;
   return source.changedNs > target.changedNs && (target.isComplete || route.isJoined);
 }
@@ -43,7 +44,7 @@ async function tagHistory(
   if (copies.length === 0) throw new Error('no drive has the version');
   const times = copies.flatMap((copy) => [
     wasChanged(copy, 'tags') ? changeTimeNs(copy, 'tags') : 0n,
-    // MinIO does not date the removal of all tags, but it records when it replicated that.
+    // MinIO does not date the removal of all tags, so use the time at which it last replicated the version instead.
     (isJoined && !isMts && tagsOf(copy) === '' && sentTimeNs(copy)) || 0n,
   ]);
   return {

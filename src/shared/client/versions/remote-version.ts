@@ -72,7 +72,7 @@ async function ownParts(version: RemoteVersion, etag: string, sizeBytes: number)
   const numbers = Array.from({ length: Number(/-(\d{1,5})$/.exec(etag)?.[1] ?? 0) }, (_, index) => index + 1);
   let totalBytes = 0;
   const found = await mapParallel(numbers, HEAD_PARALLEL, async (number) => {
-    // A server that ignores or refuses the part number is not asked for the other parts.
+    // Stop asking once the sum is too large or NaN, which shows that the server ignores or refuses the part number.
     if (!(totalBytes <= sizeBytes)) return [];
     const head = await headWithChecksum(version, number).catch((error: unknown) => {
       if (isS3Error(error) && (error.status < 500 || error.status === 501)) return undefined;

@@ -118,7 +118,8 @@ function conflictWithLock(name: SettingName, { objectLock = {}, versioning, life
 }
 
 /**
- * Another run may create the bucket at the same time. If it already has objects, its settings may need a confirmation.
+ * Creates the bucket, and accepts that another run has just created it. If it already has objects, this fails, because
+ * the plan assumed an empty bucket and so asked for no confirmation of its settings.
  */
 async function create(s3: S3, bucket: string, withLock: boolean): Promise<void> {
   try {

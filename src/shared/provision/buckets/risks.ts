@@ -94,7 +94,7 @@ export function risksOf(before: Settings, after: Settings): string[] {
   const [oldLock = {}, lock = {}] = [before.objectLock, after.objectLock];
   const isLocking = unordered(oldLock) !== unordered(lock) && ('Rule' in lock || !('ObjectLockEnabled' in oldLock));
   const isExpiring = !next.every((deletion) => old.some((one) => covers(one, deletion))) || uncoversVersions(old, next);
-  // The server also applies a stored rule that would be invalid in a file.
+  // A stored rule that `lifecycleRules` could not parse counts as deleting, because the server still applies it.
   const mayDelete = next.length > 0 || lifecycleRules(after.lifecycle).length < rulesOf(after.lifecycle).length;
   return [
     isExpiring && 'the lifecycle rules can expire existing objects',

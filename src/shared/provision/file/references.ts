@@ -33,7 +33,7 @@ async function download(url: string): Promise<string> {
     const signal = AbortSignal.timeout(URL_TIMEOUT_MS);
     const response = await fetch(url, { dispatcher, signal, headers: { 'accept-encoding': 'identity' } });
     if (!response.ok) throw new UsageError(`the URL responded with status ${response.status}`);
-    // The size limit does not apply to decompressed data.
+    // Refuse a compressed response: the size limit counts the received bytes, which could expand to any size.
     if (response.headers.has('content-encoding')) throw new UsageError('the URL responded with compressed data');
     return await response.text();
   } catch (error) {

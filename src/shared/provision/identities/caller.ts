@@ -22,7 +22,10 @@ export interface CallerAccess {
   readonly transition: Transition;
   /** Undefined unless the caller is a user of an identity provider. */
   readonly external: ExternalPolicies | undefined;
-  /** The caller's permissions before the run. Of a policy that the caller only may have, the Allow statements count. */
+  /**
+   * The caller's permissions before the run. Of a policy in `external.possible`, only the Allow statements are
+   * included.
+   */
   readonly before: Layers;
   /** The permissions with the new policy documents and the old attachments. */
   readonly rewritten: Layers;

@@ -35,7 +35,10 @@ export async function identityConfirmations(
   return confirmations;
 }
 
-/** MinIO and earlier releases of mts cannot be asked which secret keys they have had. */
+/**
+ * Finds the secret keys in the file that the server has removed or replaced before, so that restoring one needs a
+ * confirmation. Finds none on MinIO and earlier releases of mts, which cannot be asked.
+ */
 async function retiredSecrets({ s3, iam }: Target, { current, wanted }: Transition): Promise<Confirmation[]> {
   const secrets = new Map<string, readonly [FieldPath, string]>();
   for (const section of ['users', 'accessKeys'] as const)

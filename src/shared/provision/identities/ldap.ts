@@ -16,7 +16,8 @@ async function usesLdap({ admin }: Target, { caller, attached }: ServerIdentitie
   if ('ldapUser' in caller.claims) return true;
   const services = (await unlessRefused(admin.info()))?.services;
   const answer = services ? Boolean(services.ldap?.status) : await unlessRefused(admin.usesLdap());
-  // With LDAP, the policies of a built-in user have no effect, so such a caller could not have read the identities.
+  // If the server does not say, conclude "no LDAP" only for a built-in caller on a server without policies for LDAP
+  // names. With LDAP, a built-in user's policies have no effect, so that caller could not have read the identities.
   const isUnlikely = caller.kind === 'built-in' && ![...attached.external.keys()].some(isExternalGroup);
   return answer ?? (isUnlikely ? false : undefined);
 }

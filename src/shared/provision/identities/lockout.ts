@@ -143,7 +143,7 @@ function estimate(
 ): readonly boolean[] {
   const { accessKey } = s3.credentials;
   const { user, claims } = identities?.caller ?? sessionOf(s3.credentials);
-  // An LDAP user can be a member of any group that has a policy.
+  // The groups of an LDAP caller are unknown here, so assume membership of every LDAP group that has a policy.
   const all = isMts && 'ldapUser' in claims ? [...(identities?.attached.groups.keys() ?? [])] : [];
   const names = principalNames({ accessKey, user, claims, groups: all.filter(isExternalGroup) });
   const values: Json = {

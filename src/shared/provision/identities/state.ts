@@ -46,7 +46,7 @@ const mapOf = <T>(
   convert: (entry: ExportedEntry, name: string) => T,
 ): Map<string, T> => new Map(entries.map(([name, entry]) => [name, convert(entry, name)]));
 
-/** Only the IAM export shows whether a secret key differs, and it is complete or fails. */
+/** Reads all identities from the IAM export. No other call shows the secret keys, and an export is never partial. */
 export async function readIdentities({ s3, iam, root }: Target): Promise<ServerIdentities> {
   const read = await about('Reading the identities (admin:ExportIAM)', iam.exportedEntries());
   const [ofUsers, ofGroups, keys] = [read('user_mappings'), read('group_mappings'), read('svcaccts')];

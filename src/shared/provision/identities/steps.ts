@@ -89,7 +89,8 @@ function setPolicies(
 function userSteps(iam: Identities, transition: Transition, name: string, add: Add, isMinioSite: boolean): void {
   const { current, wanted } = transition;
   const [before, after] = [current.users.get(name), wanted.users.get(name)];
-  // A removal takes several writes, of which the first can lift a Deny.
+  // Disable the user before a removal too. The server removes a user in several writes, and the first can lift a Deny
+  // while the credentials still work.
   if (before?.status === 'enabled' && after?.status !== 'enabled')
     add('revoke', ['DisableUser'], () => iam.users.setStatus(name, 'disabled'));
   if (after === undefined) return add('remove', ['DeleteUser'], () => iam.users.remove(name));
@@ -105,7 +106,8 @@ function userSteps(iam: Identities, transition: Transition, name: string, add: A
   const setsPolicies = !isHeld && attached.join() !== after.policies.join();
   const existing = attached.filter((policy) => current.policies.has(policy));
   if (beginsHold) add('hold', [toAttach(status)], () => attach([...existing, ...transition.holdPolicies(name)]));
-  // An interrupted run may have stopped between the two requests of `enableOnSites`.
+  // True if an interrupted run has enabled the user with a random secret key (see `enableOnSites`). The peers may then
+  // still lack the user's policies, so those are sent again before the real secret key is set.
   const isUnsent = isMinioSite && !isHeld && status === 'enabled' && UNKNOWN_SECRET.test(before?.secretKey ?? '');
   const enablesOnSites = isMinioSite && status !== after.status;
   if (enablesOnSites) checkKeysOnSites(transition, name, existing, after.policies);
@@ -189,7 +191,8 @@ function groupSteps(
   if (after === undefined) return add('enable', ['RemoveUserFromGroup'], () => iam.groups.remove(name, []));
   const status = before?.status ?? 'enabled';
   const setsPolicies = (current.attached.groups.get(name) ?? []).join() !== after.policies.join();
-  // MinIO needs no import for a disabled group.
+  // MinIO, unlike mts, attaches policies to a disabled group directly. So a MinIO site is spared the import, which it
+  // would not send to its peers.
   const attachedAs = isMinioSite ? 'enabled' : status;
   const needs = [
     before === undefined && 'AddUserToGroup',
@@ -248,7 +251,7 @@ async function createKey(
   ownerStatus: AccountStatus = 'enabled',
 ): Promise<void> {
   const { user, name, description } = key;
-  // A key is enabled when it is created.
+  // A new key is always enabled. One that is to be disabled gets a random secret key first, so that it is never usable.
   const secretKey = key.status === 'enabled' ? key.secretKey : unknownSecret();
   const policy = isEmpty(key.policy) ? undefined : key.policy;
   const fields = {

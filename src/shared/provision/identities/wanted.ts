@@ -81,7 +81,10 @@ export function wantedIdentities(
   return prunes ? pruned(current, wanted, file.declared) : wanted;
 }
 
-/** Resolves `ROOT_USER`. Only the root user knows its name; for others, the root user's keys have no built-in owner. */
+/**
+ * The owner of an access key: the file's `user`, or else the current owner. `ROOT_USER` becomes the root user's name.
+ * Only the root user knows that name; any other caller takes a current owner who is no built-in user for the root user.
+ */
 function ownerOf(
   { caller, users, accessKeys }: ServerIdentities,
   name: string,

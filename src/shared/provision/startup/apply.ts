@@ -1,4 +1,7 @@
-/** Makes the changes of a start. If the server rejects a request, the other entries and fields are still applied. */
+/**
+ * Applies the provisioning file when a server starts. If a request is rejected, the other entries and fields still
+ * apply.
+ */
 import { errorMessage, plural, type Log } from '../../base/index.js';
 import { markOf } from '../identities/holds.js';
 import { readIdentities } from '../identities/state.js';

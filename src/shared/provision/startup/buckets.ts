@@ -1,4 +1,7 @@
-/** The settings that a start gives a bucket: those of the file, without each rule that is declined or refused. */
+/**
+ * The settings that a starting server gives a bucket: those of its provisioning file, without each rule that the server
+ * refuses or that would need a confirmation.
+ */
 import { errorMessage, unlessStorageError } from '../../base/index.js';
 import { validatePolicy } from '../../policy/index.js';
 import { alternatives, anonymousGrants, coverOf, liftedDenials, textsOf } from '../buckets/anonymous.js';
@@ -46,7 +49,8 @@ const lifecycle: Parts = async (wanted, current, accepts) => {
   };
   const rules: Json[] = [];
   for (const rule of rulesOf(wanted)) rules.push(...(await partOf(rule)));
-  // A rule that keeps a number of versions shields them from other rules, so such rules cannot be judged one by one.
+  // Offer a second document without the rules that keep a number of versions. Such a rule shields versions from other
+  // rules, so rules that were each accepted alone can still be refused together.
   const uncounted = rules.filter((rule) => !JSON.stringify(rule).includes('"NewerNoncurrentVersions"'));
   return [listed('Rules', rules), listed('Rules', uncounted)];
 };
@@ -114,7 +118,7 @@ export async function acceptedSettings(
     const document = wanted[name] ?? {};
     const { cause, reason } = await trial({ ...accepted, [name]: document });
     if (reason !== undefined) skip({ place: ['buckets', bucket, name], cause, reason });
-    // The removal of a setting is never refused, and its plan shows the server's value.
+    // Read the server's value of the setting by planning its removal, which is never refused and shows the old value.
     const current = async (): Promise<Json> => ((await trial({ [name]: {} })).change?.fields[0]?.before ?? {}) as Json;
     const parts = reason === undefined ? [document] : await PARTS[name]?.(document, await current(), accepts, bucket);
     for (const part of parts ?? [])

@@ -27,7 +27,7 @@ export function resolutionOf({ section, name, cause }: Difference, alias: string
 }
 
 /**
- * @param outlook what becomes of the changes that a start does not skip
+ * @param outlook ends the message of a difference that was neither skipped nor rejected: why it has not been applied
  * @param failures why the server has rejected requests, by entry, such as `user app`
  */
 export async function findDifferences(

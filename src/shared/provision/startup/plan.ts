@@ -1,4 +1,7 @@
-/** The plan of a start: that of `mts apply`, for the file without the fields that are declined or refused. */
+/**
+ * Plans the changes of a starting server as `mts apply` does, but leaves out the fields of the provisioning file that
+ * the server refuses or that would need a confirmation.
+ */
 import { forEachParallel } from '../../base/index.js';
 import { Support } from '../buckets/support.js';
 import { denialsOf, statementsOf } from '../documents.js';

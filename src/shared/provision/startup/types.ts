@@ -1,4 +1,4 @@
-/** The input of a start, and what it leaves out. */
+/** What a starting server needs to apply its provisioning file, and the parts of the file that it skips. */
 import type { ProvisioningFile } from '../file/read.js';
 import type { Target } from '../target.js';
 import type { FieldPath } from '../types.js';
