@@ -10,7 +10,7 @@ import { getOrInsert } from '../../src/shared/base/values.js';
 import { join, withSlashes } from '../../src/shared/platform/paths.js';
 import { ROOT } from '../project.js';
 import { mustApply } from './applied.js';
-import { packagePatches, withoutHelp } from './package-patches.js';
+import { packagePatches } from './package-patches.js';
 import * as rewrites from './rewrites.js';
 
 /** An `import()` or `require` call that is left in a bundle. */
@@ -192,9 +192,7 @@ export async function bundleProgram(entry: string, { isMinimal = false, isSync =
     prefix: isSync ? '' : 'async ',
     directive: "'use strict';",
     plugins: [
-      ...(isMinimal
-        ? [onlyDigests, withoutInspection, withoutHelp, withoutUnused('src/')]
-        : [withoutUnused('src/shared/hash/')]),
+      ...(isMinimal ? [onlyDigests, withoutInspection, withoutUnused('src/')] : [withoutUnused('src/shared/hash/')]),
       ownModules,
     ],
   });

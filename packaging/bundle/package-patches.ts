@@ -49,20 +49,3 @@ export const packagePatches: Plugin = patching('package-patches', {
   '@platformatic/kafka/dist/protocol/compression.js': useBundleRequire,
   '@platformatic/kafka/dist/protocol/crc32c.js': useBundleRequire,
 });
-
-const fromMainBundle: Rewrite = () => "module.exports = $bundle('main').framework();";
-
-/**
- * For the bundles of single commands, because loading a code cache takes time for every function in it. It relies on
- * `requireLazily`: the `main` bundle loads only when one of these modules is used.
- */
-export const withoutHelp: Plugin = patching('without-help', {
-  '@oclif/core/lib/config/index.js': fromMainBundle,
-  '@oclif/core/lib/execute.js': fromMainBundle,
-  '@oclif/core/lib/flush.js': fromMainBundle,
-  '@oclif/core/lib/help/index.js': fromMainBundle,
-  '@oclif/core/lib/main.js': fromMainBundle,
-  '@oclif/core/lib/performance.js': fromMainBundle,
-  // oclif loads it at once, and no command has flag constraints.
-  '@oclif/core/lib/constraints.js': () => 'module.exports = {};',
-});

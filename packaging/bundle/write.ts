@@ -29,7 +29,7 @@ function mainEntry(): string {
   return `import * as library from './src/index.js';
     const modules = { ${files.map((file) => `'${compiledPath(file)}': () => import('./${file}')`).join()} };
     const run = async (argv) => (await import('./src/cli/framework/main.js')).main($root, modules, argv);
-    $exports = { framework: () => require('@oclif/core'), library, modules, run };`;
+    $exports = { library, modules, run };`;
 }
 
 async function settle(pending: Record<string, Promise<Bundle>>): Promise<(Bundle & { readonly name: string })[]> {
