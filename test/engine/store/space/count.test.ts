@@ -122,7 +122,7 @@ describe('the scanner', () => {
     ['drive-timeout', {}, ({ faulty }) => faulty[1]!.misbehave('sweep', { fail: 'drive-timeout' }), 1],
     ['it missed a part', { measured: { 0: finished } }, () => {}, 1],
     ['it missed a part', { measured: { 0: finished, 1: { ...finished, through: 'key' } } }, () => {}, 1],
-    ['an older release', { sharesOf: undefined }, () => {}, 0],
+    ['it missed a part', { sharesOf: undefined }, () => {}, 0],
   ])(
     'leaves a drive that was not measured completely out of all totals, and gives the reason: "%s"',
     async (reason, more, disturb, drives) => {
