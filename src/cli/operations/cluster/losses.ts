@@ -17,5 +17,8 @@ export async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promis
     for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
     if (page.next === undefined) break;
   }
-  return [...byId.values()].sort((a, b) => (lostName(a) < lostName(b) ? -1 : 1));
+  // A server of release 0.6 also lists probable deletions that it has not stored yet. A restore would revive those keys.
+  return [...byId.values()]
+    .filter(({ isProbablyDeleted = false }) => isProbablyDeleted === (kind === 'deleted'))
+    .sort((a, b) => (lostName(a) < lostName(b) ? -1 : 1));
 }
