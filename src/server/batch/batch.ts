@@ -36,7 +36,8 @@ export async function startBatch(tools: BatchTools, yaml: Uint8Array, delegation
   const startedMs = clock.now();
   const { definition, described } = readDefinition(yaml, startedMs);
   await check(tools, definition, new Starter(tools, delegation));
-  // With several pools a key can move between sets, or have versions in more than one. A listing sees all of them.
+  // Give each erasure set its own task only if there is one pool. With several, a key can move between sets or have
+  // versions in more than one, so a single task lists the whole bucket.
   const isBySet =
     deployment.pools.length === 1 && !(definition.type === 'replicate' && definition.direction === 'pull');
   const sealed = Buffer.from(await sealDocument(definitionDocument.encode(definition), SEAL_PATH, kms));
@@ -66,7 +67,7 @@ export async function dryRun(
 /** The job's YAML without its secrets. */
 export async function describeBatch({ store }: BatchTools, id: string): Promise<string> {
   const { described } = (await store.jobs.params(id)) as BatchParams;
-  // A job that an earlier release stored still has the notification URL's path, which may be a secret.
+  // Redact the URL again: in a job that an earlier release stored, it still has its path, which may be a secret.
   return described.replace(/(?<=^ *endpoint: ["']?)\w+:\/\/.*?(?=["']?$)/gm, redactedUrl);
 }
 

@@ -21,7 +21,10 @@ import { ItemDenied } from './permissions.js';
 import type { Run } from './run.js';
 import type { Copy, Found, Target } from './target.js';
 
-/** The fields in which a copy may differ without always being written again. The target chooses its own KMS key. */
+/**
+ * The fields that `#isUpToDate` judges individually. A difference in any other field means that the copy is written
+ * again. `kmsKey` is listed because the target chooses its own KMS key.
+ */
 const PROPERTIES = ['etag', 'tags', 'storageClass', 'retention', 'legalHold', 'encryption', 'kmsKey'];
 
 interface CopierOptions {
@@ -55,7 +58,9 @@ export class Copier {
     this.#destination = { s3, bucket, key, protocol, acceptsChecksums, signal: task.signal };
   }
 
-  /** @param prepare adds what only the transfer needs, and costs requests */
+  /**
+   * @param prepare requests details that only a transfer needs, such as part sizes. It is called only if data is sent.
+   */
   async copyObject(object: OutgoingObject, prepare?: () => Promise<Partial<OutgoingObject>>): Promise<void> {
     const { versionId, found } = await this.#locate(object);
     const existing = typeof found === 'object' ? found : undefined;
@@ -102,7 +107,8 @@ export class Copier {
       throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
     if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');
     await sendMarker(this.#destination, this.#key, { versionId, modTime: nsToRfc3339(marker.modTimeNs) });
-    // MinIO stores no marker for a key without versions.
+    // Check that the marker arrived. It may be missing if the key has no current version, because MinIO stores no
+    // marker for a key without versions.
     if ((await this.#target.find(this.#key, versionId)) !== 'marker' && (await hasCurrent()))
       throw new Error('the target accepted the delete marker, but does not have it');
   }
@@ -130,8 +136,8 @@ export class Copier {
   }
 
   /**
-   * False if the copy must be written again. Other tags do not require that if the copy has a known version ID, because
-   * they can then be changed in place.
+   * False if the copy must be written again. A difference in tags does not require that if the copy has a known version
+   * ID, because the tags can then be changed in place.
    */
   async #isUpToDate(
     copy: Copy,

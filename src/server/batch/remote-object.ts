@@ -58,7 +58,7 @@ export async function openRemote(
   const version: ObjectVersion = {
     kind: 'object',
     versionId: entry.versionId,
-    // An unversioned object may have been overwritten since it was listed.
+    // If the ETag has changed since the listing, an unversioned object was overwritten, so use the new object's time.
     modTimeNs: etag === entry.etag ? modTimeNs : msToNs(knownTime(head).getTime()),
     size,
     dataDir: '',
@@ -75,7 +75,10 @@ export async function openRemote(
   return { object, layout: () => remoteLayout(source, head, object) };
 }
 
-/** Amazon S3 reports SSE-S3 for every object, so only on MinIO and mts does it show that the owner wants encryption. */
+/**
+ * The encryption that the copy needs. Amazon S3 reports SSE-S3 for every object, whether the owner asked for it or not.
+ * So a server without a KMS stores such an object unencrypted, unless the source runs MinIO or mts.
+ */
 async function encryptionOfCopy(
   { options: { definition, task, tools } }: Run<ReplicateDefinition>,
   { s3 }: RemoteBucket,

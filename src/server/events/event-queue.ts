@@ -1,7 +1,7 @@
 /**
  * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's queues,
- * so either server delivers what the other left. mts starts names with the time, because MinIO's order is only as precise
- * as modification times.
+ * so either server delivers what the other left. mts starts each file name with the time, to keep the events in order.
+ * MinIO sorts by modification time instead, which is less precise.
  */
 import { readFile as readText, unlink as unlinkFile, writeFile as writeText } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
@@ -237,7 +237,7 @@ async function writeEvent(path: string, text: string): Promise<void> {
     await writeFile(path, text);
   } catch (error) {
     if (!isErrno(error, 'ENOENT')) throw error;
-    // The drive was replaced, or was not mounted when the queue opened.
+    // Create the missing directory. The drive was replaced, or was not mounted when the queue opened.
     await createQueueDirectory(dirname(path));
     await writeFile(path, text);
   }

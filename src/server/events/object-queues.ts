@@ -12,7 +12,10 @@ export interface ObjectQueue<E extends QueueRecord> {
   /** Never empty. The other fields describe the first event. */
   readonly events: [QueuedEvent<E>, ...QueuedEvent<E>[]];
   rejections: number;
-  /** The number of attempts that the target had started at the last failure; undefined before the first failure. */
+  /**
+   * The target's count of attempts, for all objects, when this event last failed; undefined before its first failure.
+   * It shows whether the target has accepted another event since.
+   */
   failedAt: number | undefined;
 }
 

@@ -363,7 +363,7 @@ export class Authority {
   async #issue(bearer: CredentialOwner, options: TemporaryCredentialOptions): Promise<TemporaryCredentials> {
     const nowMs = this.clock.now();
     await this.identities.ready();
-    // Every peer site must be able to verify the token.
+    // In site replication, sign with the sites' shared key, so that every peer site can verify the token.
     const siteKey = this.#siteKey;
     const credentials = newTemporary(
       bearer,

@@ -34,11 +34,17 @@ export interface IamDocuments {
   write(path: string, bytes: Uint8Array, guard: Guard): Promise<void>;
   /** Does nothing if the document does not exist. */
   remove(path: string, guard: Guard): Promise<void>;
-  /** Runs a change with the documents that it must use, and with no lock held. It may run the change more than once. */
+  /**
+   * Set by site replication, to make a change on the primary site first. It passes `attempt` the documents to write
+   * through, and may call it more than once. It is called with no lock held.
+   */
   routed?<T>(attempt: (documents: IamDocuments) => Promise<T>): Promise<T>;
   /** True if a change must write one document at a time. */
   readonly isSerial?: boolean;
-  /** Called after a write without the lock of all identities, so that a revocation in another process can find it. */
+  /**
+   * Reports new temporary credentials, which are written without the lock of all identities. A revocation in another
+   * process could otherwise miss them.
+   */
   issued?(path: string): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
   settled?(): Promise<void>;

@@ -4,9 +4,9 @@ import type { DocumentLoss } from '../../engine/store/index.js';
 
 /** What the drives know about missing documents. Paths are below `config/iam/`. */
 export interface IamLosses {
-  /** Finds the recorded losses, which `list` includes from then on. */
+  /** Searches the drives for lost documents for which `matters` is true. `list` includes them from then on. */
   scan(matters: (path: string, isProbablyDeleted: boolean) => boolean): Promise<void>;
-  /** Also lists the documents that are recorded as lost or on which the drives disagree, with an empty tag. */
+  /** Lists the documents below `folder`. Those that are lost, or on which the drives disagree, have an empty tag. */
   list(folder: string, isRefresh: boolean): Promise<readonly { readonly path: string; readonly tag: string }[]>;
   /** Whether a document that is missing or unreadable was lost or deleted. */
   of(path: string): Promise<DocumentLoss | undefined>;
@@ -23,8 +23,8 @@ interface Source {
 export const isRestricting = (path: string): boolean => /^(?:policies|policydb|groups)\//.test(path);
 
 /**
- * True if the loss of this document can be a reason to deny requests. A document that was probably deleted denies only
- * while another document refers to it, and no document refers to an attachment.
+ * True if the loss of this document can be a reason to deny requests. A document that was probably deleted counts as
+ * lost only while another one refers to it. Nothing refers to an attachment, so a probably deleted one never counts.
  */
 export const canDeny = (path: string, isProbablyDeleted: boolean): boolean =>
   isRestricting(path) && !(isProbablyDeleted && path.startsWith('policydb/'));
@@ -56,6 +56,6 @@ export async function readOrLoss(
   if (bytes === undefined && losses?.isUndecryptable(path) === true) return { loss: 'lost' };
   if (bytes !== undefined || !isSuspect || losses === undefined) return { bytes };
   const loss = await losses.of(path);
-  // The document may have been restored between the two reads.
+  // If it is neither lost nor deleted, it may have been restored since the first read, so read it once more.
   return loss === undefined ? readOrLoss(source, path, false) : { loss };
 }

@@ -61,8 +61,8 @@ export class RetiredSecrets {
   }
 
   /**
-   * Every change of an account passes through these documents, whether a client or a peer site makes it. The old secret
-   * key is recorded first, so that a crash cannot leave it unrecorded.
+   * Wraps the IAM documents so that each write or removal of an account first records its old secret key. That covers
+   * changes by clients and by peer sites, and a crash cannot leave a replaced key unrecorded.
    * @param cached the secret key in memory, for an account whose document cannot be read
    */
   following(documents: IamDocuments, cached: (name: string) => string | undefined, log: Log): IamDocuments {

@@ -71,8 +71,8 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
     if (canonicalSetting(setting, own) === canonicalSetting(setting, theirs)) continue;
     if (type === 'lc-config' && !alignment.replicatesExpiry) {
       if (canonicalSetting(setting, own) === '') continue;
-      // A returning site's lifecycle rule is not kept if it is newer than the site's last change of replication rules:
-      // it may have been added to empty the site after its removal.
+      // Keep the joining site's expiration rules, unless the site is a former member and changed them after its
+      // replication rules were removed. Those may have been added to empty the site, and would now delete replicas.
       const { updatedMs } = settings;
       if (!joiner.isReturning || (updatedMs.get(document) ?? 0) <= (updatedMs.get('ReplicationConfigXML') ?? 0)) {
         plan.note(joiner.name, 'expiryKept', bucket);

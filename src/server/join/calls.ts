@@ -15,7 +15,10 @@ export interface AddOptions extends JoinOptions {
   /** Lets sites join that already have buckets. */
   readonly isForced: boolean;
   readonly allowsRemovals: boolean;
-  /** The limits of the plan that the operator confirmed. */
+  /**
+   * How many items of each kind the operator agreed to remove, as a query string from the dry run. The join is refused
+   * if it would remove more. Undefined sets no limit.
+   */
   readonly limits: string | undefined;
 }
 

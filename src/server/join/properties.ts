@@ -27,7 +27,8 @@ export async function alignProperties(
 ): Promise<void> {
   const { context, joiner, members, isDryRun, plan } = alignment;
   const isDated = REPLICATED_PROPERTIES.some((property) => wasChanged(version, property));
-  // A version with a replication status records when it is changed, so this one is unchanged.
+  // A version with a replication status records the time of each change of its tags or lock. Without such a time they
+  // are unchanged, and need no comparison.
   if (!isDated && replicationStatus(version) !== undefined) return;
   const tags = await members[0].s3.tagsOf(bucket, key, version.versionId);
   const differs = !isDeepStrictEqual({ ...tags }, Object.fromEntries(new URLSearchParams(tagsOf(version))));

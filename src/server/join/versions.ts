@@ -73,7 +73,10 @@ async function* comparedKeys(
   }
 }
 
-/** A listing can lack a version: one member lags behind another, and MinIO omits `a/b` if `a` is an object. */
+/**
+ * True if the members must be asked directly for versions that their listing lacks. A listing can be incomplete: one
+ * member may lag behind another, and MinIO omits `a/b` if `a` is an object.
+ */
 function needsLookup(alignment: Alignment, { own, theirs }: ComparedKey): boolean {
   const { members } = alignment;
   if (members.length === 1 && (theirs.length > 0 || members[0].history !== undefined)) return false;
@@ -106,7 +109,8 @@ async function copyOn(
   own: Version | undefined,
 ): Promise<ListedVersion | undefined> {
   const { versionId = '', modTimeNs = 0n } = own ?? {};
-  // Only its time identifies a null version, and a response shows that in whole seconds, if at all.
+  // A version with the same ID is the same version, and gets this site's time. The ID `null` is reused, so a null
+  // version's time must come from the response, which has whole seconds at best.
   const isNull = versionId === NULL_VERSION_ID;
   const copy = { versionId, isDeleteMarker: false, size: 0, modifiedMs: isNull ? 0 : nsToMs(modTimeNs) };
   const options = { versionId: own?.versionId, headers: INSPECTION_HEADERS, signal: alignment.signal };
@@ -136,7 +140,7 @@ async function hasOtherContent(
 ): Promise<boolean> {
   if (own?.kind !== 'object' || copy?.modifiedMs !== nsToMs(own.modTimeNs) || wasShared(alignment, own)) return false;
   if (copy.size !== clientSize(own)) return true;
-  // MinIO shows a random ETag for an encrypted folder object.
+  // Do not compare the ETags of empty objects, because MinIO shows a random one for an encrypted folder object.
   return copy.size > 0 && copy.etag !== (await clientEtag(own, { bucket, key }, { kms: alignment.context.kms }));
 }
 

@@ -75,7 +75,7 @@ const STATES = {
 export class Resync {
   constructor(private readonly options: ResyncOptions) {
     const kind: JobKind<Params> = {
-      // A key that moves to another pool during the resync could be missed.
+      // Wait for these jobs, because a key that they move to another pool during the resync could be missed.
       waitsFor: ['decommission', 'rebalance'],
       restartsOnResume: true,
       paramsSchema: (v) =>

@@ -132,7 +132,7 @@ async function repair(context: VerifyContext, { key, versionId, fields = [] }: D
   await store.records.update(bucket, key, versionId, (current) => {
     if (current === undefined || isPurged(current.metaSys)) return undefined;
     const nowNs = msToNs(clock.now());
-    // The target keeps the later change, so this server's value gets a new time.
+    // Date the differing properties now. The target keeps whichever change is later, and would otherwise keep its own.
     let { metaSys } = current;
     for (const property of REPLICATED_PROPERTIES)
       if (fields.includes(property) && changeTimeNs(current, property) < nowNs)

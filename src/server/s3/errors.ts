@@ -156,7 +156,7 @@ export class OverloadError extends S3Error {
     readonly resource: Resource,
     cause?: unknown,
   ) {
-    // An idle connection would keep its file descriptor.
+    // If the server lacks file descriptors, close the connection, which would otherwise keep one while it is idle.
     const headers = { 'Retry-After': '1', ...(resource === 'files' && { Connection: 'close' }) };
     super('SlowDown', undefined, { cause, headers, reason: `The server is overloaded: ${OVERLOADS[resource]}.` });
   }

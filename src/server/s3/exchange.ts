@@ -84,7 +84,10 @@ export class Exchange {
     return this.error instanceof S3Error ? this.error.status : 499;
   }
 
-  /** A multi-object delete succeeds even if keys are denied. */
+  /**
+   * The error for traces. A multi-object delete has status 200 even if keys were denied, so denials are summarized
+   * here.
+   */
   get #errorText(): string | undefined {
     const reasons = this.deletions.flatMap(({ reason }) => reason ?? []);
     if (reasons.length === 0) return recordedText(this.error);

@@ -135,7 +135,8 @@ class S3Handler {
   async answer(message: IncomingMessage, response: ServerResponse, websiteDomains?: readonly string[]): Promise<void> {
     const { clock, traffic, tracer } = this.#options;
     const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs(), websiteDomains !== undefined);
-    // No signature protects a website, so the origins that the S3 API allows by default do not apply.
+    // A website allows no other origins by default. The S3 API's default allows all, which is safe only because its
+    // requests need a signature.
     if (exchange.isWebsite) exchange.corsRules = [];
     // Connection errors are handled by the body reader or the response writer.
     message.on('error', ignore);
@@ -210,7 +211,8 @@ class S3Handler {
     const admitted = this.#admit(exchange);
     if (admitted === undefined) return this.#run(raw, exchange, operation, verified);
     return admitted.then(() => {
-      // The secret key may have been replaced during the wait.
+      // Check the credentials again, because they may have been replaced or revoked while the request waited for a
+      // slot.
       const who = this.#requesterOf(raw, verified?.identity, exchange);
       if (who && verified) this.#options.authority.confirm(who, verified.identity.secretKey, sessionToken(raw));
       return this.#run(raw, exchange, operation, verified);
@@ -403,7 +405,8 @@ class S3Handler {
   }
 
   /**
-   * The store looks up objects without checking the bucket first, so "not found" may mean that the bucket is missing.
+   * Rethrows an error, as bucket-not-found if the bucket does not exist. The store looks up objects without checking
+   * the bucket first, so it reports a missing bucket as a missing object.
    */
   async #explain(error: unknown, bucket: string): Promise<never> {
     if (isStorageError(error, 'object-not-found', 'version-not-found', 'upload-not-found', 'read-quorum')) {

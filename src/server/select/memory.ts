@@ -20,7 +20,7 @@ const BYTES_PER_CHARACTER = 16;
 const THREAD_OVERHEAD_BYTES = 8 * 1024 * 1024;
 /** A query asks for more than it needs, so that it asks rarely. */
 const GROWTH_FACTOR = 1.25;
-/** Smaller allocations are noticed with the next batch of rows. */
+/** Smaller allocations are not charged in advance. They are counted with the next batch of rows. */
 const CHARGED_BYTES_MIN = 1024 * 1024;
 /** Before an allocation of this size, a full collection costs little, and frees the previous row group. */
 const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;

@@ -13,8 +13,8 @@ import { TurnClaim, type NodeTurn } from './node-turn.js';
 
 const YOUNG_HEAP_MB = 24;
 /**
- * Shares of the memory for buffers: the most that all queries together are counted for, and the share of non-large
- * ones.
+ * Fractions of the process's memory for buffers. All queries together are counted for at most CHARGED_PART. All except
+ * the large query may together use SHARED_PART.
  */
 const CHARGED_PART = 0.9;
 const SHARED_PART = 0.45;
@@ -113,7 +113,8 @@ export class QueryQueue {
       return outcome;
     });
     for (const query of this.#waiting) {
-      // Running queries that need more memory go before new ones, except before the large query, for which they wait.
+      // Start no query while running ones wait for more memory. The large query is the exception, because they may be
+      // waiting for it to end.
       if ((this.#growing.size > 0 && query !== this.#large) || this.#running.size >= this.limits.running) break;
       outcomes.push(this.#grant(query, THREAD_BYTES));
       if (outcomes.at(-1) !== 'granted') break;

@@ -101,7 +101,8 @@ function chooseAlgorithms(option: keyof typeof ALGORITHMS, text: string | undefi
   if (others.length === names.length || others.some((name) => !missing.includes(name)))
     throw new UsageError(problem, `choose from ${supported.join(', ')}`);
   if (others.length > 0) log.warn(`${problem}; clients must use one of the other algorithms in the list`);
-  // ssh2 announces a fixed list, from which clients choose rsa-sha2-256.
+  // ssh2 announces a fixed list of signature algorithms, whatever is configured. Clients choose rsa-sha2-256 from it,
+  // and are refused if that is not allowed.
   if (names.includes('rsa-sha2-512') && !names.includes('rsa-sha2-256'))
     log.warn(`--sftp ${option} must also list rsa-sha2-256, or most clients cannot log in with RSA keys`);
   return names.filter((name) => supported.includes(name));

@@ -172,7 +172,7 @@ async function ifRefused(name: string, bucket: TierBucket, cause: unknown, signa
 /** Clients do not see the tier's address; the log has the cause. */
 function failure(name: string, cause: unknown, signal: AbortSignal | undefined): StorageError {
   if (signal?.aborted === true) return new StorageError('aborted', `The request to tier ${name} was canceled`);
-  // The client wraps the error of a body that it could not read from the drives.
+  // A StorageError comes from reading the local drives, not from the tier. The S3 client may have wrapped it.
   for (const error of [cause, (cause as Error).cause]) if (isStorageError(error)) return error;
   const isMissing = ['NoSuchKey', 'NoSuchVersion', 'InvalidRange'].includes(String((cause as { code?: unknown }).code));
   return isMissing

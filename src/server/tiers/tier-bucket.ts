@@ -112,7 +112,10 @@ export class TierBucket {
     return (await this.#s3.completeUpload(this.#bucket, key, uploadId, completed, options)).versionId;
   }
 
-  /** Deletes every version of an object; its name is unique. An object that does not exist counts as deleted. */
+  /**
+   * Deletes every version of a remote object. That is safe because no other object has had its name. An object that
+   * does not exist counts as deleted.
+   */
   async remove({ object, versionId, uploadSize = 0 }: TierObject, signal: AbortSignal): Promise<void> {
     if (this.#isIsolated) throw isolatedError('delete from tiers');
     const key = this.#prefix + object;

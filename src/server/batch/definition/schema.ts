@@ -45,7 +45,7 @@ function replicateSchema(v: SchemaBuilders, values: Values, { head, prefix, filt
     path: unset(v.oneOf(['auto', 'on', 'off'])),
     credentials: unset(v.fields({ accessKey: unset(text), secretKey: unset(text), sessionToken: unset(text) })),
   };
-  // How MinIO bundles small objects in transit. It has no effect on the result, and mts sends them one by one.
+  // `snowball` sets how MinIO bundles small objects in transit. It is accepted but ignored: mts sends them one by one.
   const snowball = v.fields({
     disable: unset(flag),
     batch: unset(count(1_000_000)),

@@ -41,7 +41,7 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
   const { connectAsync } = await import('mqtt');
   const connect = (protocolVersion: 4 | 5): ReturnType<typeof connectAsync> =>
     connectAsync(url.href.replace(url.protocol, protocol), { ...options, protocolVersion }, false);
-  // A broker can report a rejected message only since MQTT 5.
+  // Prefer MQTT 5, the first version in which a broker can report a rejected message. Fall back to 3.1.1 (level 4).
   const client = await connect(5)
     .catch((error: unknown) => {
       if (!VERSION_REFUSED.includes((error as Refusal).code)) throw error;
@@ -61,7 +61,7 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
     inFlight.clear();
   };
   client.on('error', end).on('close', () => end(new Error('connection closed')));
-  // QoS 0 has no acknowledgment, so delivery could not be confirmed.
+  // Use at least QoS 1, even if 0 is configured: without an acknowledgment, delivery could not be confirmed.
   const qos = settings.text('qos') === '2' ? 2 : 1;
   return {
     send: (event) =>
@@ -78,7 +78,7 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
   };
 });
 
-/** With the broker’s code, or Node’s. */
+/** A failure to connect. `code` is the broker's numeric reason code, or a Node.js code such as `ECONNREFUSED`. */
 interface Refusal extends Error {
   readonly code: number | string;
 }

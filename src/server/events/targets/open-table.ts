@@ -18,7 +18,7 @@ export async function openTable<T>({ look, isMissing, create }: Attempts<T>): Pr
     () => undefined,
     (error: unknown) => error,
   );
-  // Another node may have created the table first.
+  // Look again even if the creation failed, because another node may have created the table first.
   return look().catch((error: unknown) => {
     throw refusal ?? error;
   });

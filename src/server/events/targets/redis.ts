@@ -32,7 +32,7 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   client.on('error', (error) => (fault ??= error));
   const enter = async (): Promise<string> => {
     await client.connect();
-    // Does not use the client's own options, because the client would log a failure to the console.
+    // Send AUTH here instead of giving the client the password, because the client would log a failure to the console.
     if (user !== '' || password !== '') await client.call('AUTH', ...(user === '' ? [] : [user]), password);
     await client.client('SETNAME', 'mts');
     return client.type(key);

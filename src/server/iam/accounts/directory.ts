@@ -147,7 +147,11 @@ export class Directory {
     return isUsable || isDeleted;
   }
 
-  /** @param loss undefined if the document is intact or counts as deleted; `ambiguous` if MinIO may have deleted it */
+  /**
+   * Records whether the drives have lost a document.
+   * @param loss undefined if the document is intact or counts as deleted. `ambiguous`: lost, unless MinIO deleted it,
+   * which leaves the same remains. It is treated as `lost`, except for a group (see `#lostGroupOf`).
+   */
   setLoss(path: string, loss: 'lost' | 'ambiguous' | 'doubtful' | undefined): void {
     if (loss === undefined && !this.#losses.has(path)) return;
     if (loss === undefined) this.#losses.delete(path);

@@ -186,8 +186,8 @@ function outcomesOf(archive: IdentityArchive, entries: Entries): Imported[] {
 
 function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {
   if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { externalUser: name };
-  // Every group is treated as external, so that a disabled group gets its policies too. A built-in group must exist; an
-  // LDAP group cannot be checked here.
+  // Return `externalGroup` even for a built-in group: that form skips the check that would refuse a disabled group. The
+  // group's existence is checked here instead, except for an LDAP group, where that is not possible.
   if (!isExternalGroup(name)) knownGroup(draft, name);
   return { externalGroup: name };
 }

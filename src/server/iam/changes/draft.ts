@@ -93,7 +93,10 @@ export class Changes {
     return this.directory();
   }
 
-  /** Loads the changes of other processes. If those cannot name what they wrote, lists `folders` (by default all). */
+  /**
+   * Loads the changes of other processes. If `catchUp` cannot name them all, it finds them by listing `folders` (by
+   * default all) on the drives.
+   */
   async #update(folders: readonly string[] | undefined): Promise<void> {
     await this.directory();
     if ((await this.options.catchUp?.()) !== true) await this.options.refresh(folders);

@@ -24,7 +24,10 @@ import type { PolicyHolder } from './policies.js';
 export const CONSOLE_SESSION = 'console';
 
 const ATTACHING = ['admin:AttachUserOrGroupPolicy', 'admin:UpdatePolicyAssociation'] as const;
-/** The claims of an access key that say nothing about its owner. */
+/**
+ * The claims that the server itself puts into every access key's token, or derives from its policy and expiration. Any
+ * other claim would pass for an identity provider's, so `checkImportedKey` refuses it.
+ */
 const KEY_CLAIMS = ['accessKey', 'parent', 'sa-policy', 'sessionPolicy', 'exp'];
 
 type Owner = Pick<NewAccessKey, 'user' | 'groups' | 'claims'>;
@@ -75,8 +78,9 @@ export class Grantor {
   }
 
   /**
-   * An archive can invent a key's owner, groups and claims, which policies would trust as if an identity provider had
-   * supplied them. Such a key is refused.
+   * Checks an access key from an archive. An archive can invent a key's owner, groups and claims, which policies would
+   * trust as if an identity provider had supplied them. So the owner must be a built-in user or root, with no groups or
+   * such claims.
    */
   checkImportedKey(key: NewAccessKey): void {
     if (this.#isUnlimited) return;
@@ -87,7 +91,8 @@ export class Grantor {
   }
 
   /**
-   * For setting a user's secret key or SSH key. A new user can inherit policies that are still attached to the name.
+   * Checks that the requester may set a user's secret key or SSH key, and so act as that user. A user who does not
+   * exist yet is checked too, because policies can still be attached to the name.
    */
   checkUser(name: string): void {
     if (this.#isUnlimited || name === this.who.accessKey || name === this.draft.root) return;

@@ -10,7 +10,7 @@ interface Failures {
 }
 
 const BACKOFF = { firstMs: 1000, maxMs: 60_000 };
-/** Failures allowed before the delay starts. Users mistype, but not from many addresses at once. */
+/** Failures allowed before the delay starts: for one user from one address, and for one user from all addresses. */
 const FREE = { fromAddress: 3, forUser: 30 };
 const FORGOTTEN_MS = 30 * 60_000;
 /** Entries are keyed by a digest, so each has the same size and the table stays below 5 MB. */

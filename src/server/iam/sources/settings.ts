@@ -19,7 +19,7 @@ export function sourceSettings(settings: Settings): SourceSettings {
   };
 }
 
-/** The subsystem that delegates authorization to another server, if one is configured. mts supports neither. */
+/** The configured subsystem that delegates authorization to another server, if any. mts supports neither of the two. */
 export function externalAuthorizer(settings: Settings): string | undefined {
   return (['policy_plugin', 'policy_opa'] as const).find((name) => settings.rawValue(`${name}.url`) !== '');
 }

@@ -49,7 +49,7 @@ export class Entry extends Tally {
   mayBeSent = false;
   /** Versions before this time are compared with the target, whatever their status says. */
   resyncBeforeMs: number | undefined;
-  /** Earlier changes of tags that are read again. */
+  /** Changes of tags that were sent to a MinIO target. The next attempt checks that MinIO has not reverted them. */
   tagChecks: ReplacedTags[] | undefined;
   /** Called with the result of the next attempt, or with undefined if no attempt will be made soon. */
   waiters: ((result: KeyResult | undefined) => void)[] | undefined;

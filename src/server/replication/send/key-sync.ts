@@ -221,8 +221,8 @@ export class KeySync {
       await this.options.requireCurrent(site, isNew, hasOldTags).catch(postpone);
     let isStopped = this.#failure !== undefined;
     for (const version of all) {
-      // A lifecycle rule's delete marker is not sent to a site that already had the version below it, because that site
-      // applies its own lifecycle rules.
+      // A resync does not send a lifecycle rule's delete marker to a peer site that already had the preceding version,
+      // because that site applies its own lifecycle rules to it.
       const isLocal = site !== undefined && isExpiryMarker(version) && !this.#wasSent;
       const isResynced =
         !isLocal && nsToMs(version.modTimeNs) <= (resyncBeforeMs ?? 0) && isExistingFor(settings, key, version, arn);

@@ -315,7 +315,8 @@ export class TargetSender {
     const intervalMs = this.#isSuspect || isStalled || !this.#health.isOnline ? 0 : idleMs;
     const checkMs = Math.max(this.#health.checkedMs + Math.max(intervalMs, CHECK_SOON_MS), this.#firstCheckMs);
     if (nowMs >= checkMs) await this.#check(signal);
-    // While the target is online, each attempt corrects the amounts. A key that cannot be read keeps its estimate.
+    // Correct the estimated backlog from the drives during an outage; otherwise the attempts to send correct it. A key
+    // that cannot be read keeps its estimate.
     if (!this.#health.isOnline) await this.#backlog.recount((key) => this.#pendingOf(key)).catch(() => undefined);
   }
 
@@ -350,7 +351,7 @@ export class TargetSender {
       this.#retryAll();
       this.#pump();
     } catch (error) {
-      // On a saturated link the check can time out while transfers advance.
+      // A check that times out while transfers advance means a saturated link, not an outage.
       if (stopped.aborted || (deadline.signal.aborted && this.#progressMs > startedMs + CHECK_SOON_MS)) return;
       this.#setError(errorMessage(error));
       if (isOverload(error) || !this.#health.failed()) return;

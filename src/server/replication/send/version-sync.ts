@@ -44,7 +44,10 @@ export interface VersionTask extends Omit<PropertyTask, 'object'> {
 export const KEPT: Outcome = { wasSent: false, versionId: undefined };
 
 export interface SyncOutcome extends Outcome {
-  /** The target held the deleted version, and does not pass its deletion on to other sites. */
+  /**
+   * True if a MinIO target still had the deleted version, and may have sent it to a site that had already received the
+   * deletion. The deletion is then sent to the other sites again.
+   */
   readonly mayHaveSpread?: boolean;
   /** See `syncProperties`. */
   readonly keepsOtherTags?: boolean;
@@ -137,6 +140,6 @@ function isTaggedAfterRewrite({ key, size, version }: OutgoingObject, head: Obje
 
 function isSame(destination: Destination, head: ObjectHead, { etag, size, version }: OutgoingObject): boolean {
   const isSameTime = seconds(knownTime(head).getTime()) === seconds(nsToMs(version.modTimeNs));
-  // MinIO shows a random ETag for an encrypted folder object.
+  // Ignore the ETag of an empty object on MinIO, which shows a random one for an encrypted folder object.
   return (head.etag === etag || (size === 0 && !isMts(destination))) && head.sizeBytes === size && isSameTime;
 }

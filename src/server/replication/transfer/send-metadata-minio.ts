@@ -281,7 +281,8 @@ function changeTimes(
   const aheadMs = targetMs > nowMs ? targetMs + 1000 - nowMs : 0;
   return (property) => {
     const ownNs = changeTimeNs(version, property);
-    // One nanosecond earlier, because other sites would accept reverted tags that have an equal time.
+    // Date changed tags one nanosecond earlier than here. If MinIO reverts them, it replicates the old tags with this
+    // time, and the other sites would accept those if the times were equal.
     if (property === 'tags' && changed.includes('tags')) return ownNs - 1n;
     if (property === 'tags' && !differences(version, head).includes('tags')) return ownNs;
     return (contested.includes(property) ? ownNs : msToNs(nowMs)) + msToNs(aheadMs);

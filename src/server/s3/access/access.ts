@@ -127,8 +127,8 @@ export class Access {
         (await orUndefined(this.store.uploadInfo(...name), 'upload-not-found')) ??
         (await this.store.completedUpload(...name));
     } catch (error) {
-      // Every policy with a Deny looks up the upload's tag keys, even without a condition on them. If nothing else was
-      // needed, a missing upload is not an error of authorization.
+      // A policy with a Deny always looks up the upload's tag keys, to see whether the write also counts as
+      // s3:PutObjectTagging. If that was the only reason to read the upload, let the handler report a missing one.
       const isRoutine = needed.size === 1 && needed.has('RequestObjectTagKeys');
       if (isRoutine && isStorageError(error, 'upload-not-found', 'bucket-not-found')) return withoutUpload;
       throw error;
@@ -160,5 +160,8 @@ export class Access {
 const tagsIn = (info: ObjectInfo): ReadonlyMap<string, string> =>
   new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
 
-/** Bucket actions have `Bucket` in their name. Some, such as those for ACLs, are also checked for object URLs. */
+/**
+ * True for an action on a bucket, which has `Bucket` in its name. It is decided without the key, even if the request is
+ * for an object, as with ACLs.
+ */
 const ofBucket = (action: string): boolean => action.includes('Bucket');

@@ -49,7 +49,7 @@ export async function bucketPolicyFor(
   who: Requester | undefined,
   bucket: string,
 ): Promise<Policy> {
-  // A peer site repeats changes that it has authorized itself.
+  // Requests with the site replication key are exempt, because the peer site has already authorized those changes.
   if (
     who !== undefined &&
     (policyRules === 'minio' || who.isOwner || who.accessKey === SITE_ACCESS_KEY || bucket === '')

@@ -127,7 +127,7 @@ export class AuthorizationContext {
   #valuesOf(action: string, key: string, details: RequestDetails, stored: StoredValues | undefined): Values {
     const { request, who, operation } = this;
     const [name = '', tagKey = ''] = key.split(/\/(.*)/s);
-    // MinIO's rules take an absent version for an empty one.
+    // For an action without `s3:versionid`, that key is empty instead of absent, as MinIO's policy rules expect.
     if (!hasKey(action, name)) return name === 'versionid' ? [''] : undefined;
     const given = details.given?.get(key);
     if (given !== undefined) return given.length === 0 ? undefined : given;

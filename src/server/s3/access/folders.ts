@@ -21,7 +21,10 @@ function keyPatterns(paths: readonly string[], bucket: string): readonly string[
   });
 }
 
-/** Keys that stand for the objects directly in a folder: any name, then those that policies single out, such as `*.jpg`. */
+/**
+ * Example keys for testing whether the user may write into a folder: one arbitrary name, and one name for each pattern
+ * in the user's policies (`paths`), such as `*.jpg`.
+ */
 export function sampleKeys(paths: readonly string[], bucket: string, prefix: string): readonly string[] {
   const named = keyPatterns(paths, bucket).flatMap((pattern) => {
     const key = prefix + instanceOf(pattern.slice(pattern.lastIndexOf('/') + 1));
@@ -30,7 +33,9 @@ export function sampleKeys(paths: readonly string[], bucket: string, prefix: str
   return distinct([prefix + NEW_NAME, ...named]);
 }
 
-/** Names that stand for the buckets that a user might create. */
+/**
+ * Example names for testing whether the user may create a bucket: an arbitrary one, and one for each policy pattern.
+ */
 export const sampleBuckets = (paths: readonly string[]): readonly string[] =>
   distinct([NEW_NAME, ...paths.map((path) => instanceOf(path.split('/', 1)[0] ?? ''))]);
 

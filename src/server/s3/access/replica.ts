@@ -87,7 +87,8 @@ export async function authorizedUpdate(
   const retention = update.lock.retention ?? (isRemoved ? 'none' : undefined);
   const tags = parseTags(update.tags ?? '');
   const details: RequestDetails = { versionId, tags, retention, ...(legalHold !== undefined && { legalHold }) };
-  // The operation's actions were decided on the current version, which need not be this one.
+  // Before the handler ran, these actions were authorized against the key's latest version. The version being changed
+  // may be an older one with other tags, so check for a Deny on it too.
   const changes = [
     ...['GetObject', 'PutObject', 'ReplicateObject'],
     ...('retention' in update.lock ? ['PutObjectRetention'] : []),

@@ -7,7 +7,10 @@ export interface SenderRefusal {
   readonly reason: string;
   /** False if the sender could not be checked. */
   readonly isCertain: boolean;
-  /** A third site has removed the sender or this site, so a notification of that removal is still accepted. */
+  /**
+   * True if the reason is that a third site has removed the sender or this site. A call that only announces such a
+   * removal is accepted nevertheless (`mayBeLeaving`).
+   */
   readonly isLeaving?: boolean;
 }
 
@@ -24,7 +27,8 @@ export interface SiteChecks {
 }
 
 /**
- * Reads are not checked, because the check itself sends a read to the other site.
+ * Refuses a write from a site that is no longer a member, or from a copy of a member. Reads are not checked: the check
+ * itself sends a read to the other site, so two sites would check each other without end.
  * @throws S3Error AccessDenied, ServiceUnavailable
  */
 export async function requireMemberSite(

@@ -59,7 +59,9 @@ class FormReader {
   #fieldBytes = 0;
   #fedBytes = 0;
   #fileName: string | undefined;
-  /** The parser may emit `finish` before `end` is called. */
+  /**
+   * Resolves on the parser's `finish` event. It is created up front, because the event can come before `end` is called.
+   */
   readonly #finished: Promise<void>;
   #isOver = false;
   #failure: S3Error | undefined;
@@ -68,7 +70,7 @@ class FormReader {
     try {
       this.#parser = new Busboy({
         headers: { 'content-type': contentType },
-        // Some clients send a file name with every field.
+        // Recognize the file by its field name, because some clients send a file name with every field.
         isPartAFile: (name) => name?.toLowerCase() === 'file',
         limits: { fieldSize: FIELDS_BYTES_MAX, files: 1, parts: PARTS_MAX },
       });

@@ -30,7 +30,7 @@ export const getObjectAttributes: Handler<AttributesParameters> = async (context
     (wanted.has('Checksum') && checksum
       ? wrap(
           'Checksum',
-          // Without the part count, which ObjectParts reports. minio-go expects that, although HeadObject has the count.
+          // Unlike in HeadObject, the checksum has no `-N` suffix with the part count. minio-go expects it without.
           element(ALGORITHMS[checksum.name].element, checksumBase64(checksum)) +
             element('ChecksumType', checksum.scope),
         )

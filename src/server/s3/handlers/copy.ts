@@ -191,7 +191,7 @@ async function replaceMetadata(
   const added = lacksChecksum && clientSize(object.info) <= PUT_SIZE_MAX ? await readChecksum(object) : undefined;
   return context.store.updateMetadata(request.bucket, request.key, {}, (current) => {
     if (etagOf(current) !== etagOf(object.info)) throw failed('the object was replaced while it was copied');
-    // These entries record when a copy restored from a tier expires.
+    // Keep the `x-amz-restore` entries. They record when the local copy of an object in a remote tier expires.
     const restored = [...current.metaUser].filter(([name]) => name.toLowerCase().startsWith('x-amz-restore'));
     const kept = new Map([...metaUser, ...restored]);
     kept.set('etag', etagOf(current));

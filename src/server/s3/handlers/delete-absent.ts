@@ -13,7 +13,7 @@ import { unarrivedCopies } from './unarrived.js';
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000;
 
 /**
- * Like `store.delete`.
+ * Like `store.delete`, but also records the deletion of an object that is absent here and may still arrive.
  * @throws S3Error ServiceUnavailable if the version is not here, and its lock or a condition would have to be checked
  */
 export async function deleteEverywhere(
@@ -44,7 +44,8 @@ export async function deleteEverywhere(
   // whole seconds.
   const aheadMs = unarrived.map(({ modifiedMs = 0 }) => (modifiedMs > nowMs ? modifiedMs + 1000 : 0));
   const modTimeNs = aheadMs.some(Boolean) ? msToNs(Math.max(...aheadMs)) : clock.nextModTimeNs();
-  // Protect the marker from lifecycle rules. They do not run anyway while the bucket awaits a peer's versions.
+  // Keep lifecycle rules from removing the marker before the version arrives. That is unnecessary while the bucket
+  // awaits a peer's existing versions, because lifecycle rules do not run then.
   const metaSys = isIncomplete ? new Map() : keptMarkerMetadata(msToNs(nowMs + MARKER_KEPT_MS));
   return store.delete(bucket, key, { marker: { modTimeNs, metaSys } });
 }

@@ -87,7 +87,7 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
   const { targets, isQuiet } = parseDelete(bytes);
   await context.store.bucketSettings(bucket);
   const results = await deleteAll(targets, (target) => resultOf(context, request, target, bypass));
-  // Escaping the keys of a large request costs as much as parsing them.
+  // Building the response to a large request blocks the event loop as long as parsing it did, so wait for a turn again.
   if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
   return {
     status: 200,

@@ -14,7 +14,7 @@ import { applyBucketTagging } from './tagging.js';
 import { applyBucketVersioning } from './versioning.js';
 
 export const APPLY_DOCUMENT = {
-  /** Includes the statements for both users and services. */
+  /** The document is the whole policy. Its statements for services are split off and stored separately. */
   PolicyConfigJSON: applyBucketPolicy,
   NotificationConfigXML: applyBucketNotification,
   LifecycleConfigXML: applyBucketLifecycle,

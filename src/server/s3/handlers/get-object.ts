@@ -25,7 +25,8 @@ export const getObject: Handler<ReadParameters> = async (context, request, param
   const { bucket, key, permission } = request;
   const { customer, versionId } = parameters;
   const object = await context.store
-    // No signal: a disconnect is noticed between buffers, and creating a signal costs as much as the signature check.
+    // No abort signal is passed. Creating one costs as much as the signature check, and a disconnect is noticed
+    // between buffers anyway.
     .open(bucket, key, { readsAll: readsAll(parameters), ...(versionId !== undefined && { versionId }) })
     .catch(asMethodNotAllowed(versionId));
   try {

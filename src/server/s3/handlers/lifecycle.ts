@@ -24,7 +24,8 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   const updatedMs = withUpdatedAt ? (settings.updatedMs.get(DOCUMENT) ?? 0) : 0;
   // `20260102T030405Z` is the only format that mc parses.
   const headers = updatedMs > 0 ? { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) } : {};
-  // The error carries the time too. A rollback needs to know until when removed rules may have expired versions.
+  // The error has the header too, so that a client can tell when the rules were removed, and so until when they may
+  // have expired versions.
   if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration', undefined, { headers });
   return xmlResponse(lifecycleDocument(lifecycle), headers);
 };

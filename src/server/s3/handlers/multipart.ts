@@ -43,7 +43,7 @@ export const createMultipartUpload: Handler<CreateParameters> = async (
   const origin = originOf(claim, settings, key);
   await refuseExisting(context, request, claim, origin);
   await authorizeOrigin(context, request, origin, metaUser);
-  // Older sources send the ETag only with this request.
+  // Store the replica's ETag now, because older replication sources do not send it again when they complete the upload.
   if (claim?.isReplica === true && claim.etag !== undefined) metaUser.set('etag', claim.etag);
   const wanted = effectiveEncryption(context, settings, encryption);
   const keeping = contentEncodingFor(context, wanted, { settings, key, metaUser, size: undefined });

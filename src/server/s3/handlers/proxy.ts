@@ -83,7 +83,8 @@ async function proxyingSettings(
   { store }: S3Context,
   { bucket, permission }: S3Request,
 ): Promise<BucketSettings | undefined> {
-  // A policy that depends on the object's tags was evaluated without them.
+  // Do not proxy if the authorization depends on the object's tags. The object is missing here, so the policy was
+  // evaluated without its tags, and might deny the request with them.
   if (permission.dependsOnTags()) return undefined;
   const settings = await store.bucketSettings(bucket).catch(rethrowShortage);
   return settings?.documents.has('ReplicationConfigXML') === true ? settings : undefined;

@@ -34,7 +34,7 @@ interface Import {
   /** Replaces the ETag that the server would compute. */
   readonly etag: string | undefined;
   readonly sealedContent: () => NewContent | undefined;
-  /** Overrides the options of a plain PUT, which has that precondition. */
+  /** Returns the options that override those of a plain PUT. The plain PUT's `precondition` is still checked. */
   readonly putOptions: (precondition: Precondition | undefined) => Promise<Partial<PutOptions>>;
 }
 
@@ -145,7 +145,8 @@ export async function isSuperseded(
 ): Promise<boolean> {
   if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
   const settings = await store.bucketSettings(bucket);
-  // A replica here can be the later version only in site replication, where it may have come from a third site.
+  // Keep the later version only if it will reach the sender. A client's write does if the bucket has replication rules.
+  // A replica does only in site replication, where the third site that wrote it sends it to all sites.
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
 }
 
@@ -162,7 +163,10 @@ export function withRefusal(precondition: Precondition | undefined, refuse: () =
   };
 }
 
-/** The time of a multipart replica arrives only with its completion. @throws S3Error PreconditionFailed */
+/**
+ * Repeats `refuseExisting` when a multipart replica is completed, because only that request carries the version's time.
+ * @throws S3Error PreconditionFailed
+ */
 export async function refuseExistingUpload(
   context: S3Context,
   request: Pick<S3Request, 'bucket' | 'key'>,

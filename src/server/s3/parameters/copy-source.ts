@@ -25,7 +25,7 @@ export function copySourceOf(request: Pick<RawRequest, 'message'>): SourceVersio
 export function parseCopySource(text: string): SourceVersion {
   const mark = text.lastIndexOf('?versionId=');
   const sent = mark < 0 ? text : text.slice(0, mark);
-  // A percent sign that starts no escape shows that the client did not encode the name.
+  // If a percent sign starts no escape, as in `100%.txt`, the client did not encode the name. Keep every `%` as it is.
   const path = decodeComponent(/%(?![\da-f]{2})/i.test(sent) ? sent.replaceAll('%', '%25') : sent, false);
   const versionId =
     mark < 0 ? undefined : namedVersion(decodeComponent(text.slice(mark + '?versionId='.length), false));

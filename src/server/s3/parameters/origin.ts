@@ -175,8 +175,9 @@ function timeHeader(request: RawRequest, name: string): bigint | undefined {
 }
 
 /**
- * Requires a signature in the Authorization header. A source's permission check has passed by now, and is ended with
- * ReplicationPermissionCheck so that nothing is written.
+ * Requires a signature in the Authorization header. It also ends a request with which a replication source only tests
+ * its permissions: that request has been authorized by now, and gets ReplicationPermissionCheck so that nothing is
+ * written.
  * @throws S3Error AccessDenied, ReplicationPermissionCheck
  */
 export function requireSigned(claim: OriginClaim): void {
@@ -203,7 +204,10 @@ export function originOf(claim: OriginClaim | undefined, settings: BucketSetting
   return { ...(versionId !== undefined && { versionId }), ...(modTimeNs !== undefined && { modTimeNs }), isReplica };
 }
 
-/** New folder objects have no versions, but those of other servers may. */
+/**
+ * True if versioning is enabled for the key. The trailing slash is ignored: this server creates folder objects without
+ * versions, but must accept those that have a version ID on another server.
+ */
 function hasVersions(settings: BucketSettings, key: string): boolean {
   return keyVersioning(settings, key.replace(/\/$/, '')) === 'enabled';
 }

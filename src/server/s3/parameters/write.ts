@@ -29,7 +29,7 @@ export interface WriteParameters extends RequestMetadata {
   readonly claims: BodyClaims;
 }
 
-/** @throws S3Error of the metadata; what depends on the bucket or the body is checked with them */
+/** @throws S3Error for invalid metadata. Checks that need the bucket or the body are left to the handler. */
 export function writeParameters(request: RawRequest): WriteParameters {
   return Object.assign(requestMetadata(request), {
     conditions: writeConditions(request),

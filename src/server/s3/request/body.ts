@@ -125,11 +125,11 @@ export class RequestBody implements UploadBody {
   }
 
   /**
-   * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature,
-   * unless `signatures` were delegated to a digest: its creator must then confirm them.
+   * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature.
+   * A caller that lets a digest thread hash the chunks must call `signatures.confirm()` afterwards instead.
    */
   stream(): AsyncIterable<Uint8Array> {
-    // Even for an empty body: Node.js closes the connection if `100 Continue` was never sent.
+    // Send `100 Continue` even for an empty body. Node.js would otherwise close the connection after the response.
     if (this.message.headers.expect !== undefined) this.response.writeContinue();
     if (this.size === 0 && !this.#isChunked) return NOTHING;
     const source = this.whileAuthorized(new MessageReader(this.message, disconnected));

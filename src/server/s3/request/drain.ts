@@ -8,7 +8,10 @@ import { discardBody } from '../../../shared/http/index.js';
  */
 const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
 const DRAIN_MS_MAX = 5000;
-/** A client that waits for "100 Continue" sends nothing, but a proxy may pass the header on and send the body at once. */
+/**
+ * How long to wait for the body of a request with `Expect: 100-continue` that got no `100 Continue`. The client sends
+ * nothing then, but a proxy may pass the header on and send the body anyway.
+ */
 const UNREQUESTED_MS_MAX = 1000;
 
 export function hasUnreadBody(message: IncomingMessage): boolean {

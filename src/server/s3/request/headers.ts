@@ -25,7 +25,7 @@ export function headerValue(request: HeaderCarrier, name: string): string | unde
   return values.join(',');
 }
 
-/** `headers` has one entry per header line unless a header was repeated. */
+/** True if a header was sent twice. `rawHeaders` then has more name-value pairs than `headers` has entries. */
 function hasRepeated(message: MessageHead): boolean {
   return getOrInsert(
     repeatedCache,
@@ -129,8 +129,9 @@ export function restoreSignedHeaders({ message, target }: RawRequest, signedHead
 }
 
 /**
- * The value with which a header was signed: as sent, as a proxy must have received it before it dropped the header, or
- * from the query. Undefined if it is unknown.
+ * The value with which a header was signed; undefined if it is unknown. If the header is missing, a proxy may have
+ * dropped it (Expect, Transfer-Encoding, Content-Length), so its usual value is assumed. Other headers are looked up in
+ * the query.
  */
 export function signedHeaderValue(request: RawRequest, name: string): string | undefined {
   const value = headerValue(request, name);

@@ -7,8 +7,8 @@ import { S3Error } from '../errors.js';
 const SMALL_BYTES_MAX = 32 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 /**
- * After a document has blocked the event loop for `min` or more, other requests get as long (up to `max`) before the
- * next.
+ * If parsing a document took `min` or more, the next large document waits equally long, but at most `max`. Other
+ * requests are served in that pause.
  */
 const REST_MS = { min: 20, max: 250 };
 

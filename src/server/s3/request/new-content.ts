@@ -109,7 +109,8 @@ export async function continued<T>(opening: Promise<T>): Promise<T> {
 
 /** @throws S3Error NotImplemented for uploads created by MinIO that this server cannot continue compatibly */
 export function refuseForeignUpload(upload: UploadInfo): void {
-  // An old MinIO release rewrote such parts at completion by their MD5s, which are not those of the stored data.
+  // mts rewrites the parts of an upload from before 2021 in the current format, and checks each against its ETag. That
+  // check would fail for compressed or encrypted parts, whose ETag is not the MD5 of the stored bytes.
   if (isTransformed(upload) && upload.isOld === true)
     throw new S3Error(
       'NotImplemented',

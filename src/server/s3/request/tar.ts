@@ -136,7 +136,10 @@ async function* decompressed(body: AsyncGenerator<Uint8Array, void>): AsyncGener
     );
 }
 
-/** Node.js takes a zero byte after a gzip member for padding and ignores the rest, which could hold more files. */
+/**
+ * Decompresses gzip, and throws if data other than zeros follows the stream. Node.js takes a zero byte after a gzip
+ * member for padding and ignores the rest, so files there would be lost without an error.
+ */
 async function* gunzipped(body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   const [packed, gunzip] = [Readable.from(body, { objectMode: false }), createGunzip()];
   let [size, unpaddedSize] = [0, 0];

@@ -28,7 +28,7 @@ export function checksumMetadata(checksum: ObjectChecksum | undefined): Map<stri
     algorithm: checksum.name,
     checksum: checksum.raw,
     isTrailing: false,
-    // The flag distinguishes multipart checksum types; a single-part checksum always covers the full object.
+    // The stored flag is set only for multipart objects. A single-part checksum covers the full object without it.
     isFullObject: isMultipart && checksum.scope === 'FULL_OBJECT',
     ...(isMultipart ? { partCount: checksum.partCount } : {}),
     ...(checksum.parts.length > 0 ? { parts: checksum.parts } : {}),

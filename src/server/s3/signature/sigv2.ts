@@ -13,7 +13,10 @@ import {
   type Verified,
 } from './sigv4/verify.js';
 
-/** ACLs, which grant nothing, and user metadata that does not change the operation, as that for extracting a tar archive does. */
+/**
+ * The hoisted headers that may be unsigned: ACLs, which grant nothing, and user metadata. The `snowball` metadata is
+ * excluded, because it turns a PUT into the extraction of a tar archive.
+ */
 const PLAIN_METADATA = /^x-amz-(?:acl$|meta-(?!(?:minio-)?snowball-))/;
 
 /** Query parameters that are part of what is signed, sorted. */
@@ -72,7 +75,7 @@ function check(request: RawRequest, date: string, signature: string, identity: V
     date,
   ].join('\n');
   const amzHeaders = [canonicalAmzHeaders(request, [])];
-  // minio-go does not sign the metadata that it puts into the query.
+  // Also accept a signature that omits the metadata in the query, because minio-go does not sign it.
   if (metadata.length > 0) amzHeaders.push(canonicalAmzHeaders(request, metadata));
   const subresource = canonicalSubresource(request);
   // Clients that assume virtual-hosted style sign a bucket as `/bucket/`.

@@ -1,4 +1,7 @@
-/** The host names of websites. The operator lists them, so no user can claim the console's by creating a bucket. */
+/**
+ * The host names of websites. Only the domains that the operator lists count, so that no user can take over another
+ * host name, such as the console's, by creating a bucket with that name.
+ */
 import { S3Error } from '../errors.js';
 import { parseTarget, type RequestTarget } from '../request/query.js';
 

@@ -78,7 +78,7 @@ async function peek(response: S3Response): Promise<[start: Uint8Array, response:
   return [start, { ...response, body: { ...body, stream: whole() } }];
 }
 
-/** Closes the object behind a response. A generator that was never started would skip its cleanup. */
+/** Closes the object behind a response. It reads one piece first, because an unstarted generator skips its cleanup. */
 export async function discard({ body }: S3Response): Promise<void> {
   if (typeof body !== 'object' || body instanceof Uint8Array) return;
   const pieces = body.stream[Symbol.asyncIterator]();

@@ -72,12 +72,13 @@ class PageRequest {
     const names = (await this.#isRangeCurrent(key)) ? [...CONDITIONS, 'range'] : CONDITIONS;
     const passed = this.#headers((name) => names.includes(name));
     const response = await this.#read(key, this.request.method, passed).catch(async (error: unknown) => {
-      // Ranges and conditions do not apply to a redirect.
+      // A failed condition or range does not matter if the object is a redirect, so look at it again without them.
       const head = [412, 416].includes(toS3Error(error).status) ? await this.#read(key, 'HEAD') : undefined;
       if (head?.headers?.[REDIRECT_KEY] === undefined) throw error;
       return head;
     });
-    // The object was replaced after If-Range was checked.
+    // Start over if the object was replaced after If-Range was checked, or the client would get a range of another
+    // file.
     if (response.status === 206 && !this.#matchesIfRange(response))
       return discard(response).then(() => this.#page(key));
     const location = response.headers?.[REDIRECT_KEY];

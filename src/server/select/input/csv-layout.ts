@@ -40,7 +40,10 @@ export function isPadded(names: readonly string[]): boolean {
   return names.length > 1 && paddedCount >= Math.max(1, names.length - 1);
 }
 
-/** The first record is one field, and it splits like the next ones at another common delimiter. */
+/**
+ * An error message if the file seems to use another delimiter than the comma: its first record is a single field, and a
+ * common delimiter such as `;` splits that record and the next ones alike.
+ */
 export function wrongDelimiter(dialect: CsvDialect, sample: readonly SampleRecord[]): string | undefined {
   const [first] = sample;
   if (first?.fields.length !== 1 || dialect.fieldDelimiter !== ',') return undefined;
@@ -53,7 +56,10 @@ export function wrongDelimiter(dialect: CsvDialect, sample: readonly SampleRecor
   return undefined;
 }
 
-/** The first record is a title: a later one has many more fields and looks like column names. */
+/**
+ * An error message if the first record seems to be a title, because a later one has many more fields that look like
+ * names.
+ */
 export function misplacedHeader([first, ...rest]: readonly SampleRecord[]): string | undefined {
   if (first === undefined || first.fields[0]?.trim() === '') return undefined;
   const titleCount = filledCount(first.fields);

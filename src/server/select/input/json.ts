@@ -136,7 +136,7 @@ export class JsonReader extends ValueRecords implements RecordReader {
     return this.#parse(() => this.#parser.skip());
   }
 
-  /** Whitespace that has been skipped stays skipped, however long it is. */
+  /** Returns the next byte that is not whitespace. Skipped whitespace is not parsed again after more input is read. */
   *#peek(): Walk<number> {
     for (;;) {
       const byte = this.#tryPeek();

@@ -117,7 +117,8 @@ function checkValues(reader: ByteReader, encoding: Encoding | undefined, isBoole
     checkRuns({ ...reader, offset: reader.offset + (isBoolean ? 4 : 1) }, bitWidth, count);
   }
   if (encoding !== 'DELTA_BYTE_ARRAY') return 0;
-  // Each value repeats a prefix of the previous one. Their number follows the block size and the miniblock count.
+  // In this encoding each value repeats a prefix of the previous one, so a small page can expand greatly. The number of
+  // values is the third integer in its header, after the block size and the miniblock count.
   const header = { ...reader };
   const [, , valueCount = 0] = [0, 1, 2].map(() => readVarInt(header));
   ensure(valueCount >= 0 && valueCount <= count, 'a page has more values than its header declares');

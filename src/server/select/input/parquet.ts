@@ -24,7 +24,8 @@ const BATCH_ROWS = 8192;
 const GEO_METADATA_BYTES = 64;
 const REASON_LENGTH_MAX = 500;
 /**
- * Chunks that were already copied wait for garbage collection and do not count as the query's memory. This limits them.
+ * A garbage collection is forced after this many bytes of chunks have been copied. The used chunks do not count as the
+ * query's memory, so they must not pile up.
  */
 const UNCOLLECTED_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -177,14 +178,17 @@ export class ParquetReader extends ValueRecords implements RecordReader {
 const startOf = (chunk: ColumnMetaData): number => Number(chunk.dictionary_page_offset || chunk.data_page_offset);
 const sizeOf = (chunk: ColumnMetaData): number => Number(chunk.total_compressed_size);
 
-/** parquet-mr before 1.2.9 left the header of the dictionary page out of the size of a chunk. */
+/** Enlarges each chunk by a page header, because parquet-mr before 1.2.9 left the dictionary page's out of the size. */
 function padChunks(groups: readonly RowGroup[], fileSize: number): void {
   for (const { meta_data: chunk } of groups.flatMap(({ columns }) => columns))
     if (chunk)
       chunk.total_compressed_size = BigInt(Math.min(sizeOf(chunk) + PAGE_HEADER_BYTES, fileSize - startOf(chunk)));
 }
 
-/** hyparquet recognizes lists and maps only by their legacy annotation. A map without values is a list of its keys. */
+/**
+ * Gives lists and maps their legacy annotation (`converted_type`), the only one that hyparquet recognizes. A map
+ * without values becomes a list of its keys.
+ */
 function normalizeCollections({ element, children }: SchemaTree): void {
   const logical = element.logical_type?.type;
   if (logical === 'LIST' || logical === 'MAP') element.converted_type = logical;

@@ -71,7 +71,7 @@ function removeAlias(path: Path, alias: NameStep | undefined, from: readonly Ste
   const isNamed = (name: string): boolean =>
     first.name === name || (!first.isQuoted && first.name.toLowerCase() === name.toLowerCase());
   const table = alias?.name ?? 'S3Object';
-  // On its own, a name in another letter case than the alias is more likely a column.
+  // A name without further steps must match the alias exactly. In `SELECT S FROM S3Object s`, `S` is a column.
   if (alias !== undefined && rest.length === 0 ? first.name === table : isNamed(table)) {
     path.steps = rest;
     if (rest.length === 0) path.bareAlias = first.name;

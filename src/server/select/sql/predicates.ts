@@ -32,7 +32,8 @@ const isIsoDate = ({ literal }: Operand): boolean => typeof literal === 'string'
 export function comparisonOf(left: Operand, right: Operand): Comparison {
   if (left.isUntyped && right.isUntyped) return compareUntyped;
   if (!(left.isField && isIsoDate(right)) && !(right.isField && isIsoDate(left))) return compare;
-  // Dates are compared as text here, which is correct only if both are in ISO format.
+  // A field is compared with an ISO date literal as text. Throw for a field with a date in a local format, for which
+  // that would give a wrong result without an error.
   return (a, b, isOrdering) => {
     const field = left.isField ? a : b;
     if (typeof field === 'string' && LOCAL_DATE.test(field)) notATimestamp(field);

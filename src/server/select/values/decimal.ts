@@ -3,7 +3,7 @@ import { invalidData } from '../errors.js';
 /** Significant digits, as in the S3 Select reference. */
 const PRECISION = 38;
 const PRECISION_LIMIT = 10n ** BigInt(PRECISION);
-/** Bounds the powers of ten that align two operands. */
+/** Limits the exponent. Aligning two operands multiplies one by a power of ten, which would otherwise get huge. */
 const EXPONENT_MAX = 1000;
 const SYNTAX = /^([+-]?)(\d*)(?:\.(\d*))?(?:e([+-]?\d+))?$/i;
 

@@ -104,7 +104,8 @@ export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
     const headers = await s3.call('HEAD', path);
     return path.key === '' ? DIRECTORY : fileAttributes(headers);
   } catch (error) {
-    // HEAD refuses an SSE-C object without its key.
+    // HEAD fails if the user may not read the object, or with InvalidRequest for an SSE-C object. A listing may still
+    // show the file.
     const isUnreadable = hasStatus(error, 'denied') || hasS3Code(error, 'InvalidRequest');
     if (!isUnreadable && !hasS3Code(error, 'NoSuchKey')) throw error;
     const siblings =
@@ -113,7 +114,8 @@ export async function stat(s3: S3Calls, path: Path): Promise<Attributes> {
         : undefined;
     const file = siblings?.entries.find(({ name }) => name === '');
     if (file !== undefined) return file;
-    // As with MinIO, `put FILE BUCKET/NEW/` needs no mkdir.
+    // A path with a trailing slash always counts as a directory, so that `put FILE BUCKET/NEW/` needs no mkdir, as with
+    // MinIO.
     if (path.hasTrailingSlash || (await isDirectory(s3, path))) return DIRECTORY;
     throw siblings === undefined ? error : noSuchFile(path);
   }

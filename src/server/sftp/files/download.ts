@@ -118,7 +118,7 @@ export class Download {
 
   #closeStream(): void {
     const { response, source } = this.#stream ?? {};
-    // Destroying a complete response could record the request as canceled.
+    // Read a complete response to its end instead of destroying it, which could record the request as canceled.
     if (response?.complete === true && this.#end === this.attributes.size) void source?.next().catch(() => undefined);
     else response?.destroy();
     this.#stream = undefined;

@@ -45,7 +45,10 @@ interface SessionTools {
   readonly usage: NodeUsage;
   readonly log: Log;
   readonly isRevoked: () => boolean;
-  /** The client discards the statuses of writes and closes, but notices a close that gets no response. */
+  /**
+   * True for a client, such as Paramiko, that ignores failed writes and closes. After a failed upload, the session ends
+   * without a response to the close, which such a client does notice.
+   */
   readonly ignoresStatuses: boolean;
 }
 
@@ -59,7 +62,11 @@ const REQUESTS_PER_TURN = 32;
 export class SftpSession {
   readonly #handles = new Map<string, Handle>();
   #lastHandle = 0;
-  /** The last path that the client has found to be a directory, as `put FILE DIRECTORY` does before its upload. */
+  /**
+   * The last path that the client found to be a directory, as `put FILE DIRECTORY` does before its upload. After an
+   * upload into it, the directory gets a marker object, so that it still exists for the next `put` once its files are
+   * gone.
+   */
   #probedDirectory: string | undefined;
   /** Why an upload was not stored, if the client may not have noticed. That ends the session. */
   #loss: string | undefined;

@@ -90,7 +90,7 @@ export class SshConnection {
     this.#reply(() => this.#ssh?.end());
   }
 
-  /** ssh2 throws if it is used after the connection has failed. */
+  /** Sends a reply, and closes the socket if that throws, as ssh2 does after the connection has failed. */
   #reply(send: () => unknown): void {
     try {
       send();

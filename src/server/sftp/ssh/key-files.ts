@@ -34,7 +34,10 @@ export async function readHostKey(file: string): Promise<ParsedKey> {
   return key;
 }
 
-/** MinIO also reads the keys that OpenSSL writes, and ssh2 does not. Undefined for other formats. */
+/**
+ * Converts a private key as OpenSSL writes it (PKCS #8) to a format that ssh2 reads, because MinIO accepts such keys.
+ * Undefined if the key cannot be parsed.
+ */
 function fromPkcs8(text: string): string | undefined {
   try {
     const key = createPrivateKey(text);

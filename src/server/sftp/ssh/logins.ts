@@ -174,7 +174,10 @@ export class Logins {
     }
   }
 
-  /** S3 accepts the signature of a disabled user's access key, and only denies its requests. Throws account-disabled. */
+  /**
+   * Throws account-disabled if the user who owns the access key is disabled. The S3 API accepts such a key's signature
+   * and only denies its requests, so the login would otherwise succeed.
+   */
   #requireEnabledOwner({ user }: Requester): void {
     this.tools.authority.secretOf(user);
   }

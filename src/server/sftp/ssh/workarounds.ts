@@ -37,6 +37,8 @@ export function restoreKeyAlgorithm({ key, hashAlgo }: PublicKeyAuthContext): st
   return key.algo;
 }
 
-/** ssh2 splits data by the client's packet size in one loop, which never ends for a size of 0. */
+/**
+ * False if the client asks for tiny packets. ssh2 splits data by that size in one loop, which never ends for size 0.
+ */
 export const hasUsablePacketSize = ({ outgoing }: ServerChannel): boolean =>
   (outgoing as { packetSize: number }).packetSize >= 1024;

@@ -44,7 +44,8 @@ export function parseCredentialScope(
   if (!/^\d{8}$/.test(date))
     throw new S3Error(malformedCode, 'The date of the credential must be in the format "yyyyMMdd".');
   if (region !== '' && standardRegion(scopeRegion) !== standardRegion(region)) {
-    // As on MinIO, a presigned URL gets the same error. Clients take the region from the message or from the field.
+    // As on MinIO, a presigned URL gets this error code too, not `malformedCode`. The region is in both the message and
+    // a field, because clients read it from one or the other.
     throw new S3Error(
       'AuthorizationHeaderMalformed',
       `The authorization header is malformed; the region is wrong; expecting '${region}'.`,

@@ -151,7 +151,8 @@ function parseSignedHeaders(text: string, malformedCode: MalformedAuthCode): str
   if (names.some((name) => name === '' || name !== name.toLowerCase())) {
     throw new S3Error(malformedCode, 'SignedHeaders must list header names in lower case, separated by semicolons.');
   }
-  // Each repetition would add the header's value to the text that is hashed.
+  // Refuse repeated names. Each would add the header's value again, so a small request could make the server hash a
+  // lot.
   if (new Set(names).size < names.length) throw new S3Error(malformedCode, 'SignedHeaders must list each header once.');
   return names;
 }
