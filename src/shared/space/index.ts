@@ -147,8 +147,7 @@ export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned
   readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;
   readonly failures: ReclaimList<string>;
   /**
-   * Only from a dry run: an opaque list of all that it has found. The real run passes it back, and removes nothing
-   * else.
+   * Only from a dry run: an opaque record of what it has found. The real run passes it back, and is limited to that.
    */
   readonly shown?: string | undefined;
 }

@@ -158,7 +158,7 @@ export class DashboardFeed {
       const [info, storage, background, metrics, usage, names, jobs] = await Promise.all([
         requested,
         this.#admin.storageInfo(details).catch(() => undefined),
-        // Servers with a single drive have nothing to heal from.
+        // A failure is ignored. A server with a single drive, for example, has no healing to report.
         this.#admin.backgroundHeal(details).catch(() => undefined),
         this.#admin.metrics('cluster', details).catch(() => undefined),
         isUsageDue ? this.#admin.dataUsage(details).catch(() => undefined) : undefined,

@@ -42,7 +42,8 @@ function changeOf(before: HistoryEvent, event: HistoryEvent): HistoryEvent | und
   if (event.count > before.count) {
     const increase = { ...event, startMs: before.endMs ?? before.startMs, count: event.count - before.count };
     if (increase.kind !== 'objects' || before.kind !== 'objects') return increase;
-    // With a count of 1, the common prefix would be taken for the deleted key.
+    // `prefix` is what all keys of the sum have in common. With a count of 1 it would be shown as the deleted key, so
+    // cut it back to its folder.
     const { prefix = '', markers } = increase;
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
     return { ...increase, markers: markers - before.markers, prefix: increase.count === 1 ? folder : prefix };

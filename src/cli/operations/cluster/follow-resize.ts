@@ -37,7 +37,8 @@ export async function* followResize(
   const ask = (starts: boolean): Promise<ResizeStatus> => client.resize(drives, { starts, allowsLowerTolerance });
   let hasMoved = false;
   /**
-   * The server's pools when the new drives were reserved. Only the pools are polled, because a new plan counts objects.
+   * The server's list of pools at the time when the new drives were reserved. Until a restart changes that list, the
+   * status of the resize is not requested again, because each request makes the server count objects.
    */
   let reservedAt: string | undefined;
   let settledMs: number | undefined;

@@ -22,7 +22,8 @@ export class TrafficMeter {
     const last = this.#last;
     if (last !== undefined && atMs - last.atMs <= countsEveryMs && isSame(last, now)) return this.#rates;
     this.#last = now;
-    // The earlier counters may already have been cached for a while.
+    // The server may have served the earlier counters from its cache, so they can be older than their poll. Date them
+    // at least `countsEveryMs` back, or the rates would be too high.
     if (last !== undefined)
       this.#rates = trafficRates({ ...last, atMs: Math.min(last.atMs, atMs - countsEveryMs) }, now);
     return this.#rates;

@@ -12,7 +12,7 @@ export class Changes {
   #takenBusy = new Set<string>();
   #hasGap = false;
 
-  /** `onFirst` is called when the first name arrives after none was waiting, and for every gap. */
+  /** @param onFirst called when a name arrives while none is waiting, and on every `addGap` */
   constructor(private readonly onFirst: () => void) {}
 
   add(name: string, nowMs: number): void {

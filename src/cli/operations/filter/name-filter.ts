@@ -63,7 +63,10 @@ export class NameFilter implements Selection {
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];
 
-  /** @param onSpared given if the command removes every selected name; `selects` then throws like `requireRemovable` */
+  /**
+   * @param onSpared pass it if the command removes every selected name. `spares` then calls it for each name that must
+   * stay, and `selects` throws like `requireRemovable`.
+   */
   constructor(
     private readonly patterns: NamePatterns,
     private readonly onSpared?: (name: string, reason: AmbiguousExclusion) => void,
@@ -117,7 +120,10 @@ export class NameFilter implements Selection {
     );
   }
 
-  /** The reason why a selected name must not be removed, as `d/notes.txt` with `--exclude notes.txt`. */
+  /**
+   * Why a selected name must not be removed; undefined if it may be. For example, `--exclude notes.txt` does not match
+   * `d/notes.txt` here, but it does in rsync, so the user probably meant to protect that file.
+   */
   ambiguity(given: string): AmbiguousExclusion | undefined {
     const name = this.patterns.keepsLinks === true ? withoutLinkSuffix(given) : given;
     const [pattern] = this.#topOnly.find(([, expression]) => expression.test(name)) ?? [];

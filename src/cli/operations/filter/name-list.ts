@@ -10,7 +10,10 @@ export class NameList implements Selection {
   readonly #names = new Map<string, boolean>();
   /** The parents of the listed names. */
   readonly #directories = new Set<string>();
-  /** The directories that are listed without any of their contents, although they have some. */
+  /**
+   * The directories that the list names without any of their contents, although the walk has found some. Naming a
+   * directory does not select its contents, so `unmatched` reports them.
+   */
   readonly #hollow = new Set<string>();
 
   /** @param keepsLinks a link may be listed with the suffix of its object */

@@ -26,7 +26,8 @@ function refusePattern({ flag, input }: GivenFlag, paths: readonly string[]): vo
 }
 
 /**
- * In the AWS CLI, the last matching pattern decides, and brackets enclose a set of characters.
+ * Throws a UsageError for `--include` and `--exclude` flags that would select other names in the AWS CLI. There, the
+ * last matching pattern decides, and brackets enclose a set of characters.
  * @param flags all flags in the order in which they were typed
  * @param paths the command's arguments
  */

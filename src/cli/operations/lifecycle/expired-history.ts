@@ -41,7 +41,8 @@ export function expiringRule(
   const areUnchanged = Date.parse(updatedAt ?? '') + 1000 <= atMs;
   return rules.find(({ isEnabled, filter, noncurrent, expiration, deleteMarkerDays }) => {
     if ((!isEnabled && areUnchanged) || !key.startsWith(filter.prefix ?? '')) return false;
-    // Versions expire oldest first, unless the rule selects only some of them.
+    // Versions expire oldest first. So if an older version still exists, the rule has not removed the one of `atMs`,
+    // unless it selects only some versions, by tag or size.
     const isSelective = filter.tags.length > 0 || (filter.sizeAbove ?? filter.sizeBelow) !== undefined;
     if (noncurrent !== undefined && (isSelective || !hasOlder))
       if (haveElapsed(noncurrent.days) && count > (noncurrent.newerVersions || -1)) return true;

@@ -19,7 +19,7 @@ export async function getLifecycle(s3: S3, bucket: string): Promise<BucketRules>
   }
 }
 
-/** mts also states when the last rule was removed. */
+/** When the rules last changed, in ISO 8601. mts also sends this header with the error for a bucket without rules. */
 const updatedAtOf = (headers: Readonly<Record<string, unknown>>): string | undefined =>
   (headers['x-minio-lifecycleconfig-updatedat'] as string | undefined)?.replace(
     /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/,

@@ -120,7 +120,10 @@ export class Backup {
     return true;
   }
 
-  /** The directory for the backups of another. If an earlier backup is a file of the name `a`, those of `a/` go to `a.~dir~/`. */
+  /**
+   * Where the backups of the files in `directory` go. That is normally the same path in the backup directory, but if an
+   * earlier backup is a file named `a`, the backups of `a/` go to `a.~dir~/`.
+   */
   #directoryFor(directory: string): Promise<string> {
     if (directory === '') return Promise.resolve('');
     return getOrInsert(this.#directories, directory, async () => {

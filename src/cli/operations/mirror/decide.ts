@@ -11,7 +11,10 @@ export interface ListedFacts {
   readonly target: Kind;
   /** `filter` stands for the patterns, the age and the storage class. */
   readonly excludedBy: 'nothing' | 'filter' | 'size';
-  /** The folder is neither created nor removed by itself, as a bucket or a directory that its contents imply. */
+  /**
+   * True for a folder that is never created or removed as an entry of its own: a bucket, or a directory that exists
+   * only because of its contents.
+   */
   readonly isImplied: boolean;
   /** The target can have an entry of this name. */
   readonly isValidName: boolean;
@@ -67,7 +70,8 @@ const LISTED: readonly Kind[] = ['file', 'folder', 'special', 'unreadable'];
 const TABLE: readonly (readonly [Condition, Decision])[] = [
   [{ excludedBy: 'filter' }, 'ignored'],
   [{ excludedBy: 'size', origin: 'other' }, 'ignored'],
-  // If a file outgrows --max-size during a watch, its partial copy is still handled, so that it does not stay behind.
+  // A file outside the size limits gets past this row only if this watch has copied its beginning before it outgrew
+  // --max-size. The later rows then replace that partial copy, so that no truncated file stays in the target.
   [{ excludedBy: 'size', isFragment: false }, 'ignored'],
 
   [{ source: 'covered' }, 'ignored'],

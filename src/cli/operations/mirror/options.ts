@@ -67,7 +67,8 @@ export class MirrorFilter {
     const hasSize = obstacle === undefined && (from !== undefined || !isFolder(entry));
     if (hasSize && options.sizes !== undefined && !this.#names.selects(name, entry.sizeBytes)) return 'size';
     if (from?.storageClass && options.excludeStorageClasses.includes(from.storageClass)) return 'filter';
-    // A rollback selects the changes that it undoes, not the versions that it restores.
+    // In a rollback, the age limits apply to the time of the change that is undone, not to the version that is
+    // restored.
     const timeMs = options.isRollback ? (entry.changedMs ?? entry.modifiedMs) : obstacle ? undefined : from?.modifiedMs;
     return timeMs === undefined || passesAge(timeMs, options) ? 'nothing' : 'filter';
   }

@@ -83,7 +83,7 @@ export class PropertyComparison {
       ? isPreserving || writesMetadataFiles
       : writesMetadataFiles && target.kind === 'local';
     const isProtected = isPreserving && source.kind === 'remote' && !isFolder(from);
-    // The destination of a link in the target is another file.
+    // The target is a symbolic link. Leave it alone, because setting attributes would change the file that it leads to.
     if (to.isLink === true) return undefined;
     try {
       if (target.kind === 'local') return isWanted ? await this.#ofFile(from, to, pathOf(target)) : undefined;
@@ -115,7 +115,10 @@ export class PropertyComparison {
     return { name: pathOf(location), stats: await (isLink(location) ? lstatOf : stat)(pathOf(location)) };
   }
 
-  /** A copy that an earlier run left without its lock or encryption is not equal, whether or not it may be changed. */
+  /**
+   * Checks that the copy has the lock and the encryption of its source. If an earlier run has left one out, the copy
+   * counts as different even without --overwrite.
+   */
   async #ofProtection(from: MirrorEntry, to: MirrorEntry, original: ObjectSource, copy: ObjectSource): Promise<Update> {
     const { target, options } = this.mirror;
     // A rollback does not copy locks, so only missing encryption counts.
@@ -149,7 +152,8 @@ export class PropertyComparison {
     if (stored !== undefined && !isOverwriting) return undefined;
     const metadata = stats.isFile() ? await metadataFileOf(source, options) : undefined;
     const attributes = options.isPreserving ? await sourceAttributes(source) : {};
-    // The upload time of an object is no attribute of its file.
+    // An object without stored file attributes offers only its upload time, which is no reason to change an existing
+    // file.
     const isStated = !(source instanceof ObjectSource) || storedAttributes((await source.head()).headers) !== undefined;
     const setsAttributes = isOverwriting && isStated && needsAttributes(stats, attributes);
     if (isCached && !setsAttributes && isSettled(to.state)) known.add(...pair);
@@ -173,8 +177,9 @@ export class PropertyComparison {
   ): Promise<Update> {
     const { context, known } = this;
     const options = this.mirror.options.transfer;
-    // Cache the result by the file's state, which covers its attributes. No listing shows a change of tags or of a
-    // lock.
+    // Skip a pair that an earlier run found equal. Only a local file without a metadata file is cached, by its state,
+    // which changes with its attributes. Tags and locks are compared every time, because no listing shows their
+    // changes.
     const pair = [to.name, `attributes ${from.state}`, `${to.state} ${to.modifiedMs}`] as const;
     if (known.has(...pair)) return undefined;
     const all = { metadata: {}, isPreserving: true };

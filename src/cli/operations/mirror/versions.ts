@@ -190,7 +190,8 @@ class HistoryCopier {
     }
     const latest = originals.at(-1);
     if (latest === undefined || current === undefined || current === latest || current === matches.get(latest)) return;
-    // The target has a later version of its own, or one that the source has removed.
+    // The target's current version is not the copy of the source's latest: it was written on the target, or the source
+    // has removed it. That is fine if the two are alike. Otherwise --overwrite copies the latest version again, on top.
     if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
     if (this.mirror.options.isOverwriting) return this.#write(name, latest);
     this.#conflict(name);

@@ -208,8 +208,8 @@ class Watch {
       isNew,
       removedCount: this.#removedCount,
       postpones: () => {
-        // Postpone removals while other changes are pending or have failed: a removed name may have been renamed to
-        // one.
+        // Postpone removals while other changes are pending or have failed. A file that is gone may have been renamed,
+        // and its old copy must stay until the new name has been copied.
         const isComplete = names === undefined || (!hadFailedName && this.#changes.waitMs === Infinity);
         if (!isComplete) this.#changes.addGap();
         return !isComplete;

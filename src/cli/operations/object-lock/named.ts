@@ -31,7 +31,7 @@ export async function* selectedVersions(
   }
   const isNamed = namedKeys(location, isRecursive);
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // A key sorts before all keys that have it as a prefix.
+    // The named key is listed before all longer keys that start with it, so its versions end at the first other key.
     if (!isRecursive && !isNamed(entry.key)) return;
     const name = relativeName(location, location.bucket, entry.key);
     if (wanted.filter?.selects(name) === false || wanted.filter?.spares?.(name) === true) continue;

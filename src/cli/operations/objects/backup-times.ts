@@ -87,7 +87,7 @@ export class BackupTimes {
     for (const root of this.#roots) {
       if (!(await hasFiles(root, signal)) && [...(await readRecords(root)).values()].every((ms) => ms < beforeMs))
         await rm(join(root, MARK), { recursive: true, force: true });
-      // A user who may not write here cannot remove the empty mark either.
+      // Ignore a failure: a user who may not create the file here cannot remove the empty mark by accident either.
       else if ((await lstatIfPresent(join(root, RECORDS))) === undefined) await append(root, '').catch(() => undefined);
     }
   }

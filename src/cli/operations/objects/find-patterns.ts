@@ -1,6 +1,6 @@
 /**
- * The patterns of `find`. As in mc, they apply to the path below the target. Patterns can also be written for the full
- * path, and neither form may select what the other was meant to exclude.
+ * The patterns of `find`. As in mc, they apply to the path below the target, but they can also be written for the full
+ * path. A pattern that excludes is tried on both forms, so that it works whichever the user meant.
  */
 import { posix } from 'node:path';
 import { errorMessage, matchesWildcard, UsageError } from '../../../shared/base/index.js';
@@ -17,7 +17,9 @@ export interface SearchRoot {
   readonly prefix: string;
   /** How a pattern for the full path begins: `ALIAS/BUCKET/`, or `/` for local files. */
   readonly anchor: string;
-  /** True for the targets for which mc also matches the slash before the relative path. */
+  /**
+   * True if mc matches patterns against `/a.txt` instead of `a.txt` for this target, so that they may expect the slash.
+   */
   readonly hasLeadingSlash: boolean;
 }
 

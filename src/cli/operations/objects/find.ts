@@ -99,7 +99,8 @@ export async function* withDetails(
   const detail = async (item: Found): Promise<Found> => {
     const { bucket, key, versionId } = item.entry;
     const head = await location.s3.head(bucket, key, { versionId });
-    // HEAD omits the count on some services, and for callers who may not read tags. That must not pass as "no tags".
+    // HEAD omits the tag count for an object without tags, but also on some services and for callers who may not read
+    // tags. So request the tags anyway if a test would accept an object without them, which could then match wrongly.
     const isUntagged =
       head.headers['x-amz-tagging-count'] === undefined && !wanted.tags.some(([, test]) => test(undefined));
     const unlessTested = (error: unknown): Record<string, string> => {

@@ -138,8 +138,8 @@ export class FolderCount {
   }
 
   /**
-   * Adds an object to each folder from `top` down. Beyond KNOWN_MAX no new folder is tracked, so each tally is
-   * complete.
+   * Adds an object to each folder from `top` down. Once KNOWN_MAX folders are tracked, no further one is added. None is
+   * dropped to make room, because its tally would then miss objects.
    */
   #add(path: string, sizeBytes: number, top: string, found: Set<string>): void {
     for (let end = top.length; end > 0; end = path.indexOf('/', end) + 1) {

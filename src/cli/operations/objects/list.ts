@@ -265,7 +265,7 @@ export async function kindOf(location: Location, signal?: AbortSignal): Promise<
       return 'file';
     } catch (error) {
       if (!isS3Error(error) || (error.status !== 404 && error.status !== 403)) throw error;
-      // A policy for `home/ada/*` does not cover the key `home/ada`.
+      // After a 403, still try the name as a folder: a policy for `home/ada/*` allows that, but not the key `home/ada`.
       if (error.status === 403) denial = error;
     }
   }

@@ -40,7 +40,8 @@ export async function versionAt(
   const version = versions.find(({ modifiedAt, versionId }) => modifiedAt.getTime() <= atMs || versionId === 'null');
   const isLater = version !== undefined && version.modifiedAt.getTime() > atMs;
   if (version !== undefined && !isLater && !version.isDeleteMarker) return version;
-  // MinIO and mts write every folder object as the null version.
+  // MinIO and mts overwrite a folder object in place, even with versioning. So one that was written after `atMs` still
+  // counts as present then if its first write was earlier.
   if (key.endsWith('/')) return isLater && (await firstWriteMs({ s3, bucket, key })) <= atMs ? version : undefined;
   if (isLater)
     return new Error('It was written later without versioning, so its state at that time is unknown. Exclude it.');

@@ -30,7 +30,8 @@ export async function findOtherNode(
   signal: AbortSignal,
 ): Promise<OtherNode | undefined> {
   const own = new URL(session.s3(alias).alias.url).origin;
-  // The service's credentials go only to the hosts in its file, which need no other proof of membership.
+  // For the alias of this machine's service, the other nodes are those in the service file, which are trusted as they
+  // are. For any other alias they are remembered from earlier reports, and their deployment ID is checked below.
   const service = session.serviceOf(alias);
   const known = service === undefined ? knownNodes(session.aliases.dir, alias) : undefined;
   const others = ((service ?? known)?.nodes ?? [])
@@ -47,7 +48,7 @@ export async function findOtherNode(
         transport.send({ method: 'GET', target, headers: { host: origin.host }, signal: stop }),
       );
       body.destroy();
-      // A proxy in front of the node reports its loss in this way.
+      // A proxy in front of the node responds with 502 or above if the node is down.
       if (status >= 502) return { url, failure: new ConnectionError(`HTTP ${status}`, 'EHOSTUNREACH', undefined) };
       return { url, isStarting: headers['x-minio-server-status'] !== undefined };
     } catch (error) {
@@ -57,7 +58,7 @@ export async function findOtherNode(
   };
   try {
     const { failure } = await probe(own);
-    // Another node must not hide a fault such as an expired certificate.
+    // Switch only if the node is down. For another fault, such as an expired certificate, the user must see the error.
     if (!isNodeDown(failure)) return undefined;
     const down = `${own} did not answer (${reasonOf(failure)}).`;
     const probed = await Promise.all(others.map(probe));

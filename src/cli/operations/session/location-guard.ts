@@ -74,7 +74,8 @@ const folderObjectHint = (text: string): string =>
   `for, run \`mts rm '${text.slice(0, -1).replaceAll("'", "'\\''")}'\`.`;
 
 function refuseRemote({ text, alias, bucket, key }: RemoteLocation, use: LocationUse, isDangerous: boolean): void {
-  // Servers other than MinIO allow empty path elements in a key. Such a key is looked up before it is used.
+  // Allow `a//b` when copying from it or removing that one item, because servers other than MinIO can have such keys.
+  // If the slashes come from an empty variable, the key is simply not found.
   const isEmptyPartMeant = (use === 'source' || use === 'remove') && !`/${key}`.endsWith('//');
   const isListedFolder = (use === 'remove' || use === 'clear') && /^(?:[^/]+\/)+\/$/.test(key);
   if (text.startsWith(`${alias}//`) || (`/${key}`.includes('//') && !isEmptyPartMeant)) {

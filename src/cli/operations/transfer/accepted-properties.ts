@@ -163,7 +163,8 @@ async function ignoredProperties(
   for (const name of names.filter((_, at) => results[at])) {
     if (name === ENCRYPTION_HEADER)
       throw new Unprotected(locationName(target), 'encryption', reason, "Check the server's KMS.");
-    // A server also omits the lock for a user who may not read it.
+    // A server also omits the lock headers for a user who may not read them. So report the lock as lost only if this
+    // user would see it; otherwise report just the missing header.
     const isLock =
       name.startsWith('x-amz-object-lock-') && ['none', 'visible'].includes(await locksOf({ location: target }));
     lost.push([isLock ? LOCK_PROPERTY : name.startsWith('x-amz-checksum-') ? 'checksum' : `${name} header`, reason]);

@@ -5,7 +5,10 @@
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 
 const BLOCK_BYTES = 1024 * 1024;
-/** Threads retain shared memory of this size and are sent only offsets into it. */
+/**
+ * Blocks are cut from shared buffers of this size. A digest thread gets such a buffer once, and then only offsets into
+ * it.
+ */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
 /**
  * Blocks that are handled at once. With one, hashing would idle while a block is written, and the disk while it is

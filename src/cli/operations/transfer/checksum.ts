@@ -35,7 +35,8 @@ export function parseChecksum(text: string | undefined): Checksum | undefined {
   }
   const isWhole = name === 'CRC64NVME';
   const isKept = name !== 'MD5';
-  // The default type is not named, because Garage refuses the header in a completion without a checksum.
+  // Send the type only for a full-object checksum. COMPOSITE is the default, and Garage refuses the header in a
+  // completion that has no checksum.
   const type = isWhole ? { 'x-amz-checksum-type': 'FULL_OBJECT' } : {};
   return {
     name,

@@ -4,7 +4,8 @@
  */
 
 /**
- * The initial limit, and the lowest unless the server throttles. Handling many responses in one turn saves CPU time.
+ * The initial limit, and the lowest unless the server throttles. Even a near server gets this many requests, because
+ * handling many responses in one turn of the event loop saves CPU time.
  */
 const START = 32;
 /** With SMALL_BYTES_MAX, bounds the memory of small objects. */

@@ -86,8 +86,8 @@ export async function copyItem(
     const path = pathOf(target);
     if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
     const local = await openTarget(path, place === undefined && !isLink(target));
-    // Do not replace a file: this or an earlier run may have moved the object `a` here, and `a.rclonelink` has the same
-    // path.
+    // A move must not replace a file with a link. The objects `a` and `a.rclonelink` have the same local path, so the
+    // file may be the only copy of `a`, which this or an earlier run has moved here.
     if (options.isMove && isLink(target) && local.kind === 'file' && local.present !== undefined)
       throw new UsageError(
         `\`${path}\` is a file, which a move does not replace with a link.`,

@@ -17,7 +17,10 @@ export class CopyRun {
   readonly #open = new Map<CopyItem, number>();
   /** The sources before this one are planned completely. */
   #planningIndex = 0;
-  /** The sources with failed items that `#open` no longer has. */
+  /**
+   * The indexes of the sources with a failure that is not recorded in `#open`, so that the whole source must be
+   * retried.
+   */
   readonly #overflowed = new Set<number | undefined>();
   #hasOpenDirectories = false;
 

@@ -15,8 +15,8 @@ export const emptyInputError = ({ text }: Location, state = 'has content'): Usag
   );
 
 /**
- * Throws UsageError unless 0 bytes can be written without a loss. With `ifAbsent`, that holds only for a write with
- * `If-None-Match`.
+ * Throws UsageError if writing 0 bytes would replace content. Resolves to `ifAbsent` if the caller must send
+ * `If-None-Match`, so that the server refuses the write if the object exists.
  */
 export async function permitEmptyInput(target: Location, signal: AbortSignal): Promise<'always' | 'ifAbsent'> {
   if (target.kind === 'local') {
@@ -34,7 +34,7 @@ export async function permitEmptyInput(target: Location, signal: AbortSignal): P
   );
   if (found === 'content') throw emptyInputError(target);
   if (found === 'empty') return 'always';
-  // Other services, and older releases of MinIO, ignore or reject the condition.
+  // Only these two reliably honor `If-None-Match`. Other services, and older releases of MinIO, ignore or reject it.
   if (s3.product === 'mts' || s3.product === 'amazon') return 'ifAbsent';
   if (found === 'unknown') throw emptyInputError(target, 'cannot be read and may have content');
   return 'always';

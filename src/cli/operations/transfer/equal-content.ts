@@ -13,13 +13,14 @@ const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
 
 export type Opened = FileSource | EntrySource | ObjectSource;
 
-/** Reads no more than the ETags leave open. The sizes must be equal. */
+/** Compares two entries of equal size, and reads them only if the ETags cannot decide. */
 export async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
   const sizeBytes = a.sizeBytes ?? 0;
   const [file, object] = a instanceof FileSource ? [a, b] : [b, a];
   if (file instanceof FileSource && object instanceof ObjectSource && (await hasEtagOf(file, object))) return true;
   const objects = [a, b].filter((each) => each instanceof ObjectSource);
-  // Reading a small object costs no more than asking whether its ETag is an MD5.
+  // The ETags have not matched. If they are MD5s, the contents differ. That takes a HEAD to find out, so a small object
+  // is simply read instead.
   if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX && (await Promise.all(objects.map(storedMd5))).every(Boolean))
     return false;
   return readBoth(a, b).catch((error: unknown) => {

@@ -99,7 +99,8 @@ export function storedAttributes(
   const own = typeof text === 'string' ? parseFileAttributes(text) : undefined;
   const field = (name: string): string | undefined => (own ? own.get(name) : headers[`x-amz-meta-${name}`]?.toString());
   const times = { atimeMs: parseTime(field('atime')), mtimeMs: parseTime(field('mtime')) };
-  // Applications use rclone's names too, so only an octal mode with a file type identifies an owner and a mode.
+  // rclone uses plain names such as `x-amz-meta-mode`, which applications may use for something else. So trust the
+  // owner and mode only if the mode looks like rclone's: octal, with a file type, as in `100644`.
   if (own === undefined && !/^0?(?:10|12|4)[0-7]{4}$/.test(field('mode') ?? ''))
     return times.mtimeMs === undefined ? undefined : times;
   const mode = own ? parseId(field('mode')) : parseInt(field('mode') ?? '', 8);
@@ -173,7 +174,7 @@ export async function applyAttributes(
 
 /** Converts milliseconds to an argument of `utimes`. */
 function fileTime(ms: number): number | Date {
-  // Node.js takes a negative number for the current time.
+  // Pass a time before 1970 as a Date, because Node.js takes a negative number for the current time.
   if (ms < 0) return new Date(Math.floor(ms));
   const seconds = ms / 1000;
   // Node.js 20 truncates to microseconds, so a quotient that was rounded down would lose one.

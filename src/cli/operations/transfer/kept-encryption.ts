@@ -27,7 +27,10 @@ export const isSameServer = ({ location }: ObjectSource, target: RemoteLocation)
 export const chosen = (s3: S3, encryption: VersionEncryption | undefined): VersionEncryption | undefined =>
   s3.product === 'amazon' && encryption?.kind === 'SSE-S3' ? undefined : encryption;
 
-/** MinIO and mts encrypt only on request or by configuration, and use the same form of KMS key names. */
+/**
+ * Only between these is encryption carried to another server. They encrypt only on request or by configuration, so an
+ * encrypted source was meant to be so, and they name KMS keys in the same way.
+ */
 const isMinioOrMts = async (s3: S3, signal: AbortSignal): Promise<boolean> =>
   ['mts', 'minio'].includes(await s3.identify(signal));
 

@@ -30,7 +30,7 @@ export interface PropertyOptions extends CopyChanges {
   readonly isPreserving?: boolean | undefined;
   /** The source will be removed, so its tags are requested even if its headers do not count any. */
   readonly isMove?: boolean | undefined;
-  /** The locked version stays where it is, so its copy gets no lock. */
+  /** The copy gets no lock. Set for a backup, where the locked version itself stays in the target. */
   readonly omitsLock?: boolean | undefined;
   /** Downloads keep their headers and tags in metadata files. */
   readonly writesMetadataFiles?: boolean | undefined;

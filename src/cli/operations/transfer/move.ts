@@ -37,7 +37,7 @@ export async function refuseMoveOntoItself(item: CopyItem, opened: Source | unde
     if (haveSameName(source, target) && target.s3.alias.url === source.s3.alias.url) throw ontoItself(item);
   } else if ((opened instanceof FileSource || opened instanceof EntrySource) && target.kind === 'local') {
     const existing = await (isLink(target) ? lstat : stat)(pathOf(target), { bigint: true }).catch(() => undefined);
-    // A link that replaced its own destination would leave no content.
+    // Also refuse to move a link onto the file that it leads to. The link would replace the only copy of the content.
     const end = isLink(source) ? await stat(opened.name, { bigint: true }).catch(() => undefined) : undefined;
     if (existing && [opened.stats, end].some((each) => each?.ino === existing.ino && each.dev === existing.dev))
       throw ontoItself(item);
@@ -48,7 +48,8 @@ export async function refuseMoveOntoItself(item: CopyItem, opened: Source | unde
 export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
   const { source, target } = item;
   if (target.kind === 'local') await syncParentDirectory(target);
-  // Different URLs can lead to the same server.
+  // Two aliases with different URLs can lead to the same server. If both list the same state for the same bucket and
+  // key, the copy may be the source itself, which must not be removed.
   else if (source.kind === 'remote' && haveSameName(source, target))
     if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
   signal.throwIfAborted();

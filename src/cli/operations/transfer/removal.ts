@@ -216,7 +216,8 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
       options.spares(bucket, entry.key)
     ) {
       folders = [];
-      // Removing noncurrent versions must not bring a deleted object back.
+      // This version stays. If a delete marker of its key is already in the batch, keep that too, or the deleted object
+      // would come back.
       if (options.isNonCurrent && !isMarker && batch.at(-1)?.key === entry.key) surviving.add(nameOf(entry.key));
       continue;
     }

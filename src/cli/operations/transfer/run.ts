@@ -121,7 +121,7 @@ export async function runTransfers<Item extends CopyItem>(
     if ((item.sizeBytes ?? Infinity) > SMALL_BYTES_MAX) return large.run(() => run(item));
     const [startMs, throttledCount] = [monotonicMs(), throttledCountOf(item)];
     await run(item);
-    // A directory or a refused item needs no request.
+    // Do not time a directory or a refused item. It sends no request, and would make the server look faster than it is.
     if (item.refusal === undefined && !item.target.text.endsWith('/'))
       concurrency.record(monotonicMs() - startMs, throttledCountOf(item) > throttledCount);
   });

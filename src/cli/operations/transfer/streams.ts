@@ -72,7 +72,8 @@ async function openSource(location: Location, choice: ReadChoice, context: Trans
   const path = resolve(location.text);
   const stats = await stat(path);
   if (stats.isDirectory()) throw new UsageError(`\`${location.text}\` is a folder.`);
-  // Output cannot start again, so a file may grow from the start. The files in /proc state a size of 0.
+  // Accept a file that grows even on the first attempt, because printed output cannot be taken back for a second one.
+  // Read a file of size 0 as a stream: the files in /proc state that size but have content.
   if (stats.isFile() && (stats.size > 0 || isPartial(choice))) return FileSource.open(path, true);
   return streamSource(path, createReadStream(path, { signal: context.signal }));
 }
@@ -104,7 +105,7 @@ export async function copyFromInput(
   const own = { ...options, keepsExisting: false };
   const sink = await openSink(target, own, context);
   const input = standardInput(context.signal);
-  // The sink commits after the last chunk, so it sees a condition that is set here.
+  // Empty input shows only at its end. The sink commits after that, so it still sees `keepsExisting` if it is set here.
   async function* open(range: ByteRange): AsyncGenerator<Uint8Array> {
     let isEmpty = true;
     for await (const chunk of input.open(range)) {

@@ -28,7 +28,10 @@ interface ObjectCopy extends PropertyOptions, TransferOptions {
   readonly origin: VersionOrigin | undefined;
   /** The modification time to store, unless the copy gets one from its source. */
   readonly timeMs?: number | undefined;
-  /** The target has the content already, so a copy without its protection would gain nothing. */
+  /**
+   * True if the target already has this content. A new copy that would lack the source's lock or encryption is then
+   * refused instead of written, because it would gain nothing.
+   */
   readonly hasContent?: boolean | undefined;
 }
 
@@ -182,7 +185,10 @@ async function wantedOf(
   };
 }
 
-/** Returns the failure if the server hides the lock of `source` from this user, and warns if its bucket may have none. */
+/**
+ * Returns an error if this user may not read the lock of `source`, so that a copy would lose it. Only warns if it is
+ * also unknown whether the bucket has object lock.
+ */
 export async function checkLockVisible(
   source: ObjectSource,
   copy: string,

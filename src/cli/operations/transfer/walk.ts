@@ -203,7 +203,8 @@ async function readEntries(folder: string, filter?: DirectoryFilter): Promise<Di
     entries.push({ name: isFolder || leadsToFolder === true ? `${name}/` : name, isFolder, isInvalid });
   }
   entries.sort((a, b) => compareKeys(a.name, b.name));
-  // A file may have the name that stands for a link; `lookAt` refuses that name once.
+  // With `keepsLinks`, the link `a` and a real file `a.rclonelink` get the same name. Keep one of the two entries, so
+  // that `lookAt` reports the clash only once.
   return filter?.keepsLinks === true ? entries.filter(({ name }, at) => name !== entries[at - 1]?.name) : entries;
 }
 

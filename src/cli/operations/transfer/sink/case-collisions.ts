@@ -11,8 +11,9 @@ const saved = new Map<string, { readonly path: string; readonly temporary: strin
 let caseSensitiveDirectory: string | undefined;
 
 /**
- * Call it before `temporary`, whose name has lower-case letters, is renamed to `target`. Throws UsageError if that would
- * replace a file that this process saved under another spelling.
+ * Call it before `temporary` is renamed to `target`. Throws UsageError if that would replace a file that this process
+ * saved under another spelling. The name of `temporary` must have lower-case letters: if it is also found in upper
+ * case, the volume ignores case.
  */
 export function refuseCaseCollision(temporary: string, target: string): void {
   const directory = dirname(temporary);

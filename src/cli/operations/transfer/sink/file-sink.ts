@@ -19,7 +19,10 @@ import { sessionStamp, type Session, type SessionPart } from './sessions.js';
 import type { Sink } from './sink.js';
 import { removeLeftovers, temporaryOwner, temporaryPath } from './temporary-files.js';
 
-/** Parts of other sizes would be too many requests, or too few. */
+/**
+ * A download follows the parts of its object only if they have these sizes. Smaller ones would take too many requests,
+ * and larger ones would leave too few to run in parallel.
+ */
 const RANGE_BYTES = { min: 1024 * 1024, max: 128 * 1024 * 1024 };
 const EVERYTHING = { first: 0, last: Infinity };
 
@@ -163,7 +166,10 @@ export class FileSink implements Sink {
     return now?.ino === written.ino && now.size === written.size ? stateOf(now) : '';
   }
 
-  /** Another process has taken the temporary file for a leftover and removed it. */
+  /**
+   * Copies the content from the open descriptor into a new temporary file, after another process has removed the first
+   * one as a leftover.
+   */
   async #restore(): Promise<void> {
     const { fd } = this.#file;
     await this.#writer?.close();

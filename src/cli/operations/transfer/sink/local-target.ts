@@ -36,7 +36,9 @@ export async function openTarget(
     });
   }
   if (!present.isFile()) return { kind: 'stream' };
-  // Only a link is resolved: on macOS, realpath also changes the letter case, which would hide a collision of two keys.
+  // If `path` is a symbolic link, write to the file that it leads to. Keep any other path as it was given: on macOS,
+  // realpath would turn `A.txt` into an existing `a.txt`, and the later check for two keys that differ only in letter
+  // case would no longer see that one overwrites the other.
   return { kind: 'file', path: found.isSymbolicLink() ? resolve(await realpath(path)) : path, present };
 }
 

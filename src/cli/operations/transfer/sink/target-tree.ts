@@ -39,7 +39,8 @@ export class TargetTree {
     const isExact = this.options.isExact === true && process.platform !== 'linux';
     if (isExact) this.#refuseOtherSpelling(name);
     if ((await this.enter(directoryOf(name))) || isExact || name.endsWith('/')) return;
-    // An earlier run may have saved another key as this file.
+    // If the name is also found in another letter case, the volume may ignore case, and the file may hold another key
+    // that an earlier run has saved. Check the exact spelling before it is overwritten.
     if ([inOtherCase(name), name].every((each) => existsSync(resolve(this.root, each))))
       this.#refuseOtherSpelling(name);
   }
@@ -67,7 +68,8 @@ export class TargetTree {
     if (!isRoot && (await this.enter(directoryOf(directory.slice(0, -1)))) && isDryRun) return true;
     const look = (): Promise<BigIntStats | undefined> => (isRoot ? stat(path).catch(absent) : lstatIfPresent(path));
     let stats = await look();
-    // A dry run checks the other obstacles itself, because it knows which would be gone.
+    // A dry run refuses only a symbolic link here. A file in the way is left to `DryRun`, which knows whether the real
+    // run would have removed it by now.
     if (isDryRun && stats?.isSymbolicLink() !== true) return stats?.isDirectory() !== true;
     if (stats === undefined) {
       try {

@@ -31,8 +31,8 @@ export async function sendBytes(bytes: Uint8Array, send: Send, context: Transfer
 }
 
 /**
- * The digest of a stream is known only afterwards, so it is compared with the ETag, unless the server checks the signature
- * of each chunk.
+ * Sends a range as a stream. Its MD5 is known only afterwards, so it is compared with the returned ETag instead of
+ * being sent as Content-MD5. That is not needed if the server checks the signature of each chunk.
  */
 export function sendRange(
   { s3, bucket }: ObjectLocation,
@@ -42,7 +42,7 @@ export function sendRange(
 ): Promise<Sent> {
   const attempt = async (): Promise<Sent> => {
     const checksum = await context.checksum?.compute(reader.preview());
-    // For a server whose ETags are no MD5, the range is read twice.
+    // If the server's ETags are no MD5s, read the range once beforehand to send a Content-MD5 (`proof`).
     const comparesEtag = !s3.hasVerifiedChunks && !s3.support.lacks(bucket, 'MD5 as ETag');
     const needsProof = !s3.hasVerifiedChunks && !comparesEtag;
     const body = {
@@ -56,14 +56,15 @@ export function sendRange(
     const md5 = await reader.md5();
     const stored = written.etag === '' ? '' : md5OfEtag(written.etag, written.headers);
     if (md5 !== undefined && stored !== undefined && stored !== md5) {
-      // Either the data was corrupted in transit or the ETag is not an MD5.
+      // Either the data was corrupted in transit or the ETag is not an MD5. Send it again with Content-MD5, which the
+      // server verifies. If the ETag still differs, remember that this bucket's ETags are no MD5s.
       written = await send(body, { ...checksum?.headers, ...contentMd5(md5) }, true);
       if (written.etag !== md5) s3.support.learn(bucket, 'MD5 as ETag');
     }
     return { etag: written.etag, checksum: checksum?.element };
   };
   return withRetry(attempt, context.signal, context.retry).catch((error: unknown) => {
-    // The read for the checksum and the read for the body have returned different bytes.
+    // The read for the checksum and the read for the body have returned different bytes, so start the transfer again.
     throw isS3Error(error, 'BadDigest', 'XAmzContentChecksumMismatch') ? new Repeatable(error.message) : error;
   });
 }

@@ -12,7 +12,9 @@ import type { Source } from './source.js';
 /** A file modified this recently can change again with the same timestamps; for longer if they have 1 s resolution. */
 const TICK_MS = 20;
 const COARSE_TICK_MS = 2_000;
-/** The end of a file, which stays as it is if the file is only appended to. */
+/**
+ * This many bytes at the end of the snapshot are compared, to tell a file that was appended to from a rewritten one.
+ */
 const TAIL_BYTES = 4096;
 
 /** Changes whenever the file is modified, because ctime cannot be set. */

@@ -251,7 +251,7 @@ export class ObjectSource implements Source {
   /** Withholds the last chunk until the response has ended, so that a longer one never looks complete. */
   async *#chunksOf(answer: ObjectBody, { first, last }: ByteRange): AsyncGenerator<Uint8Array, void> {
     const endsLater = isWholeObject(answer) && last < this.#whole.last;
-    // HTTP ends the body there, whatever else the server sends.
+    // A chunk that reaches the Content-Length need not be withheld, because HTTP ends the body there.
     const framedEnd = answer.firstByte + Number(answer.body.headers['content-length']);
     let position = answer.firstByte;
     let final: Uint8Array | undefined;

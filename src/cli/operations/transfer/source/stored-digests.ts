@@ -28,7 +28,7 @@ export function storedDigests(etag: string, headers: IncomingHttpHeaders): Store
     const [, base64 = '', ownParts] = /^([\w+/]+=*)(?:-(\d+))?$/.exec(text) ?? [];
     const value = Buffer.from(base64, 'base64');
     if (value.length !== length) return [];
-    // Some servers omit the part count from composite checksums.
+    // Some servers omit the part count from a composite checksum, so it is then taken from the ETag.
     const isFull = name === 'crc64nvme' || headers['x-amz-checksum-type'] === 'FULL_OBJECT';
     return [{ name, hex: value.toString('hex'), partCount: countOf(ownParts ?? (isFull ? undefined : etagParts)) }];
   });
