@@ -27,7 +27,8 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     path: drive.path,
     state: drive.state,
     ...(drive.id !== '' && { uuid: drive.id }),
-    // MinIO does not use drives on the root device, so clients count drives with `rootDisk` as lost.
+    // Set `rootDisk` only for a drive that is not in use. Clients count such drives as lost, because MinIO never uses a
+    // drive on the root device.
     ...(space?.isRootDevice === true && drive.state !== 'ok' && { rootDisk: true }),
     ...(drive.isHealing && { healing: true }),
     ...(space !== undefined && {

@@ -42,7 +42,7 @@ export class NodeHealth {
   #next: Promise<ClusterFacts> | undefined;
   #isStopping = false;
 
-  /** The other nodes count this one as online from now on. */
+  /** Starts answering the health queries of the other nodes, which count this node as online from then on. */
   constructor(private readonly options: NodeHealthOptions) {
     options.cluster?.service.handle('admin.health', () => this.report());
   }

@@ -268,7 +268,8 @@ export async function revokeTokens(context: AdminContext, request: AdminRequest)
   const isFull = query.get('fullRevoke') === 'true';
   const named = query.get('user') ?? '';
   const users = named === '' ? [who.user] : await sessionOwners(context, named, rest === 'ldap');
-  // An access key has the claims of the session that created it, but is not a session itself.
+  // An access key inherits the token type of the session that created it. Ignore that claim, or the key could revoke
+  // such sessions without permission.
   const isAccessKey = 'sa-policy' in who.claims;
   const own = named === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
   const kind = query.get('tokenRevokeType') || (typeof own === 'string' ? own : '');

@@ -21,8 +21,8 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
   const seesAll = isForConsole && (await permission.may('ListAllMyBuckets', '', ''));
   const shown = buckets.map(async ({ name, createdMs }) => {
     const atTop = await accessAtTop(permission, name).catch((error: unknown) => {
-      // Skip a bucket without a read quorum unless the user's policies name it, so that it cannot hide their own
-      // buckets.
+      // Skip a bucket without a read quorum, so that its error does not keep the user from seeing their other buckets.
+      // If the user's policies name that bucket, report the error instead.
       const isNamed = paths.some((path) => matchesWildcard(path.split('/', 1)[0] ?? '', name));
       if (isNamed || !isStorageError(error, 'read-quorum')) throw error;
       return { read: false, write: false };
@@ -74,7 +74,7 @@ async function bucketsFor({ store }: AdminContext, { query }: AdminRequest): Pro
   return createdMs > 0 ? [{ name, createdMs }] : (await store.listBuckets()).filter((one) => one.name === name);
 }
 
-/** The policies of a role are in the settings of its provider, and are attached to no user. */
+/** The policies of an OpenID role as one document. They come from the provider's settings, not from attachments. */
 function policyOfRole({ authority }: AdminContext, directory: Directory, who: Requester): object {
   const documents = authority
     .policiesOf(who)

@@ -147,7 +147,8 @@ const FILES: readonly ArchivedFile[] = [
     give: () => '<BucketTargets></BucketTargets>',
   },
   { ...documentFile('cors.xml', 'CorsConfigXML', actionsOn('BucketCors')), reported: 'cors' },
-  // MinIO rejects a policy with service principals, and would lose the users' permissions too.
+  // A policy with service principals gets a file of its own. MinIO would reject it as `policy.json`, and so lose the
+  // statements for users too.
   {
     name: 'policy-with-services.json',
     actions: actionsOn('BucketPolicy'),
@@ -157,7 +158,7 @@ const FILES: readonly ArchivedFile[] = [
   documentFile('ownership-controls.xml', 'OwnershipControlsXML', standingInFor('BucketOwnershipControls')),
   documentFile('public-access-block.xml', 'PublicAccessBlockXML', standingInFor('BucketPublicAccessBlock')),
   documentFile('website.xml', 'WebsiteConfigXML', standingInFor('BucketWebsite')),
-  // The target bucket's policy must allow log delivery.
+  // This file needs setup, because the target bucket's policy must allow log delivery.
   { ...documentFile('logging.xml', 'LoggingConfigXML', standingInFor('BucketLogging')), needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);

@@ -35,7 +35,7 @@ export async function describeCluster(
       nodes,
       context.store.listBuckets({ skipsSettings: true }).catch(() => undefined),
       kmsServers(context),
-      // Without a quorum the state of the drives must still be reported.
+      // Ignore failures, because the state of the drives must be reported even without a quorum.
       context.sites.warnings().catch(() => []),
       context.replication.status().then(({ targets }) => replicationLags(targets)),
       context.healing.losses.summary(),
@@ -44,7 +44,7 @@ export async function describeCluster(
     ]);
   const counted = context.healing.usage();
   const usage = totalUsage(counted);
-  // A cycle that ended before any of the buckets existed has not counted their objects.
+  // Usage is unknown, not zero, if the last scan cycle ended before any of the current buckets existed.
   const isCounted =
     counted.lastUpdateMs !== undefined &&
     (buckets === undefined || buckets.length === 0 || buckets.some(({ name }) => counted.buckets.has(name)));

@@ -17,7 +17,7 @@ const ANSWER_SIZE_MAX = 128 * 1024 * 1024;
 export async function inspectData(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { volume, file } = await wantedFile(request);
   if (volume === '' || file === '') throw invalidArgument('Specify a volume and a file.');
-  // The files of an object hold its data: KEY/xl.meta and KEY/DATADIR/part.N.
+  // KEY/xl.meta and KEY/DATADIR/part.N hold the object's data, so a Deny of GetObject on KEY applies to them.
   const key = file.replace(/\/(?:xl\.meta[^/]*|xl\.json|(?:[\da-f-]{36}\/)?part\.\d+)$/, '');
   await refuseDenied(request.permission, 'GetObject', volume, key);
   return inspectDrives(drivesOf(context), volume, file, context.random);

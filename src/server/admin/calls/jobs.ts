@@ -69,7 +69,8 @@ async function changeJob(
 
 function mayChange({ kind, startedBy }: JobStatus, request: AdminRequest, change: 'cancel' | 'resume'): boolean {
   if (!may(request, [permissionsOf(kind)[change]])) return false;
-  // A batch job runs with the permissions of the credentials that started it.
+  // A batch job runs with the permissions of the credentials that started it. Anyone else who resumes it borrows those
+  // permissions, and therefore also needs admin:ConfigUpdate.
   const { accessKey, user, session } = request.who;
   const isStarter = startedBy === accessKey || (startedBy === user && session === undefined);
   const borrowsPermissions = change === 'resume' && kind.startsWith('batch') && !isStarter;

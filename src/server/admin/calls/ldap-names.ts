@@ -11,7 +11,7 @@ export async function ldapHolders(context: AdminContext, kind: Kind): Promise<Re
   const { ldap } = context.authority.sources();
   if (ldap === undefined) return new Map();
   const isHolder = (name: string): boolean => (kind === 'user' ? ldap.isUser(name) : ldap.isGroup(name));
-  // The name of a certificate's user can end like a DN.
+  // Leave out certificate users (`tls:…`, `tls/…`), whose names can end like a DN.
   return new Map([...attachments].filter(([name]) => !/^tls[:/]/.test(name) && isHolder(name)));
 }
 
@@ -32,7 +32,10 @@ export async function ldapName(context: AdminContext, kind: Kind, name: string):
   return stored.length === 1 ? stored[0] : undefined;
 }
 
-/** The users whose temporary credentials a name stands for. These identify one who has left the directory. */
+/**
+ * Resolves a name to the users whose temporary credentials are to be revoked. A user who has left the LDAP directory is
+ * found by the DN and login names in their temporary credentials.
+ */
 export async function sessionOwners(
   { changes, authority }: AdminContext,
   name: string,

@@ -37,7 +37,7 @@ export async function policyInfo({ changes }: AdminContext, request: AdminReques
 export async function addPolicy({ changes, sites }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'name');
   const document = await readPlainBytes(request);
-  // A syntax error has another error code than an invalid policy.
+  // Parse the JSON first, so that a syntax error gets its own error code, not that of an invalid policy.
   parseMembers(document);
   await sites.checkPolicy(tryParseJson(Buffer.from(document).toString()));
   await changes.make((draft) => {

@@ -94,7 +94,8 @@ const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history'))
     return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.service.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
-  // The membership check sends these queries itself, so checking them would never end.
+  // Do not check the membership of a site that sends one of these queries. The check itself sends them, so two sites
+  // would check each other without end.
   const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
   if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
     await sites.service.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));

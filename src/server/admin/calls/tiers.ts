@@ -155,7 +155,7 @@ export const recallTier = tierCall(async ({ tiers, jobs, healing, isIsolated }, 
     kind: 'tier-recall',
     params: { tier },
     description: `tier ${tier}`,
-    // A key that moves to another pool during the job could be missed.
+    // Do not run beside a decommission or rebalance: a key that moves to another pool meanwhile could be missed.
     exclusive: 'pools',
     startedBy: request.who.user,
     total: { objects: versions, bytes: size },

@@ -5,10 +5,11 @@ import { forEachParallel, orUndefined, plural, withLimit } from '../../../shared
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 
 const BUCKETS_AT_ONCE = 16;
-/** The sample of a bucket is the start of its listing. */
+/** Only this many keys at the start of each bucket's listing are examined. */
 const SAMPLE_KEYS = 200;
 /**
- * The time limit for the listings on a server without a KMS. Most have never had one, and need not wait for the result.
+ * The time limit for examining the buckets of a server without a KMS. Most such servers have never had one, and so have
+ * no encrypted objects that would be worth a longer wait.
  */
 const WITHOUT_KMS_MS = 1000;
 

@@ -9,9 +9,12 @@ import type { History } from '../../history/index.js';
 import type { Gossip } from './gossip.js';
 import type { Finding, OpenProblems } from './open-problems.js';
 
-/** When a cluster starts, a node that has not been seen yet is only late for this long. */
+/** For this long after the start, a node that has not been seen yet is not recorded as offline. */
 const START_MS = 30_000;
-/** Connections return one by one. A broken link or a minority is a problem only if it lasts this long. */
+/**
+ * A broken link, or this node being cut off from the majority, is recorded only if it lasts this long. After an outage,
+ * connections return one by one, which briefly looks like either.
+ */
 const SETTLED_MS = 8000;
 /** While a node is lost, the others are asked again at this interval. */
 const RECHECK_MS = 60_000;
@@ -86,7 +89,10 @@ export class ConnectionWatch {
     else loss.reason = reason || loss.reason;
   }
 
-  /** A restart can be over before any node has told another. A process ends only once, so its ID links their entries. */
+  /**
+   * Handles a node that is connected again. If it has restarted, the outage is recorded even if it was too short for
+   * the nodes to tell each other. The ID of the process that ended links the entries of all nodes to one event.
+   */
   #recordReturn(peer: Peer, loss: Loss): void {
     if (peer.state.kind === 'connected') this.#losses.delete(peer);
     else this.#losses.set(peer, { startMs: this.history.now(), processId: peer.processId, reason: peer.state.reason });
@@ -114,7 +120,10 @@ export class ConnectionWatch {
     return [{ ...finding, facts: { ...finding.facts, ...link } }];
   }
 
-  /** It has the key of the problem that the other nodes record about this one, so that the two become one event. */
+  /**
+   * The problem that this node is cut off, if that has lasted long enough. It has the same key as the problem that the
+   * other nodes record about this node, so that the two become one event.
+   */
   #ownFindings(down: readonly (readonly [Peer, Loss])[]): Finding[] {
     const { self } = this.tools;
     if (!this.#hasLasted(this.#minorityMs ?? Infinity, SETTLED_MS)) return [];
@@ -123,7 +132,7 @@ export class ConnectionWatch {
     return [{ facts, startMs: Math.max(...down.map(([, { startMs }]) => startMs)) }];
   }
 
-  /** If not, another look is planned for that moment. */
+  /** True if `durationMs` has passed since `sinceMs`. Otherwise it schedules the next `look` for that moment. */
   #hasLasted(sinceMs: number, durationMs: number): boolean {
     if (this.tools.clock.monotonicMs() >= sinceMs + durationMs) return true;
     this.#dueMs = Math.min(this.#dueMs, sinceMs + durationMs);

@@ -18,7 +18,10 @@ const isOwn = ({ drive }: DriveStatus): boolean => drive?.isLocal !== false;
 export class DriveWatch {
   #states = '';
   #evaluatedMs = -Infinity;
-  /** Trackers stay on a drive after its rebuild, so those that were finished at the start are no news. */
+  /**
+   * Whether each recorded rebuild has finished, by drive ID and start time. A drive still reports its last rebuild long
+   * afterwards, so those that ended before this node started are not recorded.
+   */
   readonly #rebuilds = new Map<string, boolean>();
   readonly #startedMs: number;
 
@@ -41,7 +44,8 @@ export class DriveWatch {
     const info = await this.#describe(all);
     const endpoints = new Set(own.map(({ drive, path }) => drive?.endpoint ?? path));
     const findings = findingsIn(info, clock.now()).filter(({ drive }) => drive !== undefined && endpoints.has(drive));
-    // The space of a drive that does not respond is unknown, and so is its record until that has been read.
+    // Keep a problem open while it cannot be evaluated: a drive that does not respond has no known space, and its error
+    // counts are unknown until they have been read from it.
     const drives = new Map(info.servers?.[0]?.drives?.map((drive) => [drive.endpoint, drive]));
     this.problems.update(
       'drives',
@@ -65,7 +69,7 @@ export class DriveWatch {
     const reports = await Promise.all(
       all
         .filter((status) => sets.has(setOf(status)))
-        // A query could find an offline drive back, and a short outage would then leave no entry.
+        // Do not query an offline drive. The query could find it online again, and its short outage would get no entry.
         .map(async (status) => (isOwn(status) && status.isOnline ? driveReport(status) : describeDrive(status))),
     );
     const drives = reports.map((drive) =>

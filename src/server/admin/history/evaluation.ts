@@ -21,7 +21,10 @@ export async function evaluateCluster(context: AdminContext, nowMs: number): Pro
   };
 }
 
-/** Each node watches its own drives and connections. Of the check `nodes`, that leaves only a node that is slow. */
+/**
+ * False for the problems that each node records by itself: those of its own drives and connections. Of the check
+ * `nodes`, only a slow node is left to the cluster-wide evaluation.
+ */
 function isClusterWide({ check, condition, detail }: ProblemFacts): boolean {
   if (check === 'nodes') return condition === 'impaired' && detail.includes('round trip');
   return !DRIVE_CHECKS.includes(check);

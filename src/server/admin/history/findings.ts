@@ -5,7 +5,9 @@ import { phraseText } from '../../../shared/health/status/phrases.js';
 import { evaluateChecks, type CheckedProblem } from '../../../shared/health/status/problems.js';
 import type { ProblemFacts } from '../../../shared/history/index.js';
 
-/** A drive's own node records these, because it alone knows the cause, and also does so when it is cut off. */
+/**
+ * The checks that a drive's own node records. Only that node knows the cause, and it can record while it is cut off.
+ */
 export const DRIVE_CHECKS: readonly string[] = ['drives', 'drive-errors', 'space', 'inodes'];
 const NODE_CHECKS: readonly string[] = ['nodes', 'clock', 'certificate'];
 const DETAIL_LENGTH_MAX = 300;

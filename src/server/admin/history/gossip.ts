@@ -87,7 +87,10 @@ export class Gossip {
     return result;
   }
 
-  /** A connection to a dead machine looks intact for some seconds, so only an answer counts. */
+  /**
+   * The processes that answer a ping now. A connection's state is not enough: one to a dead machine looks intact for
+   * seconds.
+   */
   async #reach(processIds: readonly string[]): Promise<string[]> {
     const pings = processIds.map(async (id) => {
       const peer = this.peers.find(({ processId, state }) => processId === id && state.kind === 'connected');

@@ -14,7 +14,7 @@ export type Claims = readonly (readonly [key: string, id: string])[];
 
 interface Open {
   readonly entry: Entry;
-  /** Those of the entry, unless it is a sum. */
+  /** The facts of this problem. They equal `entry.facts`, unless that entry sums up several problems. */
   facts: ProblemFacts;
   /** It was open when the node stopped, and has not been observed since. */
   isInherited: boolean;
@@ -64,7 +64,10 @@ export class OpenProblems {
     return hasBegun;
   }
 
-  /** Ends entries that are open on a drive that was offline at the start, and that no evaluation would end. */
+  /**
+   * Ends the open entries that this object does not track, and that would therefore stay open forever. They were loaded
+   * late, from a drive that was offline when this node started.
+   */
   endStrays(): void {
     const tracked = new Set([...this.#open.values()].map(({ entry }) => entry));
     for (const entry of this.history.own('problem'))
@@ -118,7 +121,10 @@ export class OpenProblems {
     this.history.change(entry, { links: [...(entry.links ?? []), id] });
   }
 
-  /** The cause is often known only after a moment. Other changes, such as a percentage, would write on an idle server. */
+  /**
+   * Updates an open problem's entry if its cause has become known, or a drive's error count has changed. Other changes,
+   * such as a percentage, are ignored, because they would make an idle server write to its drives.
+   */
   #refresh(open: Open, facts: ProblemFacts): void {
     open.isInherited = false;
     const hasNewCount = facts.check === 'drive-errors' && facts.cause !== open.facts.cause;

@@ -33,13 +33,14 @@ export function historyReader(
     await own.recorder.flush();
     return startTimes(own.entries(), query);
   });
-  // As text, because the internode encoding of many small objects takes several times as long.
+  // Send the entries as JSON text, because the internode encoding of many small objects takes several times as long.
   const listEntries = onAllNodes(nodes, 'history.entries', REPORT_MS, ({ query, cutoffMs }: Selection) =>
     Promise.resolve(JSON.stringify(selectEntries(own.entries(), query, cutoffMs ?? -Infinity))),
   );
   return {
     async read(query, signal) {
-      // The times come first, so that the nodes together send no more entries than a response can hold.
+      // First ask only for the times of the entries, and derive a cutoff from them. The nodes together then send no
+      // more entries than a response can hold.
       const cutoffMs = cutoffOf((await listTimes(query, signal)).results.flatMap(({ value }) => value));
       const { results, failures } = await listEntries({ query, cutoffMs }, signal);
       const entries = results.flatMap(({ value }) => JSON.parse(value) as Entry[]);

@@ -34,7 +34,7 @@ export function watchProblems(context: AdminContext, history: History, cluster: 
 
   let evaluated = { states: '', atMs: clock.monotonicMs() };
   const evaluate = async (signal: AbortSignal): Promise<void> => {
-    // Reading the time also lets it notice that this node's clock was set.
+    // Read the time before any early return, because each read lets the history notice that this node's clock was set.
     const nowMs = history.now();
     const ageMs = clock.monotonicMs() - evaluated.atMs;
     if (ageMs < CHANGED_EVALUATION_MS) return;
@@ -46,7 +46,8 @@ export function watchProblems(context: AdminContext, history: History, cluster: 
     if (states === evaluated.states && ageMs < EVALUATION_MS) return;
     evaluated = { states, atMs: clock.monotonicMs() };
     const evaluation = await evaluateCluster(context, nowMs);
-    // The reports may have been missing because this node was losing its own connections.
+    // Discard the evaluation if most nodes did not report, because this node may be the one that is losing its
+    // connections.
     if (signal.aborted || 2 * evaluation.silent.length > gossip.peers.length + 1) return;
     accept(evaluation);
     await gossip.exchange([], evaluation);

@@ -24,7 +24,10 @@ export interface NewDrivesQuery {
   readonly deploymentId: string;
   /** The IDs of the erasure sets that are being served. */
   readonly setIds: readonly string[];
-  /** Written to each usable drive, which then does not start as a new deployment. */
+  /**
+   * If set, it is written to a file on each usable new drive. That keeps a server from formatting it as a new
+   * deployment.
+   */
   readonly mark?: string;
 }
 
@@ -56,7 +59,7 @@ async function examine(
       throw new Error(`it is inside the drive ${dirname(inner)}, where it would appear as a bucket`);
   const format = await formatOf(real);
   if (format === undefined && existing === real) await checkEmpty(real);
-  // The drives of an earlier attempt can be used again.
+  // A formatted drive is accepted only if an earlier attempt at this resize can have formatted it.
   if (format !== undefined) {
     if (format.deploymentId !== query.deploymentId) throw new Error('it belongs to another deployment');
     if (query.setIds.includes(format.sets[0]?.[0] ?? '')) throw new Error('it is one of the current drives');

@@ -11,7 +11,10 @@ import type { ServerMessage, StartRequest } from './messages.js';
 
 const YOUNG_HEAP_MB = 24;
 
-/** Before Node.js 24, a test's VM context has no `Symbol.asyncDispose`, and a compiled `await using` looks for this. */
+/**
+ * The symbol that a compiled `await using` looks for if `Symbol.asyncDispose` is missing, as it is in a test's VM
+ * context before Node.js 24.
+ */
 const COMPILED_DISPOSE = Symbol.for('Symbol.asyncDispose');
 
 let thread: Worker | undefined;
@@ -28,7 +31,7 @@ function openThread(): Worker {
 
 export function startInThread({ log, ...given }: StartServerOptions): Promise<RunningServer> {
   const { port1: port, port2 } = new MessageChannel();
-  // A caller's own properties may not be cloneable.
+  // Copy the options through JSON. Extra properties, such as functions, could not be sent to the thread.
   const options = JSON.parse(JSON.stringify(given)) as StartRequest['options'];
   const request: StartRequest = { options, hasLog: log !== undefined, port: port2 };
   (thread ??= openThread()).postMessage(request, [port2]);

@@ -39,7 +39,8 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
     ...(address === '' && { s3Port: undefined }),
   });
   const answer: RequestHandler = (request, response) => {
-    // Cookies are not scoped by port, so the console is not served on the host name of a website.
+    // Do not serve the console under a website's host name. Browsers share cookies between the ports of a host, so the
+    // website's pages would share the console's cookies.
     if (websiteBucket(request.headers.host, settings.website?.domains ?? []) === '')
       return handler.answer(request, response);
     response.writeHead(403, { 'Content-Type': 'text/plain' });

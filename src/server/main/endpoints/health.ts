@@ -13,7 +13,10 @@ import { corsHeaders, isPreflight } from '../../s3/index.js';
 export interface HealthOptions {
   /** undefined while the server starts. */
   readonly node: NodeHealth | undefined;
-  /** The server has yet to apply its file or open another port. Otherwise it is ready while it starts, as MinIO is. */
+  /**
+   * True while the server has yet to apply its provisioning file or to open another port. Without these, it reports
+   * ready even while it starts, as MinIO does.
+   */
   readonly isUnready?: boolean;
   /** True if no storage class is configured. */
   readonly hasDefaultClasses: () => boolean;
@@ -65,7 +68,7 @@ async function answer(
   };
   const isServing = need === 'read' ? canRead : canWrite;
   if (query.get('maintenance') !== 'true') return end(response, isServing ? 200 : 503, headers);
-  // A full cluster must remain restartable: that is how it gets another pool.
+  // A full cluster accepts no writes, but its nodes may still be stopped, because adding a pool needs a restart.
   if (!isServing && !isOutOfSpace) return end(response, 503, headers);
   const cluster = await node.gather();
   const names = cluster.nodes.map(({ name }) => name);

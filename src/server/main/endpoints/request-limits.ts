@@ -24,7 +24,10 @@ const FILE_SHARES = { busyConnections: 0.44, idleConnections: 0.07, partFiles: 0
 /** The fewest concurrent uploads: extracting an archive needs its own part files and those of the extracted file. */
 const UPLOADS_MIN = 2;
 const CONNECTIONS_MIN = 16;
-/** A worker's waiting requests are calls to its main process, which must leave room for its commits. */
+/**
+ * The most requests that wait for admission. Each one of a worker can be an open call to the main process, and those
+ * must leave room for the worker's calls that commit writes.
+ */
 const WAITING_MAX = 4096;
 const DEFAULT_WAIT_MS = 10_000;
 const WAIT_MS_MAX = 600_000;

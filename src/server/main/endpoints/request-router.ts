@@ -41,7 +41,10 @@ export class RequestRouter {
     if (provisions) this.gate.shut();
   }
 
-  /** Only the main port holds requests during startup, so a server with another port is ready only once that is open. */
+  /**
+   * Reports the server as not ready until it has started. Used if it has a second port, such as SFTP: the main port
+   * holds requests during startup, but the other would refuse connections.
+   */
   delayReadiness(): void {
     this.#health = { ...this.#health, isUnready: true };
   }

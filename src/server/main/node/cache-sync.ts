@@ -122,7 +122,7 @@ export class CacheSync {
     try {
       await this.#changes.append(paths);
     } catch (error) {
-      // While the log is invalid, every process compares all documents instead.
+      // An invalid log does not fail the change, because every process then compares all documents instead.
       if (isStorageError(error, 'state-unreadable')) return;
       for (const path of paths) this.#unlogged.add(path);
       throw error;

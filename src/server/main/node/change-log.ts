@@ -18,7 +18,7 @@ export interface LoggedChange {
   readonly paths: readonly string[];
 }
 
-/** The first entry of every log, which a missing log consists of. */
+/** The entry with which every log begins. A missing log is read as having only this entry. */
 const ORIGIN: LoggedChange = { id: '', paths: [] };
 
 const codec = storedDocument<{ readonly changes: readonly LoggedChange[] }>({
@@ -44,7 +44,8 @@ export class ChangeLog {
   async append(paths: readonly string[]): Promise<void> {
     const { documents, random } = this.options;
     const append = async (lock: Held): Promise<void> => {
-      // Dropping entries is safe: it makes their readers reload everything.
+      // Start a new log if the old one lacks a read quorum. That is safe: a process that does not find its position in
+      // the log reloads everything.
       const earlier = await this.read().catch((error: unknown) => {
         if (!isStorageError(error, 'read-quorum')) throw error;
         return [];

@@ -77,7 +77,8 @@ export async function recordIsolation(
   const online = (): Drive[] => opened.statuses().flatMap(({ isOnline, drive }) => (isOnline && drive) || []);
   const latest = latestOf(await onAnyDrive('read from', online().map(readRecord)));
   const isChanged = latest.isIsolated !== isIsolated;
-  // For example, the drives with the record were mounted only while this node waited for the others.
+  // Refuse to start if the drives of all nodes contradict this node's earlier decision. That happens, for example, if
+  // the drives with the record were mounted only while this node waited for the others.
   if (isChanged && flags.isIsolated !== true && flags.endsIsolation !== true)
     throw new UsageError(
       "the isolation that the drives record differs from what this node's drives showed when it started",

@@ -24,7 +24,7 @@ function registerBatchJobs(tools: JobTools, services: Closing): void {
   let handler: RequestHandler | undefined;
   let closeHandler = (): Promise<void> => Promise.resolve();
   services.defer(() => closeHandler());
-  // With counters of its own: a job would otherwise throttle itself.
+  // The jobs' handler has its own traffic counters. Counted as client traffic, a job's requests would throttle the job.
   const localS3 = (): RequestHandler =>
     (handler ??= openS3(tools.s3, {
       ...tools,

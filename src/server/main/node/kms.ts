@@ -4,8 +4,8 @@ import { openKms, type Kms, type KmsSettings } from '../../../engine/content/ind
 import type { Closing } from '../closing.js';
 
 /**
- * The interval between checks. KES evicts keys that are unused for 30 s, and keeps serving its cached keys while its
- * own key store is unreachable.
+ * The interval between checks. It is below the 30 s after which KES evicts an unused key, so the default key stays in
+ * KES's cache, and can be used even while KES's own key store is unreachable.
  */
 const AGAIN_MS = 10_000;
 

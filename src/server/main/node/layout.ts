@@ -37,7 +37,10 @@ export async function readLayout(drives: readonly string[], options: LayoutOptio
   return layout;
 }
 
-/** In a StatefulSet, a pod's name resolves only some time after its container has started. */
+/**
+ * Retries until this node's host name resolves. In a StatefulSet, that happens only some time after the pod has
+ * started.
+ */
 async function parseWhenResolved(
   drives: readonly string[],
   { listen, setDriveCount, isRootLocalOnly, stopped, log }: LayoutOptions,
@@ -79,7 +82,10 @@ export function ownFolders({ pools }: ClusterLayout): string[] {
   return drives.filter(({ node }) => node?.isThisNode !== false).map(({ path }) => path);
 }
 
-/** True for the node that performs one-time tasks: it formats new pools. A resize may be replacing the first node. */
+/**
+ * True for the one node that performs one-time tasks, such as formatting new pools. It is the first node or, during a
+ * resize, the first node of the new drives, because the resize may be replacing the old first node.
+ */
 export function isFirst({ nodes, pools }: ClusterLayout): boolean {
   return (pools.find(({ isAdded }) => isAdded)?.drives[0]?.node ?? nodes[0])?.isThisNode !== false;
 }

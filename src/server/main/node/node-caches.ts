@@ -12,7 +12,7 @@ interface Options extends Omit<Parameters<typeof CacheSync.open>[0], 'role'> {
 export async function openCaches({ peers, workers, ...tools }: Options, services: Closing): Promise<CacheSync> {
   const caches = await CacheSync.open({ ...tools, role: peers ? 'peer' : workers ? 'main' : 'alone' });
   services.defer(() => caches.close());
-  // A node that fails may not have logged its last change.
+  // Reload everything when a node is lost or returns, because it may have failed before it logged its last change.
   peers?.onMembershipChange(() => caches.reloadAll());
   return caches;
 }

@@ -59,7 +59,7 @@ export async function retireOldDrives(start: Start): Promise<OldDrive[]> {
       if (drive === undefined || current.includes(drive.path)) drives.push({ endpoint });
       else emptied.push(drive);
     }
-  // A pool that was decommissioned without a resize has no marks.
+  // Leave the drives alone if none has the marker of a resize: their pool was decommissioned in the ordinary way.
   if (emptied.length > 0 && !emptied.some(({ isMarked }) => isMarked)) return [];
   for (const drive of emptied) {
     const { endpoint } = drive;

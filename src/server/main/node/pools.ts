@@ -58,7 +58,7 @@ export class NodePools {
     if (pools === undefined || layout.pools.length === 1) return;
     if (isResizing(layout))
       log.info('the server has two layouts; `mts cluster resize ALIAS NEW-DRIVES...` shows the next step');
-    // During a resize, the operator chooses the direction.
+    // Do not retry a failed decommission during a resize, where the operator decides whether to continue or to go back.
     let retriesFailed = !isResizing(layout);
     const check = async (): Promise<void> => {
       const leaving = await pools.leaving();

@@ -71,7 +71,8 @@ export function shareIdentities(options: Options): SharedIdentities {
   };
   const catchUp = async (): Promise<boolean> => {
     const { paths, markLoaded } = await missedWrites(writers);
-    // After that listing of all documents, later calls can rely on the recent writes again.
+    // A node has forgotten some of the paths. Reload everything in the background, so that later calls can rely on the
+    // recent writes again.
     if (paths === 'outdated') caches.reloadAll();
     if (typeof paths === 'string') return false;
     await identities.reload(paths);

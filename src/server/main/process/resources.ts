@@ -29,7 +29,8 @@ export function cgroupLimits(root: string): Resources {
   for (const line of read(join(root, 'proc/self/cgroup')).split('\n')) {
     const [, controllers, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
     if (controllers === undefined || path === undefined) continue;
-    // A container can have its own group mounted as the root while the path is still that of the host.
+    // Try the group and each of its ancestors. That also covers a container whose own group is mounted as the root,
+    // although /proc shows the group's path on the host.
     for (let group = path; ; group = dirname(group)) {
       const file = (name: string): string => read(join(root, 'sys/fs/cgroup', controllers, group, name));
       const [quota, period] = (file('cpu.max') || `${file('cpu.cfs_quota_us')} ${file('cpu.cfs_period_us')}`).split(

@@ -69,7 +69,7 @@ export async function runServer(options: RunOptions): Promise<number> {
   const stop = signalled(log);
   let address = options.address;
   for (;;) {
-    // Files that hold settings may have changed before a restart.
+    // Read the files with settings for each start, because they may have changed before a restart.
     const given = await withFiles(options.environment);
     const oldConfig = await readOldConfig(options.configDir, given, log);
     const environment = withOldConfig(given, oldConfig);
@@ -202,14 +202,15 @@ async function findCertificate(
   const folder = certificatesFolder(options);
   const load = (): Promise<Certificate | undefined> => loadCertificate(folder, password);
   const isNamed = options.certsDir !== undefined;
-  // After `su` or `setpriv`, HOME may still be another user's. An unreadable certificate in the user's own is an error.
+  // Serve plain HTTP if the home directory cannot be entered: after `su` or `setpriv`, HOME may still be another
+  // user's. An unreadable certificate in an accessible home directory remains an error.
   if (!isNamed && options.configDir === undefined && (await isHomeClosed())) {
     log.warn(
       `this user cannot enter ${homedir()} to look for certificates: serving plain HTTP; use --certs-dir for TLS`,
     );
     return undefined;
   }
-  // Helm charts pass the flag even when TLS is off.
+  // Only a missing directory is an error, not an empty one, because Helm charts pass --certs-dir even when TLS is off.
   const isRequired = isNamed && !options.isMinioCommand && !existsSync(folder);
   const certificate = isRequired ? await requireCertificate(folder, password) : await load();
   if (isNamed && certificate === undefined)

@@ -50,7 +50,9 @@ interface Tools {
 
 type Reporter = NonNullable<AdminContext['provisioning']>;
 
-/** An internal error or a full drive is not expected to pass, so its entry is skipped. */
+/**
+ * True if the error is worth a retry. An internal error or a full drive is not, so the file's entry is skipped instead.
+ */
 function isTemporary(error: unknown): boolean {
   if (error instanceof StoppedError) return true;
   if (isStorageError(error)) return !isStorageError(error, 'state-unreadable', 'drive-full', 'storage-full');
@@ -70,7 +72,9 @@ export class Provisioning implements Reporter {
   #running: Promise<unknown> = Promise.resolve();
   /** Why the server rejected requests of this start, by entry. */
   #failures: ReadonlyMap<string, string> = new Map();
-  /** The text that says what will happen to a difference, unless a start would skip it. */
+  /**
+   * The explanation that is reported with each difference from the file: why it exists, or what the next start does.
+   */
   #outlook = 'the server is read-only';
   #hasData = false;
   /** Undefined while the server cannot be compared with the file. */
@@ -137,7 +141,7 @@ export class Provisioning implements Reporter {
         }
         if (reason !== logged) log.warn(`waiting to apply ${name}`, { reason });
         logged = reason;
-        // The lock times out while another node applies a large file, which this one awaits.
+        // Keep waiting after a timeout of the lock, which only means that another node is applying a large file.
         const isOverdue =
           this.#hasData && performance.now() - startedMs > WAIT_MS && !isStorageError(error, 'timed-out');
         if (isOverdue || isStorageError(error, 'primary-unavailable')) stopWaiting();
@@ -161,7 +165,8 @@ export class Provisioning implements Reporter {
       return log.info(`${file.name} is not applied: ${this.#outlook}`);
     }
     try {
-      // A plan from an outdated copy could undo a revocation on the primary.
+      // Do not plan while this site may be behind the primary site, because the plan could undo a revocation made
+      // there.
       if (!isCurrent) throw new StorageError('primary-unavailable', 'the primary site is unavailable');
       // On empty drives, a file that cannot be applied stops the start: no data is cut off, and the operator sees it at
       // once.

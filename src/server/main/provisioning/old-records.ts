@@ -51,7 +51,8 @@ const RECORD = storedDocument<Stored>({
 });
 
 function digestOf(value: unknown, field = ''): string {
-  // The first matching CORS or routing rule applies, so only their order has a meaning.
+  // Order counts only for CORS and routing rules, of which the first match applies. Other values are compared
+  // unordered.
   const text = field === 'cors' || field === 'website' ? JSON.stringify(value) : unordered(value);
   return hash('sha256', text, 'base64url').slice(0, 22);
 }
@@ -106,7 +107,8 @@ async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, 
       const added = documents.locked(IDENTITIES_LOCK, (lock) =>
         new RetiredSecrets(documents).add(name, secretKey, lock),
       );
-      // With a damaged list, each secret key of its accounts needs a confirmation anyway.
+      // Ignore a damaged list of retired secrets. While it is damaged, every secret key of its accounts needs a
+      // confirmation.
       await orUndefined(added, 'state-unreadable');
     }
 }

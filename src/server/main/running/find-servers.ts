@@ -21,7 +21,10 @@ const EXIT_POLL_MS = 250;
 /** A hung mount or name server must not keep a server from starting. */
 const SEARCH_LIMIT_MS = 5000;
 
-/** Where the settings of a process cannot be known, it is taken to have the default or current ones. */
+/**
+ * The servers that use these directories. If a process's variables cannot be read, the defaults are assumed; if its
+ * environment file was edited after its start, the current content.
+ */
 export async function findServers(paths: readonly string[]): Promise<DriveUse[]> {
   const uses: DriveUse[] = [];
   for (const pid of otherProcesses()) uses.push(...(await usesBy(pid, paths, true)));
@@ -62,7 +65,7 @@ async function usesBy(pid: string, paths: readonly string[], mayGuess: boolean):
   try {
     const { variables, isCertain } = await variablesOf(pid);
     const isKnown = isCertain || mayGuess;
-    // With --config, MinIO takes its drives from that file.
+    // With --config, MinIO takes its drives from a file that is not read here, so they are unknown.
     if (!mayGuess && (variables['MINIO_CONFIG'] || hasFlag(words, 'config'))) return [];
     const setup = (server.isMinio ? minioSetup : serverSetup)(words, isKnown ? variables : {});
     const { drives, address, setDriveCount, isReadOnly } = setup;
@@ -74,7 +77,7 @@ async function usesBy(pid: string, paths: readonly string[], mayGuess: boolean):
       if (own !== undefined) shared.set(its, own);
     }
     if (shared.size > 0 && typed.some(isUrl)) {
-      // The address decides which URLs are those of this process.
+      // Without the process's address, it is unknown which of the drive URLs are its own.
       if (!isKnown && !hasFlag(words, 'address')) return [];
       const options = { listen: parseListenAddress(address), hosts: await hostsOf(pid), setDriveCount };
       const all = (await parseDriveArguments(drives, options)).pools.flatMap((pool) => pool.drives);

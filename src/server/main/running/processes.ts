@@ -88,7 +88,7 @@ export async function variablesOf(
     const isCertain = (await stat(file)).ctimeMs < startedMs + 1000;
     return { variables: { ...variables, ...variablesIn(await readFile(file, 'utf8'), path) }, isCertain };
   } catch {
-    // MinIO's image names this file even if it does not exist.
+    // MinIO's container image sets the path `config.env` even if there is no such file, so that one may be missing.
     return { variables, isCertain: path === 'config.env' };
   }
 }

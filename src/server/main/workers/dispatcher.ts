@@ -84,7 +84,10 @@ export class Dispatcher {
     this.#distribute();
   }
 
-  /** Serves the connections from this address in the main process, until the node that a worker redirected is back. */
+  /**
+   * Called when another node's main process has reached a worker, and was told to connect again. Until it has,
+   * connections from its address are served in the main process instead of being handed to a worker.
+   */
   expectNode(address: string): void {
     const nowMs = this.options.clock.monotonicMs();
     for (const [other, deadlines] of this.#expected)
@@ -114,8 +117,9 @@ export class Dispatcher {
   }
 
   /**
-   * Marks a burst of load. It lasts as long as workers run, because they pass the shards of small objects to this
-   * process.
+   * Tells the allocator whether this process is in a burst of load, in which it allocates large buffers so that their
+   * memory returns to the system. That lasts as long as workers run, because they pass the shards of small objects to
+   * this process.
    */
   #markBurst(requests: number): void {
     setBurst(this.hasWorkers || requests > STEADY_REQUESTS_MAX);

@@ -4,7 +4,10 @@ import type { Peer, PeerService } from '../../../shared/net/index.js';
 import type { HealNotices } from '../../../engine/store/index.js';
 
 type Notice = readonly [poolIndex: number, setIndex: number, volume: string, path: string, heal: Heal];
-/** The scan mode of a queued heal, `now`, or `replaced` for a copy to remove, whose `path` is its key. */
+/**
+ * `normal` and `deep` queue a heal with that scan mode, and `now` heals at once. `replaced` reports an outdated copy to
+ * remove; `path` is then the object's key.
+ */
 type Heal = 'normal' | 'deep' | 'now' | 'replaced';
 
 const CALL = 'object.damaged';

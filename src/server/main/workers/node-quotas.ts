@@ -12,7 +12,7 @@ export function nodeQuotas(node: Peer): QuotaLedgers {
       const message = "The quota cannot be checked: the node's main process is not responding; retry the request";
       throw new StorageError('write-quorum', message, { cause });
     });
-  /** The next scan corrects what a lost report leaves out. */
+  /** Like `ask`, but ignores failures, because the next scan corrects the usage that a lost report leaves out. */
   const report = (...call: Parameters<typeof ask>): Promise<unknown> => ask(...call).catch(() => undefined);
   const find = (bucket: string): QuotaLedger => ({
     async reserve(bytes, creditBytes, write) {

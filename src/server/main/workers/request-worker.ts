@@ -119,7 +119,8 @@ export class RequestWorker implements WorkerCalls {
     this.#settings = settings;
     setMemoryBudget(settings.memoryBudgetBytes);
     Object.assign(charges, queryMemoryLimits(availableResources(), settings.count));
-    // A killed main process cannot clean up. This listener runs first, because another one exits the process.
+    // Remove the node's socket when the main process is gone, because a killed one cannot. This listener is prepended,
+    // because another listener of the event exits the process.
     process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({
       address: { node: NODE_NAME, host: '', port: 0, scheme: 'http', socketPath: node.socketPath },
@@ -356,7 +357,10 @@ export class RequestWorker implements WorkerCalls {
     );
   }
 
-  /** The main process serves the main processes of other nodes itself, so that their locks outlast any worker. */
+  /**
+   * Accepts an internode connection from another node's worker. Another node's main process is told to connect again,
+   * and is then served by this node's main process, so that its locks do not end with a worker.
+   */
   async #upgrade(request: IncomingMessage, socket: Duplex, early: Buffer): Promise<void> {
     if (isWorkerUpgrade(request)) return this.#drives.upgrade(request, socket, early);
     socket.on('error', () => socket.destroy());

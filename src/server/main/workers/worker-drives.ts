@@ -64,7 +64,10 @@ export class WorkerDrives {
   #server: PeerServer | undefined;
   #opened: OpenedDeployment | undefined;
 
-  /** The main process has formatted the drives, so the worker treats all of them as another node's. */
+  /**
+   * Opens the deployment. All drives are declared as another node's, so that the worker leaves formatting to the main
+   * process.
+   */
   async open(
     settings: WorkerSettings,
     { layout, ...classes }: ServedDeployment,

@@ -97,6 +97,7 @@ export class WorkerLink {
       case 'trace':
         return tracer.publish(message.event);
       case 'answer':
+        // An answer to a later call means that the offered connection never arrived, so count it as not accepted.
         // Node.js silently drops a message whose socket the worker cannot receive for lack of a file descriptor.
         if (message.id > this.#offerId) this.#settle(this.#offerId, ({ resolve }) => resolve(false as never));
         return this.#settle(message.id, ({ resolve }) => resolve(message.value as never));
