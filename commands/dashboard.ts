@@ -30,7 +30,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
   async run(): Promise<void> {
     const [text = ''] = await this.given();
     const { alias, bucket, key } = this.server(text);
-    // `given` chooses the node only for an alias without a bucket.
+    // Switch to another node if the alias's node is down. For an alias without a bucket, `given` has already done that.
     if (bucket !== '') await this.chooseNode(alias);
     const { admin } = await this.target(text);
     if (this.flags.json || !this.terminal.isTty || process.stdin.isTTY !== true || process.env['TERM'] === 'dumb') {
@@ -89,7 +89,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     };
     const end = await show();
     if (end === 'interrupted') process.exitCode = EXIT.interrupted;
-    // On a normal exit Node restores the terminal modes, and aborts if the terminal is gone.
+    // If the terminal is gone, end by the signal. On a normal exit, Node.js would try to restore its modes, and abort.
     if (end === 'hung-up') process.kill(process.pid, 'SIGHUP');
   }
 

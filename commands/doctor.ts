@@ -7,7 +7,7 @@ import { loadDoctorView } from '../src/cli/views/index.js';
 
 /** The exit codes of monitoring plugins, such as those of Nagios. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
-/** With the start of the process, a run stays below five seconds. */
+/** The default time limit of the checks. With the start-up of the process, a run then stays below five seconds. */
 const TIMEOUT_SECONDS = 4;
 
 export default class Doctor extends AdminCommand<typeof Doctor> {

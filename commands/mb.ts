@@ -1,4 +1,5 @@
-// Node.js loads `fs.promises` on first use. That keeps it out of the start-up of `mts ls`, which shares this bundle.
+// Node.js loads `fs.promises` only when that property is first read. Importing `node:fs/promises` instead would slow
+// the start-up of `mts ls`, which is in the same bundle.
 import fs from 'node:fs';
 import { Flags } from '@oclif/core';
 import { isS3Error } from '../src/shared/client/index.js';

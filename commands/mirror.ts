@@ -33,7 +33,9 @@ import {
 } from '../src/cli/framework/index.js';
 import { formatSize, printable, transferLine } from '../src/cli/views/index.js';
 
-/** A time from a listing comes from the server's clock, which S3 allows to differ by this much. */
+/**
+ * `--rewind` may be this far in the future: a time copied from a listing is by the server's clock, which can be ahead.
+ */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
 export default class Mirror extends ProgressCommand<typeof Mirror> {

@@ -177,7 +177,8 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     live.clear();
     const durationMs = monotonicMs() - startedMs;
     const { detail } = step.value;
-    // A normal scan reads no object data, so it passes a version that is known to be lost through bitrot.
+    // Add the versions that the server already lists as lost. A normal scan reads no object data, so it would report a
+    // version that bitrot has destroyed as healthy.
     if (isMts && flags.recursive && flags.scan === 'normal' && flags.pool === undefined && detail === '') {
       const listed = await readLosses(admin, 'lost').catch(failWith('Unable to check the list of lost versions.'));
       live.tally.lost = Math.max(live.tally.lost, lossesAt(path, listed).length);

@@ -17,7 +17,9 @@ const DAY_MS = 86_400_000;
 const WATCH_EVERY_MS = 2000;
 /** A request to a frozen node would otherwise stop a watch for minutes. */
 const WATCH_LIMIT_MS = 30_000;
-/** A watch also finds the entries of a node that returns within this time. */
+/**
+ * Each poll of a watch asks this far back, so that it also gets the events of a node that was unreachable for a while.
+ */
 const WATCH_BACK_MS = DAY_MS;
 
 export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
@@ -94,7 +96,8 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     if (user === '' || bucket === '')
       throw new UsageError(`--${user === '' ? 'user' : 'bucket'} names nothing.`, 'Check for an unset shell variable.');
     const untilMs = until === undefined ? undefined : parseCutoff(until, '--until', nowMs).getTime();
-    // Someone who searches for a user or bucket rarely knows the day.
+    // The default period is one day, but unlimited with --user or --bucket: whoever searches for one rarely knows the
+    // day.
     const defaultMs = user === undefined && bucket === undefined ? (untilMs ?? nowMs) - DAY_MS : undefined;
     const sinceMs = since === undefined ? defaultMs : parseCutoff(since, '--since', nowMs).getTime();
     if (sinceMs !== undefined && sinceMs > (untilMs ?? nowMs))

@@ -58,7 +58,7 @@ export default class ClusterSpace extends AdminCommand<typeof ClusterSpace> {
     if (this.flags.reclaim) return this.#reclaim(target);
     const [report, forecast] = await Promise.all([
       target.admin.space(this.signal).catch(failing(target, 'Unable to get the disk space.')),
-      // The forecast needs admin:ServerInfo, which the report does not.
+      // Show the report even if the forecast fails. Only the forecast needs admin:ServerInfo.
       this.#forecast(target).catch(toError),
     ]);
     return this.#show(report, target.alias, forecast);

@@ -84,7 +84,8 @@ export default class AdminReplicateAdd extends AdminCommand<typeof AdminReplicat
       ),
       recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => (yes ? one.limits(yes) : one.removals) },
     });
-    // MinIO does not prepare the data of the sites that it adds, so this command does.
+    // An mts site that gets the request first has the joining sites take over the members' state. MinIO does not, so if
+    // the request goes to MinIO, this command does it.
     if (adder.history === undefined) await join.align(confirmed.limits(yes));
     const options = {
       replicateILMExpiry,

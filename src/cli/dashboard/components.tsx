@@ -30,7 +30,10 @@ export function Dashboard({ frame, looks, onKey }: DashboardProps) {
   );
 }
 
-/** Ink never evicts measured text from its cache, so it gets a constant placeholder for each line. */
+/**
+ * Ink lays out one dot for each line, and `Transform` then replaces it with the real text. Ink caches every text that
+ * it measures and never evicts any, so giving it the changing lines would leak memory.
+ */
 function Panel({ pane, looks }: { readonly pane: Pane; readonly looks: Looks }) {
   return (
     <Box width={pane.width} height={pane.height} flexShrink={0}>

@@ -46,10 +46,11 @@ export async function runDashboard(options: DashboardOptions): Promise<Dashboard
   const hangup = (): void => run.end('hung-up');
   const resize = (): void => run.resized();
   options.signal.addEventListener('abort', interrupt, { once: true });
-  // Ink exits at once if a signal has no other listener, and the command's cleanup listeners fire only once.
+  // Keep a listener on each signal, or Ink would exit at once, before the cleanup has finished. The command's own
+  // listeners do not suffice, because they are removed when they fire.
   process.on('SIGHUP', hangup).on('SIGINT', ignore).on('SIGTERM', ignore);
   process.stdout.on('resize', resize);
-  // A terminal that is gone may fail before the signal comes.
+  // If the terminal is closed, a read or write can fail before SIGHUP arrives. Treat that as the hangup.
   for (const stream of [process.stdin, process.stdout]) stream.on('error', hangup);
   try {
     const { path, adminFailure } = options;

@@ -138,7 +138,8 @@ function headerLines(state: State): Line[] {
   const fits = (spans: Line): boolean => lineWidth(spans) <= columns;
   const isWide = fits([name, status, words, drives, span(' '), ...time]);
   const first = [name, status, ...(isWide ? [words] : []), drives];
-  // The service's state is dropped if space is short: for a critical cluster, the tolerance phrase implies it.
+  // If the sentence on whether reads and writes work fits on neither line, omit it. When they do not work, the sentence
+  // on how many drives must return says so too.
   const long = [span(`${phraseText(service)} ${phraseText(tolerance)}`)];
   let second: Line = !isWide && fits(long) ? long : [span(phraseText(tolerance))];
   for (const text of [replicationSentence(cluster), usage])

@@ -63,7 +63,7 @@ const CURVE_COUNT = 6;
 const SPARE_LINES = 12;
 /** Drives become a map if their list would leave the other panels neither this many lines nor a third of the column. */
 const BELOW_DRIVES_LINES = 18;
-/** The problems leave the columns at least these lines. */
+/** The panel of problems grows only as far as the two columns below it keep this many lines. */
 const COLUMN_LINES_MIN = 8;
 
 export function layoutOf(state: State): Layout {

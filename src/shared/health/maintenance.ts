@@ -65,7 +65,7 @@ function quorumObstacles(
   }
   // If the set already takes no writes, count full drives too: stopping the node cannot make any more uploads fail.
   const takesWrites = setTolerance(set).writeFailuresLeft < 0 ? isWritableOrFull : isWritable;
-  // The drives of a starting or stopping node respond, but cannot be relied on.
+  // Do not count the drives of a node that is starting or stopping. They respond, but may be gone at any moment.
   const down = new Set(others.flatMap(({ name, isOnline }) => (isOnline ? [] : name)));
   const isFit = (drive: DriveFacts): boolean =>
     isCurrent(drive) && !down.has(drive.node) && (need === 'read' || takesWrites(drive));

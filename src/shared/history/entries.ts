@@ -15,7 +15,7 @@ export interface Entry {
   revision: number;
   /** The name of the node that created it; empty on a single server, whose address can change. */
   readonly writer: string;
-  /** The day whose allowance it was charged to, in days since 1970. */
+  /** The day, counted from 1970, against whose limit on entries it was counted. */
   readonly day: number;
   facts: Facts | SampleFacts;
   startMs: number;
@@ -28,7 +28,10 @@ export interface Entry {
   links?: readonly string[] | undefined;
   /** Of deletions. Each becomes an event. */
   folders?: FolderSum[] | undefined;
-  /** Of a start: the ID of that run of the node, until its end has been recorded. */
+  /**
+   * Only in the entry of a node's start: the ID of that run of the node. It is kept until the run's end has been
+   * recorded.
+   */
   run?: string | undefined;
 }
 

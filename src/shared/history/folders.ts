@@ -49,7 +49,10 @@ function addCounts(sum: FolderSum, { count, markers, key }: FolderSum): void {
   sum.markers += markers;
 }
 
-/** The bucket's root never becomes a parent, because it would then swallow every later folder. */
+/**
+ * Replaces the selected sums with one for `folder`. The bucket's root does not get `isParent`, because all later
+ * deletions would then be added to it.
+ */
 function join(sums: FolderSum[], folder: string, isJoined: (sum: FolderSum) => boolean): void {
   const joined = sums.filter(isJoined);
   if (joined.length === 0) return;

@@ -50,9 +50,10 @@ function linkedGroups(entries: readonly Entry[]): Group[] {
 
 /** The entry of the highest rank describes the event. */
 function rankOf({ facts }: Entry): number {
-  // A node that is cut off only knows that it reaches too few others. They know that this node is the one that is gone.
+  // Prefer what the other nodes saw. A node that is cut off knows only that it reaches too few of them, while they know
+  // which node is gone.
   if (facts.kind === 'problem') return Number(facts.condition !== 'cutOff');
-  // A node that starts without the drive that has its stop takes that stop for an unclean end.
+  // Prefer a recorded stop. A node that starts without the drive that holds that record reports an unclean end instead.
   if (facts.kind === 'node') return Number(facts.action === 'stop');
   return Number(facts.kind === 'job' && facts.state !== 'running');
 }
@@ -70,7 +71,10 @@ function eventOf(group: Group): HistoryEvent {
   };
 }
 
-/** An observer that has died never ends its entry, so one end suffices. */
+/**
+ * The end of an event that several nodes have recorded. One entry with an end suffices, because a node that has died
+ * meanwhile never ends its own. An observed end is preferred to one that was only noticed at a restart.
+ */
 function endOf(group: Group): Pick<HistoryEvent, 'endMs' | 'isEndUnobserved'> {
   const ends = (isUnobserved: boolean): number[] =>
     group.flatMap(({ endMs, isEndUnobserved = false }) => (isEndUnobserved === isUnobserved ? (endMs ?? []) : []));

@@ -25,7 +25,10 @@ function usersOf(facts: Facts): (string | undefined)[] {
   return [facts.user, facts.accessKey, user, accessKey, ...members.split(',')];
 }
 
-/** False if other entries may belong to the same event. A filter must not separate a beginning from its end. */
+/**
+ * False if other entries may belong to the same event. Such an entry is not filtered by time or subject before the
+ * merge, because its event could lose its beginning or its end.
+ */
 function standsAlone({ facts }: Entry): boolean {
   return facts.kind === 'admin' || facts.kind === 'objects' || (facts.kind === 'problem' && facts.drive !== undefined);
 }
@@ -40,7 +43,7 @@ export function selectEntries(entries: readonly Entry[], query: HistoryQuery, cu
   });
 }
 
-/** The input of `cutoffOf`, which is much smaller than the entries. */
+/** The start times of the matching entries. `cutoffOf` needs only these, which are much smaller than the entries. */
 export function startTimes(entries: readonly Entry[], query: HistoryQuery): number[] {
   return selectEntries(entries, query, -Infinity)
     .filter(standsAlone)

@@ -1,8 +1,11 @@
-/** Sums the entries of a flood into one. */
+/** Merges many entries into one (a sum), when too many happen to be stored separately. */
 import type { Entry } from './entries.js';
 import { addFolder } from './folders.js';
 
-/** Entries with the same key are summed first. It has what an operator would most miss. */
+/**
+ * Entries with the same key are merged with each other first. The key has the fields that an operator would miss most,
+ * such as the user and the bucket, so those survive the merge.
+ */
 export function sumKey({ facts }: Pick<Entry, 'facts'>): string {
   switch (facts.kind) {
     case 'problem':
@@ -20,7 +23,10 @@ export function sumKey({ facts }: Pick<Entry, 'facts'>): string {
   }
 }
 
-/** These cannot be absent. The texts become empty if they differ, and the others keep their first value. */
+/**
+ * The required fields, which a sum cannot omit. If its entries differ, `TEXTS` become empty and `CHOICES` keep the
+ * first value.
+ */
 const TEXTS = new Set(['check', 'subject', 'condition', 'cause', 'detail', 'version', 'jobKind', 'description']);
 const CHOICES = new Set(['severity', 'state', 'markers']);
 
@@ -37,7 +43,7 @@ export function commonFacts<Facts extends Entry['facts']>(first: Facts, second: 
   return Object.fromEntries(fields) as Facts;
 }
 
-/** A problem's sum is open again until its latest occurrence ends. */
+/** Adds an entry to a sum. Adding a problem clears the sum's end, because that occurrence has not ended yet. */
 export function addToSum(
   sum: Entry,
   added: Omit<Entry, 'id' | 'revision' | 'writer' | 'day'>,

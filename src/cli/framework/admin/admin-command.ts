@@ -44,8 +44,8 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
   protected readonly failsOver: boolean = true;
 
   /**
-   * Also switches to another node if the alias's node is down, but only for a report on a whole server. `admin heal
-   * ALIAS/BUCKET`, for example, is not a report.
+   * Returns the arguments, as in the base class. If the command only reports on a whole server and the alias's node is
+   * down, it also switches to another node. `admin heal ALIAS/BUCKET`, for example, changes data and never switches.
    */
   override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const given = await super.given(...limits);

@@ -76,7 +76,8 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
         `See \`mts ${this.words} --help\`.`,
       );
     }
-    // Keeps the typed order: `argv` is sorted by each string's first occurrence, even as a flag's value.
+    // Take the arguments from the raw tokens, which are in the typed order. oclif sorts `argv` by where each string
+    // first occurs, so an argument that equals an earlier flag's value would move to the front.
     this.#arguments = parsed.raw.flatMap((token) => (token.type === 'arg' ? [token.input] : []));
     this.#givenFlags = parsed.raw.filter((token) => token.type === 'flag');
     this.terminal = describeTerminal(this.flags['no-color']);

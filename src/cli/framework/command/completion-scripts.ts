@@ -54,7 +54,9 @@ export const completionFile = (cacheDir: string, shell: Shell): string =>
     ? join(cacheDir, 'autocomplete', 'functions', 'powershell', 'mts.ps1')
     : join(cacheDir, 'autocomplete', `${shell}_setup`);
 
-/** @param own the path of the current shell; Windows names cmd.exe in PowerShell too */
+/**
+ * @param own the path of the current shell. Windows reports cmd.exe even in PowerShell, so that counts as PowerShell.
+ */
 export function shellOf(given: string | undefined, own: string): Shell {
   const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '').replace(/^cmd$/, 'powershell');
   const shell = SHELLS.find((known) => known === (name === 'pwsh' ? 'powershell' : name));

@@ -154,7 +154,10 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
     return ['copy', 'sync'].includes(this.filterUse);
   }
 
-  /** As in rclone, missing names are no failure, unless a copy finds none, as with a list of absolute paths. */
+  /**
+   * Warns of the names in `--files-from` that matched nothing. As in rclone, that is no failure, unless a copy has
+   * matched none at all, as happens with a list of absolute paths.
+   */
   #reportUnmatchedNames(): void {
     const names = this.#names?.unmatched() ?? [];
     if (names.length === 0) return;

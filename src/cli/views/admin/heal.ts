@@ -171,7 +171,7 @@ export class HealTally {
     }
     // It was written or deleted during the heal, so the drives may differ for a moment.
     if (item.mts?.outcome === 'skipped') return;
-    // The remains of a deleted item are healed by removing them from every drive.
+    // An item that no drive has after the heal is not incomplete: it was the remains of a deletion, and was removed.
     if (goodOf(after(item)) > 0 && goodOf(after(item)) < after(item).length) this.incomplete++;
     before(item).forEach((drive, index) => {
       const name = drive.endpoint === undefined || drive.endpoint === '' ? `drive ${index + 1}` : drive.endpoint;

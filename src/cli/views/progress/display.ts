@@ -49,7 +49,8 @@ export class ProgressDisplay {
     const { columns, rows } = process.stdout;
     const lines = progressFrame(this.#meter.measure(monotonicMs()), columns || 80, rows || 24, this.paint);
     const text = lines.map((line) => `\r${CSI}2K${line}`).join('\n');
-    // Wrapping is off meanwhile, because the terminal may be narrower already, or measure a character differently.
+    // Turn line wrapping off while the display is drawn. A line that wraps, because the terminal has just become
+    // narrower or measures a character differently, would leave the cursor in the wrong row.
     this.#frame = `${CSI}?7l${text}${CSI}J${CSI}?7h\r${lines.length > 1 ? `${CSI}${lines.length - 1}A` : ''}`;
     this.#draw();
   };

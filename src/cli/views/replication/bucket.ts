@@ -71,7 +71,7 @@ export function statusText(
     ]);
   });
   const { count, bytes } = currStats?.queued?.curr ?? {};
-  // MinIO's queue is in memory and omits what has failed.
+  // Only MinIO gets a separate line for its queue, which is in memory and omits the changes that have failed.
   return [...blocks, ...(mts === undefined ? [`Queued: ${amountText(count, bytes)}`] : [])].join('\n\n');
 }
 

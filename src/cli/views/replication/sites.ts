@@ -62,7 +62,7 @@ const MISMATCHES: Readonly<Record<string, string>> = {
 
 function differences(status: SitesStatus, stats: SiteDifferences | undefined, has: string): string[] {
   const { Sites: sites, mts } = status;
-  // MinIO compares everything with the empty state of an offline site.
+  // Hide MinIO's mismatches while a site is offline. It takes that site for empty, so everything would seem to differ.
   const hasMismatches = mts !== undefined || uncomparedSites(status).length === 0;
   return Object.entries(stats ?? {}).flatMap(([name, bySite]) => {
     const flags = Object.entries(bySite);
@@ -84,7 +84,7 @@ export function uncomparedSites({ mts, Sites, StatsSummary, Metrics }: SitesStat
       !online || (errors.length > 0 && isOverloaded(name)) ? [name] : [],
     );
   }
-  // MinIO counts such a site under an empty deployment ID.
+  // MinIO files a site that did not respond under an empty deployment ID, so its own ID is missing from the summary.
   const isMissing = (id: string): boolean =>
     StatsSummary?.[''] === undefined
       ? Metrics?.replMetrics?.[id]?.isOnline === false && StatsSummary?.[id] === undefined

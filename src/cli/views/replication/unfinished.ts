@@ -26,7 +26,7 @@ export function unfinishedChanges(status: SitesStatus, names: readonly string[])
       awaited.some((name) => (isRemoved(site) || isRemoved(name)) && !offline.includes(name)),
     )
     .map(({ bucket, site }) => `bucket ${bucket} on ${site} has not received all existing versions`);
-  // The queue is reported for all peers together.
+  // The server reports one queue for all peers. So count it only if every peer is online and is being cut off.
   const isWholeQueue = offline.length === 0 && cutOff.length === peers.length;
   const queued = isWholeQueue ? (Metrics?.queued?.curr?.count ?? 0) : 0;
   return [...settings, ...buckets, ...(queued > 0 ? [`the queue has ${plural(queued, 'change')} of objects`] : [])];

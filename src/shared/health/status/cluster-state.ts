@@ -152,7 +152,10 @@ export function setView({ drives: given, ...parts }: SetParts, nodes: readonly N
   };
 }
 
-/** MinIO does not report missed writes, and a node of mts says so if it could not read its heal journal in time. */
+/**
+ * What a node has reported, as input of the health model. `unreported` names what is missing: MinIO never reports
+ * missed writes, and an mts node omits them if it could not read its heal journal in time.
+ */
 function nodeFacts({ endpoint, state, network, mts }: WireServer, servers: readonly WireServer[]): NodeFacts {
   const others = servers.flatMap((other) => (other.endpoint === endpoint ? [] : other.endpoint));
   const lacksJournal = mts?.journal === undefined || mts.reason !== undefined;
@@ -218,7 +221,10 @@ function drivesOf(
   });
 }
 
-/** Every drive that stored a write records which drives missed it, so the nodes report similar counts. */
+/**
+ * The number of missed writes by drive. Every drive that stored a write records which drives missed it, so several
+ * nodes count the same writes. The result is therefore their highest count, not the sum.
+ */
 function missedChanges(servers: readonly WireServer[]): Map<string, number> {
   const missed = new Map<string, number>();
   for (const drive of servers.flatMap(({ mts }) => mts?.journal ?? []).flatMap(({ drives }) => drives))

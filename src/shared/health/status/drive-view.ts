@@ -60,7 +60,8 @@ export function driveView(
     ...(refusesWrites !== undefined && { refusesWrites }),
     // A drive whose heal is blocked still lacks data.
     isReadable: isOnline && drive.healing !== true,
-    // The server also says how to format the mount point, which would fill the root file system.
+    // Cut off the server's hint on how to format an empty mount point anyway. Following it would fill the root file
+    // system.
     remark: remarkOn(drive, state, missedChanges).replace(/, or set MINIO_CI_CD.*/, ''),
     ...(isUnmounted && { isUnmounted }),
     isHindered: drive.mts?.trouble !== undefined,
@@ -87,7 +88,10 @@ function recordOf({ mts }: WireDrive, nowMs: number): Pick<DriveView, 'record'> 
   };
 }
 
-/** Tests whether a drive's path is a bare mount point. The root file system is intended if it holds working drives. */
+/**
+ * Returns a test of whether a drive's path is a mount point without its disk, that is, an unusable directory on the
+ * root file system. That does not apply if working drives of the node are on the root file system too.
+ */
 export function unmountedTest(
   drives: readonly { readonly drive: WireDrive; readonly node: string }[],
 ): (drive: WireDrive, node: string) => boolean {

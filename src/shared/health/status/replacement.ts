@@ -9,7 +9,8 @@ type StoredSet = Pick<SetView, 'size' | 'parity' | 'stored' | 'drives' | 'isReti
 export const DISCARD_ADVICE = /(?:,? or |; )[a-z ]*\b(?:replace|recreate|wipe) [a-z ]*$/;
 
 /**
- * True for a drive that an operator might replace. All such drives could be replaced at once, whatever their faults.
+ * True for a drive that an operator might replace. The checks assume that all such drives are replaced at the same
+ * time.
  */
 export const isFailing = (drive: DriveView): boolean =>
   !isOnline(drive) || drive.isHindered || drive.state === 'read-only' || drive.state === 'slow';

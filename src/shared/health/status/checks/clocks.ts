@@ -20,7 +20,10 @@ export interface ClockOffset {
   readonly errorMs: number;
 }
 
-/** A queried node of release 0.6 has no offset for a node that it refuses, and names the clock only in its reason. */
+/**
+ * True if the queried node refuses this node because of its clock. It matches the text of the reason, because release
+ * 0.6 reports no offset for such a node.
+ */
 export const isRefusedForClock = ({ state, reason }: NodeView): boolean =>
   state === 'offline' && reason.includes('synchronize both clocks');
 

@@ -9,7 +9,8 @@ import { storedData } from '../stored-data.js';
 const LOSS_RANK = -0.5;
 
 export function quorumProblems({ state, alias }: ProblemContext): Problem[] {
-  // A full or decommissioned pool can be below quorum while the cluster serves every request.
+  // Report sets only if requests fail. A full or decommissioned pool can be below quorum while other pools serve them
+  // all.
   if (state.health === 'healthy' || state.health === 'degraded') return [];
   return state.sets
     .filter(({ health, isRetired }) => isRetired !== true && (health === 'no-reads' || health === 'no-writes'))

@@ -72,13 +72,15 @@ const CAUSES: Readonly<Record<Condition, Cause>> = {
   healing: { remedy: 'follow', command: (_, alias) => shell`mts admin heal ${alias}`, isMild: true },
 };
 
-/** MinIO reports such a drive as offline, but a replacement would not fix it. */
+/**
+ * MinIO's state for a drive that it may not access. The drive counts as offline, but a replacement would not fix it.
+ */
 const DENIED_ON_MINIO = 'permission-denied';
 
 function conditionOf(drive: DriveView): Condition | undefined {
   const { state, isHindered, missedChanges, remark, endpoint } = drive;
   if (drive.isUnmounted === true) return 'unmounted';
-  // A drive whose directory has vanished can still have the state of an earlier check.
+  // If a drive's directory has vanished, its state can still be `unformatted` from an earlier check. Trust the remark.
   if (state === 'unformatted' && remark.startsWith(`drive ${endpoint} is offline: `)) return 'offline';
   // A slow drive has no capacity if it did not respond to the query.
   if (state === 'faulty' ? /\bnot respond/.test(remark) : state === 'slow' && drive.totalBytes === undefined)

@@ -7,19 +7,22 @@ import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { byCause } from './subjects.js';
 
 const WARNING_DAYS = 30;
-/** A month of samples says little about a later date. */
+/** The forecast names no date beyond this many days, because its one month of samples says little about it. */
 export const HORIZON_DAYS = 365;
 
 export const wholeDays = (daysLeft: number): number => Math.max(1, Math.floor(daysLeft));
 
 export const isFullSoon = ({ daysLeft = Infinity }: PoolForecast): boolean => daysLeft < WARNING_DAYS;
 
-/** New objects go to the pools by their free space, so pools tend to fill together. The status names the first. */
+/**
+ * One problem for all pools that will be full soon, worded for the first of them. Pools tend to fill at the same time,
+ * because new objects go to them by their free space.
+ */
 export function forecastProblems(context: ProblemContext): Problem[] {
   const { state, alias } = context;
   const { forecast, sets } = state;
   if (forecast === undefined) return [];
-  // For a pool that is already full, the check `space` has the same remedy.
+  // Leave out a pool that is already full. The check `space` reports it, with the same remedy.
   const isFull = (pool: number): boolean =>
     sets.every((set) => set.pool !== pool || set.drives.some(({ refusesWrites }) => refusesWrites === 'full'));
   const pools = forecast.pools.filter((one) => isFullSoon(one) && !isFull(one.pool));

@@ -53,7 +53,8 @@ function nodeCause(nodes: Group<NodeView>, context: ProblemContext): Phrase {
         namesShown,
       ),
     });
-  // The age from the history takes precedence, because `offlineMs` is lost when the queried node restarts.
+  // Omit `offlineMs` if the history has the problem's age, which is shown instead. That age survives a restart of the
+  // queried node, and `offlineMs` does not.
   const hasAge = ageOf('nodes', { severity: 'critical', subjects: [endpoint] }, context.state) !== undefined;
   return offlineMs === undefined || state !== 'offline' || hasAge
     ? phrase('is', { name: endpoint, state: word })

@@ -31,7 +31,8 @@ export const isAbsent = ({ state }: NodeView, { waitingFor }: ClusterState): boo
 /** Tests whether a drive is offline because its node is offline or starting, which is then the problem. */
 export function ofAbsentNode(state: ClusterState): (drive: DriveView) => boolean {
   const absent = state.nodes.filter((node) => isAbsent(node, state));
-  // The slots of a node that is listed without drives have no endpoint and no node.
+  // If an absent node is listed without drives, its slots have an empty node name. So the empty name counts as absent
+  // too.
   const names = new Set(absent.flatMap(({ endpoint, drivesTotal }) => (drivesTotal === 0 ? [endpoint, ''] : endpoint)));
   return (drive) => names.has(drive.node) && !isOnline(drive);
 }

@@ -49,7 +49,7 @@ export function forecastOf(samples: readonly DailySample[], sets: Sets, nowMs: n
   const allGrowth = dailyGrowth(basis, ({ pools }) => sum(pools.map(({ usedBytes }) => usedBytes)));
   const pools = last.pools.map(({ pool, usedBytes, totalBytes }): PoolForecast => {
     const growth = dailyGrowth(basis, (sample) => sample.pools.find((one) => one.pool === pool)?.usedBytes);
-    // A rebalance fills one pool from another, and ends by itself.
+    // Limit a pool's growth to that of all pools together. More than that comes from a rebalance, which ends by itself.
     const bytesPerDay = Math.max(0, Math.min(growth, allGrowth));
     const freeBytes = totalBytes * (freeFraction(sets, pool) ?? Math.max(0, 1 - usedBytes / totalBytes));
     return { pool, bytesPerDay, ...(bytesPerDay > 0 && { daysLeft: freeBytes / bytesPerDay }) };

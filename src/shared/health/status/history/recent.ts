@@ -16,7 +16,7 @@ export function ageOf(
   if (history === undefined) return undefined;
   const ages = history.problems
     .filter((event) => event.endMs === undefined && event.check === check && event.severity === severity)
-    // The start of a summed flood is that of its first occurrence, not of the one that lasts.
+    // Skip an event that sums several occurrences. Its start is that of the first one, not of the one that still lasts.
     .filter(({ subject, count }) => count === 1 && (subjects.length === 0 || subjects.includes(subject)))
     .map(({ startMs }) => history.nowMs - startMs);
   const ageMs = Math.max(0, ...ages);

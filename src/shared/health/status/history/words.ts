@@ -53,7 +53,7 @@ export const HISTORY_WORDS = {
 
   acted: '{actor} {action}',
   withKey: 'access key {name}',
-  // Each contains a space, so a user with the same name would be shown in quotes.
+  // Each of these contains a space. A user name with a space is shown in quotes, so no user can pass for one of them.
   byLifecycle: 'a lifecycle rule',
   byReplication: 'replication from another site',
   byProvisioning: 'the provisioning file',
@@ -98,7 +98,8 @@ export const HISTORY_WORDS = {
   cutOff: 'cut off from other nodes',
   belowReads: 'below read quorum',
   belowWrites: 'below write quorum',
-  // The server stores these causes in English, so a translation adds the topic.
+  // In English, these are just the cause that the server has stored. That cause cannot be translated, so other
+  // languages put the translated topic, such as "clock offset", in front of it.
   ofClock: '{cause}',
   ofCertificate: '{cause}',
   ofDriveErrors: '{cause}',
