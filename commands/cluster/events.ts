@@ -111,12 +111,15 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
   async #fetch(target: string, query: HistoryQuery, signal: AbortSignal): Promise<HistoryResponse> {
     const { admin, alias, path } = await this.target(target);
     if (path !== '')
-      throw new UsageError(`\`${target}\` is not an alias.`, shell`Run: mts cluster events --bucket ${path} ${alias}`);
+      throw new UsageError(
+        `\`${target}\` is not an alias.`,
+        `Use \`${shell`mts cluster events --bucket ${path} ${alias}`}\`.`,
+      );
     return admin.history(query, signal).catch((error: unknown) => {
       if (!isUnknownAdminCall(error)) throw new Failure('Unable to get the history.', error);
       throw new UsageError(
         `\`${alias}\` has no history, because it runs MinIO or an older mts.`,
-        shell`Its recent log entries are shown by: mts admin logs ${alias}`,
+        `\`${shell`mts admin logs ${alias}`}\` shows its recent log entries.`,
       );
     });
   }

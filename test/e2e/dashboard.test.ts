@@ -207,6 +207,10 @@ describe('the dashboard', () => {
       // A long duration wraps the path to the next line, which begins with the panel on the left.
       await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
 
+      terminal.keys('e');
+      await terminal.shows([/History of 7 days/, /created the bucket\s+photos/]);
+      terminal.keys('e');
+
       terminal.resize(200, 60);
       const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8 MiB +200 obj/m, /^tab panel/m]);
       expect(large.split('\n')[59]).toMatch(/^tab panel/);

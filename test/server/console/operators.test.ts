@@ -56,6 +56,27 @@ it('the console shows what uses the disk space, and how many drives were counted
   await page.context().close();
 });
 
+it('shows the history in both languages, with names as text', async () => {
+  const name = '<b>eve';
+  await server.mts('admin', 'user', 'add', 'srv', name, 'eve-secret');
+  const page = await openConsole(browser, server.url);
+  await logIn(page, KEYS);
+  await page.goto(`${server.url}${ROOT}live/history`);
+  const [created, started] = [page.getByText(`created the user ${name}`), page.getByText('started with mts')];
+  await created.waitFor();
+  await started.waitFor();
+  await page.getByRole('combobox', { name: 'Kind' }).selectOption('admin');
+  await started.waitFor({ state: 'detached' });
+  await page.getByText('created the bucket papers').waitFor();
+  await page.getByRole('searchbox', { name: 'Filter' }).fill('papers');
+  await created.waitFor({ state: 'detached' });
+  await page.evaluate("localStorage.setItem('mts-language', 'zh')");
+  await page.reload();
+  await page.getByText(`创建了用户 ${name}`).waitFor();
+  await page.context().close();
+  await server.mts('admin', 'user', 'remove', 'srv', name);
+});
+
 const WAYS = [
   { name: 'with a mouse', input: mouse, screen: {}, tags: [] },
   { name: 'on a phone', input: mouse, screen: { viewport: PHONE }, tags: ['soak'] },

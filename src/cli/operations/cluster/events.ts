@@ -1,4 +1,5 @@
 /** Selects events of the history by key prefix, and finds what is new in repeated responses. */
+import { groupBy } from '../../../shared/base/index.js';
 import type { HistoryEvent } from '../../../shared/history/index.js';
 
 /**
@@ -20,22 +21,39 @@ export class ShownEvents {
    * increase, so that the counts of all results add up to the total.
    */
   takeNews(events: readonly HistoryEvent[]): HistoryEvent[] {
+    const present = new Set(events.map(({ id }) => id));
+    const vanished = groupBy(
+      [...this.#shown.values()].filter(({ id }) => !present.has(id)),
+      seriesOf,
+    );
     return events.flatMap((event) => {
-      const before = this.#shown.get(event.id);
+      // An event that is merged from several nodes has the ID of its first entry, which changes if that node is down.
+      const before = this.#shown.get(event.id) ?? vanished.get(seriesOf(event))?.find((old) => overlap(old, event));
       const news = before === undefined ? event : changeOf(before, event);
-      // A response without some node's entries has smaller sums, which must not replace those that were shown.
-      if (news !== undefined) this.#shown.set(event.id, event);
+      if (before !== undefined) this.#shown.delete(before.id);
+      // Such a response also has smaller sums, which must not replace those that were shown.
+      this.#shown.set(event.id, before === undefined || news !== undefined ? event : { ...before, id: event.id });
       return news ?? [];
     });
   }
 
   /** Limits the memory. The caller must no longer request events that ended before this time. */
   forgetBefore(sinceMs: number): void {
-    for (const [id, { kind, startMs, endMs }] of this.#shown) {
-      const isOpen = endMs === undefined && (kind === 'problem' || kind === 'job');
-      if (!isOpen && (endMs ?? startMs) < sinceMs) this.#shown.delete(id);
-    }
+    for (const [id, event] of this.#shown) if (lastMs(event) < sinceMs) this.#shown.delete(id);
   }
+}
+
+const canEnd = ({ kind }: HistoryEvent): boolean => kind === 'problem' || kind === 'job';
+const lastMs = (event: HistoryEvent): number => event.endMs ?? (canEnd(event) ? Infinity : event.startMs);
+const overlap = (a: HistoryEvent, b: HistoryEvent): boolean => a.startMs <= lastMs(b) && b.startMs <= lastMs(a);
+const folderOf = (prefix = ''): string => prefix.slice(0, prefix.lastIndexOf('/') + 1);
+
+/** The events of one series never overlap in time, so two that do are the same event. */
+function seriesOf(event: HistoryEvent): string {
+  if (event.kind === 'problem') return JSON.stringify([event.check, event.subject, event.severity]);
+  if (event.kind !== 'objects') return event.kind === 'job' ? (event.job ?? event.id) : event.id;
+  const { user, service, accessKey, address, bucket, prefix } = event;
+  return JSON.stringify([user, service, accessKey, address, bucket, folderOf(prefix)]);
 }
 
 function changeOf(before: HistoryEvent, event: HistoryEvent): HistoryEvent | undefined {
@@ -44,10 +62,8 @@ function changeOf(before: HistoryEvent, event: HistoryEvent): HistoryEvent | und
     if (increase.kind !== 'objects' || before.kind !== 'objects') return increase;
     // `prefix` is what all keys of the sum have in common. With a count of 1 it would be shown as the deleted key, so
     // cut it back to its folder.
-    const { prefix = '', markers } = increase;
-    const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
-    return { ...increase, markers: markers - before.markers, prefix: increase.count === 1 ? folder : prefix };
+    const prefix = increase.count === 1 ? folderOf(increase.prefix) : increase.prefix;
+    return { ...increase, markers: increase.markers - before.markers, prefix };
   }
-  const canEnd = event.kind === 'problem' || event.kind === 'job';
-  return canEnd && before.endMs === undefined && event.endMs !== undefined ? event : undefined;
+  return canEnd(event) && before.endMs === undefined && event.endMs !== undefined ? event : undefined;
 }

@@ -30,6 +30,18 @@ it('watching events prints only the increase of a growing count of deletions, ev
   expect(news).toMatchObject([10, 15, 1].map((count) => ({ count, markers: count })));
 });
 
+it.each([problemEvent, deletionEvent])(
+  'watching events does not repeat an event whose ID changes while its first node is down: %#',
+  (eventOf) => {
+    const shown = new ShownEvents();
+    const whole = eventOf({ id: 'of node 1', endMs: NOW_MS + 9 });
+    const part = eventOf({ id: 'of node 2', startMs: NOW_MS + 1, endMs: NOW_MS + 9, count: 1 });
+    const next = eventOf({ id: 'next', startMs: NOW_MS + 10, endMs: NOW_MS + 11 });
+    const news = [[whole], [part], [part, next], [whole, next]].flatMap((events) => shown.takeNews(events));
+    expect(news).toEqual([whole, next]);
+  },
+);
+
 it('watching events drops old events from its record of what it has printed, but keeps a problem that is still open', () => {
   const shown = new ShownEvents();
   const events = [problemEvent({ id: 'lasting' }), adminEvent({ id: 'old' })];

@@ -121,8 +121,9 @@ function problemState({ check, subject, condition, cause }: ProblemEvent, tense:
   const name = check === 'unreadable-objects' && subject !== '' ? quoted(subject) : withoutScheme(subject);
   const state = rowOf(STATES, condition);
   if (state !== undefined && name !== '') return phrase(tense, { name, state: phrase(state) });
-  const detail = phrase(rowOf(TOPICS, check) ?? 'ofOtherCheck', { cause });
-  return name === '' ? detail : phrase('withDetail', { text: name, detail });
+  const detail = phrase(cause === '' ? 'severalProblems' : (rowOf(TOPICS, check) ?? 'ofOtherCheck'), { cause });
+  // The cause of a broken link already names both nodes.
+  return name === '' || condition === 'brokenLink' ? detail : phrase('withDetail', { text: name, detail });
 }
 
 function problemPhrase(event: ProblemEvent): Phrase {
@@ -136,7 +137,8 @@ function problemPhrase(event: ProblemEvent): Phrase {
 
 function nodePhrase({ action, node: name, version, lastSeenMs, startMs }: NodeEvent, timeText: TimeText): Phrase {
   const node = name ?? phrase('severalNodes');
-  if (action !== 'unclean-end') return phrase(action === 'start' ? 'nodeStarted' : 'nodeStopped', { node, version });
+  if (action === 'stop') return phrase('nodeStopped', { node });
+  if (action === 'start') return phrase(version === '' ? 'nodesStarted' : 'nodeStarted', { node, version });
   const text = phrase('nodeCrashed', { node });
   return lastSeenMs === undefined ? text : phrase('lastSeen', { text, time: timeText(lastSeenMs, startMs) });
 }
@@ -159,7 +161,7 @@ function jobPhrase(event: JobEvent): Phrase {
 function jobName({ jobKind, description }: JobEvent): Phrase {
   const [, drive] = jobKind === 'heal' ? (/^drive (.+)$/.exec(description) ?? []) : [];
   if (drive !== undefined) return phrase('rebuildOf', { drive: withoutScheme(drive) });
-  const text = phrase('jobNamed', { kind: jobKind });
+  const text = phrase(jobKind === '' ? 'severalJobs' : 'jobNamed', { kind: jobKind });
   return description ? phrase('named', { text, names: description }) : text;
 }
 
@@ -201,7 +203,7 @@ function changePhrase({ action, bucket, details }: AdminEvent): Phrase {
   const access = fits && action === 'PutBucketPolicy' ? rowOf(PUBLIC_ACCESS, details['public'] ?? '') : undefined;
   const text = fits
     ? phrase(access ?? (change as keyof typeof CHANGES), { ...values, target })
-    : phrase('called', { action: quoted(action) });
+    : phrase(action === '' ? 'severalChanges' : 'called', { action: quoted(action) });
   const shown = fits ? [...needed, ...(access === undefined ? [] : ['public'])] : [];
   const names = given.flatMap(([key, value]) => (shown.includes(key) ? [] : `${quoted(key)} ${quoted(value)}`));
   return names.length === 0 ? text : phrase('named', { text, names });

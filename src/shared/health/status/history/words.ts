@@ -24,6 +24,8 @@ export const CHANGES = {
   RestoreConfigHistoryKV: 'restored earlier settings',
   ImportIAM: 'imported users, groups and policies',
   ImportBucketMetadata: 'imported bucket settings',
+  Heal: 'sent a heal request',
+  Service: 'sent the service action {action}',
   CreateBucket: 'created the bucket {bucket}',
   DeleteBucket: 'deleted the bucket {bucket}',
   PutBucketPolicy: 'set the policy of the bucket {bucket}',
@@ -37,6 +39,7 @@ export const CHANGES = {
   PutPublicAccessBlock: 'set the public access block of the bucket {bucket}',
   DeletePublicAccessBlock: 'removed the public access block of the bucket {bucket}',
   PutBucketVersioning: 'changed the versioning of the bucket {bucket}',
+  SetBucketQuota: 'set the quota of the bucket {bucket}',
   PutBucketNotification: 'changed the notifications of the bucket {bucket}',
   PutObjectLockConfiguration: 'changed the object lock of the bucket {bucket}',
 };
@@ -44,6 +47,9 @@ export const CHANGES = {
 export const HISTORY_WORDS = {
   ...CHANGES,
   called: 'called {action}',
+  severalChanges: 'made various changes',
+  severalProblems: 'various problems',
+  severalJobs: 'various jobs',
   publicRead: 'made the bucket {bucket} public for reading',
   publicWrite: 'made the bucket {bucket} public for writing',
   publicReadWrite: 'made the bucket {bucket} public for reading and writing',
@@ -73,6 +79,7 @@ export const HISTORY_WORDS = {
   withDetail: '{text}: {detail}',
 
   nodeStarted: '{node} started with mts {version}',
+  nodesStarted: '{node} started',
   nodeStopped: '{node} stopped',
   nodeCrashed: '{node} had ended without a clean stop',
   lastSeen: '{text}, after {time}',

@@ -50,6 +50,7 @@ it.each<[string, HistoryEvent]>([
     '"a lifecycle rule" force-deleted everything in invoices/2024/',
     deletionEvent({ user: 'a lifecycle rule', address: undefined, isForced: true, count: 1 }),
   ],
+  ['ada (10.0.0.7) made various changes, 3 times', adminEvent({ action: '', details: {}, count: 3, isSummed: true })],
   ['store3:9000/mnt/disk2 is offline', problemEvent()],
   [
     'store3:9000/mnt/disk2 was offline for 2 h 4 min: input/output error',
