@@ -136,7 +136,10 @@ export interface AdminRequest {
   readonly evaluate: (action: ServerAction, resource: string) => AccessResult;
   /** The S3 API's own decisions, for the operations that a call stands for. */
   readonly permission: Permission;
-  /** Throws unless the credentials are still valid and all that was demanded is still granted. Call it after a long wait. */
+  /**
+   * Throws unless the credentials are still valid and all that was demanded is still granted. Call it after a long
+   * wait.
+   */
   confirm(): void;
   /** Aborted when the client hangs up or its access is revoked. */
   readonly signal: AbortSignal;

@@ -90,7 +90,9 @@ export class HealSequences {
     return { path: other, isSamePath: other === path, token, startedMs };
   }
 
-  /** What a sequence did since the last call. Throws AdminError XMinioHealInvalidClientToken, XMinioHealNoSuchProcess. */
+  /**
+   * What a sequence did since the last call. Throws AdminError XMinioHealInvalidClientToken, XMinioHealNoSuchProcess.
+   */
   poll(target: HealTarget, token: string): SequenceStatus {
     this.#forget();
     const sequence = this.#sequences.get(pathOf(target));

@@ -1,6 +1,7 @@
 /**
  * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json and object
- * metadata, which `format rebuild` compares. Both use the drives that the last attempt to start found, and change nothing.
+ * metadata, which `format rebuild` compares. Both use the drives that the last attempt to start found, and change
+ * nothing.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StorageError, type Clock, type Random } from '../../shared/base/index.js';

@@ -1,7 +1,7 @@
 /**
- * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's queues,
- * so either server delivers what the other left. mts starts each file name with the time, to keep the events in order.
- * MinIO sorts by modification time instead, which is less precise.
+ * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's
+ * queues, so either server delivers what the other left. mts starts each file name with the time, to keep the events in
+ * order. MinIO sorts by modification time instead, which is less precise.
  */
 import { readFile as readText, unlink as unlinkFile, writeFile as writeText } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
@@ -70,7 +70,10 @@ export class EventQueue<E extends QueueRecord> {
     private readonly home: QueueHome,
   ) {}
 
-  /** Loads the events that an earlier process left. @param onStoreFailure receives the error if an event is in memory only */
+  /**
+   * Loads the events that an earlier process left.
+   * @param onStoreFailure receives the error if an event is in memory only
+   */
   static async open<E extends QueueRecord>(
     folder: string | undefined,
     limit: number,

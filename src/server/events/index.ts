@@ -1,6 +1,6 @@
 /**
- * events: bucket notifications, the audit log and the server log: records, queues, dead letters and the clients in `targets/`.
- * It knows neither requests nor the object store: the code that changes an object reports the event.
+ * events: bucket notifications, the audit log and the server log: records, queues, dead letters and the clients in
+ * `targets/`. It knows neither requests nor the object store: the code that changes an object reports the event.
  */
 export { EventDispatcher } from './event-dispatcher.js';
 export { auditRecord } from './request-record.js';

@@ -1,6 +1,6 @@
 /**
- * Chooses the next event to send. The events of one object form a queue and are sent in order. A queue whose first event
- * failed is parked until the next retry round, so that it holds up no other object.
+ * Chooses the next event to send. The events of one object form a queue and are sent in order. A queue whose first
+ * event failed is parked until the next retry round, so that it holds up no other object.
  */
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 

@@ -71,8 +71,8 @@ export class QueueHome {
 }
 
 /**
- * Creates a directory and its parents, and returns whether it was missing. Throws ENOENT for a directory on a drive that
- * is not mounted, where the files would fill the root file system and vanish behind the mount.
+ * Creates a directory and its parents, and returns whether it was missing. Throws ENOENT for a directory on a drive
+ * that is not mounted, where the files would fill the root file system and vanish behind the mount.
  */
 export async function createQueueDirectory(path: string): Promise<boolean> {
   const system = path.lastIndexOf(sep + SYSTEM_VOLUME + sep);

@@ -17,7 +17,9 @@ export interface CompletedRequest {
   readonly url: string;
   readonly headers: IncomingHttpHeaders;
   readonly address: string;
-  /** The authenticated credentials and their owner; undefined if the request was anonymous or failed to authenticate. */
+  /**
+   * The authenticated credentials and their owner; undefined if the request was anonymous or failed to authenticate.
+   */
   readonly requester?: { readonly accessKey: string; readonly user: string } | undefined;
   readonly status: number;
   readonly answerHeaders: Readonly<Record<string, string | readonly string[] | undefined>>;

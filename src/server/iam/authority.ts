@@ -171,8 +171,8 @@ export class Authority {
   }
 
   /**
-   * The current state of a requester whose signature was verified earlier. Throws account-disabled if the credentials have
-   * expired or were removed, disabled or replaced since, and as `requester` does.
+   * The current state of a requester whose signature was verified earlier. Throws account-disabled if the credentials
+   * have expired or were removed, disabled or replaced since, and as `requester` does.
    */
   confirm(before: Requester, secretKey: string, token: string): Requester {
     const { accessKey, user, userCreatedAt } = before;

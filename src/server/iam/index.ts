@@ -1,7 +1,7 @@
 /**
  * iam: authentication and authorization. Users, groups and policies are loaded into memory and evaluated by AWS's
- * and MinIO's rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision. Only
- * `sources/` does I/O, to OpenID providers and LDAP servers.
+ * and MinIO's rules. It knows neither S3 nor the admin API: a handler submits an access request and gets a decision.
+ * Only `sources/` does I/O, to OpenID providers and LDAP servers.
  */
 export { Authority, plainRequester, type Requester, type RootSettings, type RootUser } from './authority.js';
 export { isRestricting } from './losses.js';

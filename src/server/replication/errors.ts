@@ -1,4 +1,6 @@
-/** Refusals of replication settings, with MinIO's codes. The S3 and admin APIs take the status from their error table. */
+/**
+ * Refusals of replication settings, with MinIO's codes. The S3 and admin APIs take the status from their error table.
+ */
 
 export type ReplicationErrorCode =
   | 'InvalidArgument'

@@ -12,7 +12,9 @@ export interface SourceBucket {
   readonly objectLockEnabled: boolean;
 }
 
-/** Throws ReplicationError unless the bucket is reachable, versioned, not the source, and can hold the source's locks. */
+/**
+ * Throws ReplicationError unless the bucket is reachable, versioned, not the source, and can hold the source's locks.
+ */
 export async function checkTarget(s3: S3, target: RemoteTarget, source: SourceBucket): Promise<void> {
   const signal = AbortSignal.timeout(CHECK_MS);
   const deploymentId = await checkVersioning(s3, target, signal);
@@ -105,7 +107,9 @@ export async function isPlainS3(s3: S3, target: RemoteTarget): Promise<boolean> 
   }));
 }
 
-/** Throws ReplicationError unless the credentials may write replicas below the prefix and, if `deletes`, delete them. */
+/**
+ * Throws ReplicationError unless the credentials may write replicas below the prefix and, if `deletes`, delete them.
+ */
 export async function checkPermissions(
   s3: S3,
   target: RemoteTarget,

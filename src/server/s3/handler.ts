@@ -42,7 +42,9 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   readonly permission: Permission;
   /** Publishes an event to its subscribers. Call it after the action and before the response. */
   publish(name: EventName, about: EventSubject): Promise<void> | undefined;
-  /** Adds a deletion to the history. Call it for each version that was removed, and each delete marker that was added. */
+  /**
+   * Adds a deletion to the history. Call it for each version that was removed, and each delete marker that was added.
+   */
   readonly noteDeletion?: ((key: string, isNewMarker: boolean) => void) | undefined;
   /** Aborted if the client disconnects before the response is complete. */
   readonly signal: AbortSignal;

@@ -337,8 +337,8 @@ class S3Handler {
     );
 
   /**
-   * `identity` is undefined for an anonymous request. The client comes from the exchange, because in the `raw` request of
-   * a form upload the form's fields have replaced the headers.
+   * `identity` is undefined for an anonymous request. The client comes from the exchange, because in the `raw` request
+   * of a form upload the form's fields have replaced the headers.
    */
   #requesterOf(raw: RawRequest, identity: Identity | undefined, { message }: Exchange): Requester | undefined {
     const token = sessionToken(raw);

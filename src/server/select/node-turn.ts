@@ -1,6 +1,6 @@
 /**
- * The processes of a node share its memory, so only one of them at a time runs a query that needs more than its own part.
- * They take turns in the order of their requests.
+ * The processes of a node share its memory, so only one of them at a time runs a query that needs more than its own
+ * part. They take turns in the order of their requests.
  */
 
 /** One process's place in that order. */

@@ -8,7 +8,9 @@ export interface Job {
   readonly request: SelectRequest;
   readonly size: number;
   readonly port: MessagePort;
-  /** The bytes of memory that the query may use, in shared memory. The thread blocks until the server has raised them. */
+  /**
+   * The bytes of memory that the query may use, in shared memory. The thread blocks until the server has raised them.
+   */
   readonly grant: BigInt64Array;
   /** See `charges.residentBytesMax`. */
   readonly residentBytesMax: number;

@@ -58,7 +58,9 @@ export class QueryQueue {
     this.#pool = new ThreadPool({ name: 'Select', threadCountMax: Infinity, start }, (thread) => thread);
   }
 
-  /** True if a query other than this one waits for a thread or for memory, or in another process for this one's turn. */
+  /**
+   * True if a query other than this one waits for a thread or for memory, or in another process for this one's turn.
+   */
   async hasWaitersBeside(query: Member): Promise<boolean> {
     if ([...this.#waiting, ...this.#growing.keys()].some((other) => other !== query)) return true;
     return this.#large === query && this.#claim?.isHeld === true && (await this.turn?.isContended()) === true;
@@ -84,7 +86,9 @@ export class QueryQueue {
     this.#admit();
   }
 
-  /** @param isFinished false if the thread may still be computing; it is then stopped, which is how a query is cancelled */
+  /**
+   * @param isFinished false if the thread may still be computing; it is then stopped, which is how a query is cancelled
+   */
   async leave(query: Member, thread: PooledThread | undefined, isFinished: boolean): Promise<void> {
     this.#waiting.delete(query);
     this.#growing.delete(query);

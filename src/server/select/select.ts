@@ -1,4 +1,6 @@
-/** The server's side of a query: feeds the object to a thread and passes the results on. It evaluates nothing itself. */
+/**
+ * The server's side of a query: feeds the object to a thread and passes the results on. It evaluates nothing itself.
+ */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { charges, StorageError, type PooledThread } from '../../shared/base/index.js';
 import { outOfMemory, SelectError } from './errors.js';

@@ -1,6 +1,6 @@
 /**
- * sftp: an SFTP server in front of the S3 API. It changes nothing by itself: each operation is an S3 request that is signed
- * with the user's credentials, so authorization, events, logs, quotas and encryption are those of S3. `ssh/` has
+ * sftp: an SFTP server in front of the S3 API. It changes nothing by itself: each operation is an S3 request that is
+ * signed with the user's credentials, so authorization, events, logs, quotas and encryption are those of S3. `ssh/` has
  * connections and logins, `protocol/` the SFTP packets, and `files/` the file operations. Loaded only with `--sftp`.
  */
 export { readSftpSettings, type SftpSettings } from './settings.js';

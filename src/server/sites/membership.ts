@@ -357,7 +357,9 @@ async function refuseUnenforcedRemoval(
   if (refusal !== undefined) throw new SiteError(refusal);
 }
 
-/** Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons. */
+/**
+ * Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons.
+ */
 export async function removeSites(
   context: Membership,
   state: SiteState,

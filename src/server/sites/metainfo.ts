@@ -1,6 +1,6 @@
 /**
- * `metainfo`: this site's buckets and identities as its peers compare them. MinIO force-deletes a bucket that is reported
- * as deleted, so deletions are reported only in a member that it does not read.
+ * `metainfo`: this site's buckets and identities as its peers compare them. MinIO force-deletes a bucket that is
+ * reported as deleted, so deletions are reported only in a member that it does not read.
  */
 import { createHmac } from 'node:crypto';
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';

@@ -1,7 +1,8 @@
 /**
- * What each peer has yet to get from this site: temporary credentials, changes of the list of sites, and the versions of a
- * restored bucket. An entry names a subject, never its content, so repeated changes need one entry. It is written before
- * the change, under the subject's lock, and removed after the peer accepted it. The other kinds are those of release 0.6.
+ * What each peer has yet to get from this site: temporary credentials, changes of the list of sites, and the versions
+ * of a restored bucket. An entry names a subject, never its content, so repeated changes need one entry. It is written
+ * before the change, under the subject's lock, and removed after the peer accepted it. The other kinds are those of
+ * release 0.6.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';

@@ -1,4 +1,7 @@
-/** `export-bucket-metadata` and `import-bucket-metadata`: the settings of buckets as a zip file, `BUCKET/policy.json` and so on. */
+/**
+ * `export-bucket-metadata` and `import-bucket-metadata`: the settings of buckets as a zip file, `BUCKET/policy.json`
+ * and so on.
+ */
 import {
   bucketQuota,
   NEW_VERSIONING_DOCUMENTS,
@@ -63,7 +66,9 @@ interface ArchivedFile {
   readonly take?: ApplyDocument;
   /** The file's field in the report. Without one, only failures are reported. */
   readonly reported?: ReportedPart;
-  /** Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported. */
+  /**
+   * Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported.
+   */
   readonly needsSetup?: true;
 }
 
@@ -210,8 +215,9 @@ async function refuseDeniedSetting(
 }
 
 /**
- * Validates all files first, then creates missing buckets and writes their settings. A bucket with a refused file is left
- * as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access block.
+ * Validates all files first, then creates missing buckets and writes their settings. A bucket with a refused file is
+ * left as it is: its lifecycle rules or policy could be dangerous without its versioning, object lock or public access
+ * block.
  */
 export async function importBuckets(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { kms, region, events, store, sites } = context;

@@ -7,8 +7,8 @@ import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 const NAMED_MAX = 5;
 
 /**
- * `count` includes the directories that are not named. A bucket is named only to a requester who may list it. `unchecked`
- * has the online drives that returned an error.
+ * `count` includes the directories that are not named. A bucket is named only to a requester who may list it.
+ * `unchecked` has the online drives that returned an error.
  */
 export async function listOpenDirectories(
   { statuses }: AdminContext,

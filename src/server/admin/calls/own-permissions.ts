@@ -122,8 +122,8 @@ export async function ownPermissions(context: AdminContext, request: AdminReques
 }
 
 /**
- * The folders that the user's policies name. `prefixes` are those directly in `prefix`, which belong in its listing beside
- * the common prefixes. `folders` are those at any depth that the user can open or upload to.
+ * The folders that the user's policies name. `prefixes` are those directly in `prefix`, which belong in its listing
+ * beside the common prefixes. `folders` are those at any depth that the user can open or upload to.
  */
 export async function ownFolders(_: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { permission, query } = request;

@@ -21,7 +21,9 @@ const queryOf = ({ query }: AdminRequest): Record<string, string> => Object.from
 const bodyOf = (request: AdminRequest): Promise<Buffer> => readLargeJson(request, BODY_BYTES_MAX);
 const isSet = ({ query }: AdminRequest, name: string): boolean => query.get(name) === 'true';
 
-/** A peer receives all secret keys and can create any user with any policy, so choosing one requires those permissions. */
+/**
+ * A peer receives all secret keys and can create any user with any policy, so choosing one requires those permissions.
+ */
 function demandAllIdentities(request: AdminRequest): void {
   if (request.who.accessKey === SITE_ACCESS_KEY) return;
   for (const action of ['ExportIAM', 'ImportIAM']) request.demand([action]);

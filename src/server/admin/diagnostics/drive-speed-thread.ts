@@ -1,4 +1,6 @@
-/** Writes and reads one temporary file on a drive. It runs in a thread, so that a drive that hangs blocks nothing else. */
+/**
+ * Writes and reads one temporary file on a drive. It runs in a thread, so that a drive that hangs blocks nothing else.
+ */
 import { randomFillSync, randomUUID } from 'node:crypto';
 import { closeSync, constants, fdatasyncSync, openSync, readSync, statfsSync, unlinkSync, writeSync } from 'node:fs';
 import { join } from 'node:path';

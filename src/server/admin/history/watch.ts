@@ -1,4 +1,6 @@
-/** Runs the loops that find problems for the history. Each has its own, so that a hung drive or node delays no other. */
+/**
+ * Runs the loops that find problems for the history. Each has its own, so that a hung drive or node delays no other.
+ */
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { errorMessage, scheduleAligned, withLimit } from '../../../shared/base/index.js';
 import type { History } from '../../history/index.js';

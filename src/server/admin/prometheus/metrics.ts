@@ -17,7 +17,8 @@ export function metricsV2(context: AdminContext, name: string): Promise<AdminRes
 }
 
 /**
- * Serves the groups at and below a path. Those below `/bucket` are served only for a bucket named at the end of the path.
+ * Serves the groups at and below a path. Those below `/bucket` are served only for a bucket named at the end of the
+ * path.
  *
  * @param list describes the metrics instead of measuring them
  */

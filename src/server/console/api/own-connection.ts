@@ -1,6 +1,6 @@
 /**
- * Requests that the server sends to one of its own handlers on behalf of a browser, over an in-memory connection. They have
- * the authorization context of the browser's request: its address, transport, user agent and referer.
+ * Requests that the server sends to one of its own handlers on behalf of a browser, over an in-memory connection. They
+ * have the authorization context of the browser's request: its address, transport, user agent and referer.
  */
 import { createServer, request, type IncomingMessage } from 'node:http';
 import { clientOf, connectInMemory, type ClientInfo, type RequestHandler } from '../../../shared/net/index.js';

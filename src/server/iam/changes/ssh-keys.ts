@@ -1,6 +1,6 @@
 /**
- * The public keys with which a built-in user logs in to SFTP. They are a field of the user's own document, so they cannot
- * outlive the user, whichever server deletes or replaces it.
+ * The public keys with which a built-in user logs in to SFTP. They are a field of the user's own document, so they
+ * cannot outlive the user, whichever server deletes or replaces it.
  */
 import { shortened, StorageError } from '../../../shared/base/index.js';
 import { pathOf } from '../accounts/documents.js';

@@ -7,8 +7,8 @@ export const escaped = (text: string): string =>
   text.replace(/[\\*()\0]/g, (letter) => `\\${letter.charCodeAt(0).toString(16).padStart(2, '0')}`);
 
 /**
- * An escape such as `\c3` stands for one byte, but the library takes it for a character. So the filter is parsed with one
- * character per byte, and its values are decoded afterwards. Throws if the filter is invalid.
+ * An escape such as `\c3` stands for one byte, but the library takes it for a character. So the filter is parsed with
+ * one character per byte, and its values are decoded afterwards. Throws if the filter is invalid.
  */
 export function parseFilter(ldap: typeof Ldap, text: string): Ldap.Filter {
   const bytesOf = (value: string | Buffer): Buffer =>

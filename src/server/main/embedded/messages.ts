@@ -1,4 +1,6 @@
-/** The messages between the caller of `startServer` and the thread that runs its servers. Each server has its own port. */
+/**
+ * The messages between the caller of `startServer` and the thread that runs its servers. Each server has its own port.
+ */
 import type { MessagePort } from 'node:worker_threads';
 
 import type { Log } from '../../../shared/base/index.js';

@@ -1,6 +1,6 @@
 /**
- * Keeps a process's caches of system documents (IAM, settings) in step with the drives. Notifications only make a change
- * take effect sooner: each process polls the change log, and reloads the documents that it names.
+ * Keeps a process's caches of system documents (IAM, settings) in step with the drives. Notifications only make a
+ * change take effect sooner: each process polls the change log, and reloads the documents that it names.
  */
 import {
   CACHE_AGE_MAX_MS,

@@ -1,7 +1,7 @@
 /**
  * The end of a resize on one node, at the first start with only the new layout. Each old drive keeps a marker: its
- * format.json and pool list, with which no release of mts or MinIO starts, and the new arguments. Only empty directories
- * and known bookkeeping are removed. Everything else stays, and is reported.
+ * format.json and pool list, with which no release of mts or MinIO starts, and the new arguments. Only empty
+ * directories and known bookkeeping are removed. Everything else stays, and is reported.
  */
 import { lstat, mkdir, readdir, readFile, realpath, rename, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';

@@ -20,7 +20,9 @@ export function availableResources(): Resources {
   };
 }
 
-/** The soft limit, which Node.js has raised to the hard one. Infinity if there is none, and on systems without /proc. */
+/**
+ * The soft limit, which Node.js has raised to the hard one. Infinity if there is none, and on systems without /proc.
+ */
 export const openFilesMax = (): number => limit(Number(/^Max open files +(\d+)/m.exec(read('/proc/self/limits'))?.[1]));
 
 /** The lowest limits of the process's cgroups (v1 or v2) and their ancestors. `root` contains `proc` and `sys`. */

@@ -1,6 +1,6 @@
 /**
- * Releases 0.5 and 0.6 recorded the last file that they applied, and left changes by hand alone while it stayed the same.
- * An upgrade must not undo those changes, so the file is applied only once such a record is deleted.
+ * Releases 0.5 and 0.6 recorded the last file that they applied, and left changes by hand alone while it stayed the
+ * same. An upgrade must not undo those changes, so the file is applied only once such a record is deleted.
  */
 import { createHmac, hash } from 'node:crypto';
 import type { Documents } from '../../../engine/store/index.js';

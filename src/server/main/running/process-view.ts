@@ -1,4 +1,6 @@
-/** Compares the paths of another process with those of this one. In a container, the same path can be another directory. */
+/**
+ * Compares the paths of another process with those of this one. In a container, the same path can be another directory.
+ */
 import { realpath } from 'node:fs/promises';
 import { posix } from 'node:path';
 

@@ -73,7 +73,10 @@ export async function serverProcess(pid: string): Promise<ServerProcess | undefi
   return found.isMinio || words.slice(0, at).some((word) => SERVER_PROGRAM.test(word)) ? found : undefined;
 }
 
-/** With those of MINIO_CONFIG_ENV_FILE. They are not certain if they are unreadable, or that file was edited after the start. */
+/**
+ * With those of MINIO_CONFIG_ENV_FILE. They are not certain if they are unreadable, or that file was edited after the
+ * start.
+ */
 export async function variablesOf(
   pid: string,
 ): Promise<{ readonly variables: Environment; readonly isCertain: boolean }> {

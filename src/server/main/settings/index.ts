@@ -39,8 +39,8 @@ export const SET_ROOT_CREDENTIALS = 'set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD
 
 /**
  * The root credentials, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY (as in
- * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, if the password is a
- * published example, or if a file that should contain them does not exist.
+ * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, if the password is
+ * a published example, or if a file that should contain them does not exist.
  */
 export async function rootKeys(given: Environment): Promise<RootKeys> {
   const environment = await withFiles(given);
@@ -128,8 +128,8 @@ export function checkKeys(
 export const domains = ({ MINIO_DOMAIN: text }: Environment): string[] => listed(text);
 
 /**
- * The proxies whose forwarded headers are believed, from MTS_TRUSTED_PROXIES: empty for `none`, undefined if it is not set.
- * Throws a UsageError.
+ * The proxies whose forwarded headers are believed, from MTS_TRUSTED_PROXIES: empty for `none`, undefined if it is not
+ * set. Throws a UsageError.
  */
 export function trustedProxies({ MTS_TRUSTED_PROXIES: text }: Environment): readonly string[] | undefined {
   const networks = listed(text);

@@ -1,4 +1,6 @@
-/** Hourly removal of expired temporary credentials, and of the credentials of users who have left the LDAP directory. */
+/**
+ * Hourly removal of expired temporary credentials, and of the credentials of users who have left the LDAP directory.
+ */
 import { pause, type Log } from '../../../shared/base/index.js';
 import { syncLdapNames, syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 

@@ -12,7 +12,10 @@ const DRIVE_BYTES = 20 * MIB;
 const WORKER_TASKS = 16;
 const WORKERS_MAX = 32;
 
-/** A worker writes only some of the part files and commits nothing, so its libuv pool is smaller than the main process's. */
+/**
+ * A worker writes only some of the part files and commits nothing, so its libuv pool is smaller than the main
+ * process's.
+ */
 export const workerPoolSize = (): number => Math.max(32, Math.ceil(libuvPoolSize() / 3));
 
 /**

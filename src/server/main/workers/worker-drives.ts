@@ -1,4 +1,7 @@
-/** The drives of a request worker, its own connections to other nodes, and the connections that it serves for their workers. */
+/**
+ * The drives of a request worker, its own connections to other nodes, and the connections that it serves for their
+ * workers.
+ */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';

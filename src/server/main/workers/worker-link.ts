@@ -1,4 +1,6 @@
-/** One request worker's process and the IPC channel to it: calls, their responses, connections, unsolicited messages. */
+/**
+ * One request worker's process and the IPC channel to it: calls, their responses, connections, unsolicited messages.
+ */
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 

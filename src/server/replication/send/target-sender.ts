@@ -17,7 +17,9 @@ import { TransferCounts } from './transfer-counts.js';
 
 /** Keys that are sent at a time. */
 const CONCURRENCY = 32;
-/** Beyond this many transfers on the node, each target gets only one, so that many buckets do not multiply the memory. */
+/**
+ * Beyond this many transfers on the node, each target gets only one, so that many buckets do not multiply the memory.
+ */
 const NODE_CONCURRENCY = 128;
 const TICK_MS = 500;
 const CHECK_TIMEOUT_MS = 5000;

@@ -1,4 +1,6 @@
-/** An object version in the form in which it travels: decrypted and decompressed, except SSE-C, which stays ciphertext. */
+/**
+ * An object version in the form in which it travels: decrypted and decompressed, except SSE-C, which stays ciphertext.
+ */
 import { isStorageError, PUT_SIZE_MAX } from '../../../shared/base/index.js';
 import {
   clientEtag,

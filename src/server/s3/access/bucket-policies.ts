@@ -40,8 +40,8 @@ function parsedOnce(
 }
 
 /**
- * Reads the part of a bucket's policy that applies to a requester: all of it for an anonymous request, and otherwise its
- * Deny statements. An unparsable policy allows nothing. Throws store errors.
+ * Reads the part of a bucket's policy that applies to a requester: all of it for an anonymous request, and otherwise
+ * its Deny statements. An unparsable policy allows nothing. Throws store errors.
  */
 export async function bucketPolicyFor(
   { policyRules }: Pick<Authority, 'policyRules'>,

@@ -86,8 +86,8 @@ export class AuthorizationContext {
   ) {}
 
   /**
-   * Runs `decide` with the keys that exist for the action. If it depends on a value that is in doubt, such as the source
-   * address, it runs for every candidate and the strictest result wins.
+   * Runs `decide` with the keys that exist for the action. If it depends on a value that is in doubt, such as the
+   * source address, it runs for every candidate and the strictest result wins.
    */
   evaluate(
     action: string,

@@ -1,4 +1,6 @@
-/** Work that continues after the request that started it, with the permissions that its credentials have at each step. */
+/**
+ * Work that continues after the request that started it, with the permissions that its credentials have at each step.
+ */
 import { isStorageError, type Clock } from '../../../shared/base/index.js';
 import type { Decision } from '../../../shared/policy/index.js';
 import type { Authority, Requester } from '../../iam/index.js';

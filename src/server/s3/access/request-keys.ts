@@ -1,6 +1,6 @@
 /**
- * Condition keys whose values the client chooses. A header or parameter has a value here only for operations that act on
- * it: otherwise a client could satisfy a condition with input that has no effect.
+ * Condition keys whose values the client chooses. A header or parameter has a value here only for operations that act
+ * on it: otherwise a client could satisfy a condition with input that has no effect.
  */
 import type { Retention, Tag } from '../../../shared/bucket/index.js';
 import type { KeyName } from '../../../shared/policy/index.js';
@@ -14,7 +14,9 @@ import { header, type RawRequest } from '../request/request.js';
 export interface RequestDetails {
   /** Replaces the request for one file of an uploaded archive, which can have headers of its own. */
   readonly request?: RawRequest;
-  /** The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one. */
+  /**
+   * The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one.
+   */
   readonly versionId?: string | undefined;
   readonly tags?: readonly Tag[];
   /** `none` if the request removes the retention. */
@@ -86,8 +88,8 @@ function copiedVersion({ request, operation }: Input): string | undefined {
 }
 
 /**
- * The copy source as sent, and the object that it names, decoded, with and without a leading slash. With the header alone,
- * a client could avoid a Deny by another spelling of the same object.
+ * The copy source as sent, and the object that it names, decoded, with and without a leading slash. With the header
+ * alone, a client could avoid a Deny by another spelling of the same object.
  */
 function copySourceSpellings({ request, operation }: Input): Values {
   const sent = COPIES.has(operation) ? header(request, 'x-amz-copy-source') : undefined;

@@ -31,7 +31,8 @@ export interface Form {
 /**
  * Reads up to the file. The caller closes the form, whether it read the file or not.
  *
- * @throws S3Error MalformedPOSTRequest, MaxPostPreDataLengthExceeded, IncorrectNumberOfFilesInPostRequest, IncompleteBody
+ * @throws S3Error MalformedPOSTRequest, MaxPostPreDataLengthExceeded, IncorrectNumberOfFilesInPostRequest,
+ * IncompleteBody
  */
 export async function readForm(body: RequestStream, contentType: string): Promise<Form> {
   const reader = new FormReader(body, contentType);

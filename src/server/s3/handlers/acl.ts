@@ -45,7 +45,10 @@ export const putObjectAcl: Handler<AclParameters> = async (context, request, par
   return { status: 200 };
 };
 
-/** @throws S3Error AccessControlListNotSupported, AccessDenied, InvalidArgument, UnresolvableGrantByEmailAddress, NotImplemented */
+/**
+ * @throws S3Error AccessControlListNotSupported, AccessDenied, InvalidArgument, UnresolvableGrantByEmailAddress,
+ * NotImplemented
+ */
 async function refuseOtherAcl(
   settings: BucketSettings,
   { body }: S3Request,

@@ -105,9 +105,9 @@ interface Result extends Deletion {
 }
 
 /**
- * Deletes different keys concurrently, so that the calls of each step reach a drive in shared messages. The entries of one
- * key run in their order, except that consecutive ones with version IDs run together and share a transaction.
- * Each key has its own lock and transaction, so a locked key delays no other, and two requests cannot deadlock.
+ * Deletes different keys concurrently, so that the calls of each step reach a drive in shared messages. The entries of
+ * one key run in their order, except that consecutive ones with version IDs run together and share a transaction. Each
+ * key has its own lock and transaction, so a locked key delays no other, and two requests cannot deadlock.
  */
 async function deleteAll(targets: readonly Target[], remove: (target: Target) => Promise<Result>): Promise<Result[]> {
   const byKey = groupBy([...targets.entries()], ([, { key }]) => key);

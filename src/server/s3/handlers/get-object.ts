@@ -133,7 +133,10 @@ export function isMultipart(info: ObjectInfo): boolean {
   return info.parts.length > 1 || /-\d+$/.test(info.metaUser.get('etag') ?? '');
 }
 
-/** A checksum belongs to the whole object or to a part; with any other range clients would compare it with the wrong bytes. */
+/**
+ * A checksum belongs to the whole object or to a part; with any other range clients would compare it with the wrong
+ * bytes.
+ */
 function addChecksum(
   { part }: ReadParameters,
   headers: Record<string, string>,

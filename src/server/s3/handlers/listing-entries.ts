@@ -110,7 +110,8 @@ function describe({ etag, size, storageClass, checksum }: ObjectSummary): string
 }
 
 /**
- * The elements that `metadata=true` adds to an entry. Metadata needs GetObject on the object, and tags GetObjectTagging.
+ * The elements that `metadata=true` adds to an entry. Metadata needs GetObject on the object, and tags
+ * GetObjectTagging.
  *
  * @param versionId undefined in a listing of current objects
  */

@@ -81,7 +81,10 @@ export async function ignoresQuota(
   return claim.isFromSite || (permission === OWNER && siteArns(await store.bucketSettings(bucket)).length > 0);
 }
 
-/** The content of an SSE-C replica, which arrives encrypted; undefined for any other write. @throws S3Error InvalidRequest */
+/**
+ * The content of an SSE-C replica, which arrives encrypted; undefined for any other write.
+ * @throws S3Error InvalidRequest
+ */
 export function sealedContent(
   claim: OriginClaim | undefined,
   asked: RequestedEncryption | undefined,

@@ -25,8 +25,8 @@ export class FileTransfer {
   }
 
   /**
-   * Whether the upload can grow to this size. The sender asks before each piece, one at a time. After a refusal it ends the
-   * body, and the response has the reason.
+   * Whether the upload can grow to this size. The sender asks before each piece, one at a time. After a refusal it ends
+   * the body, and the response has the reason.
    */
   async admits(size: number): Promise<boolean> {
     if (size > OBJECT_SIZE_MAX) this.#refusal ??= new S3Error('EntityTooLarge');

@@ -7,8 +7,8 @@ import type { MessageHead, RawRequest } from './request.js';
 type HeaderCarrier = { readonly message: MessageHead };
 
 /**
- * The value of a header, repeated ones joined by a comma (node would drop all but the first of some and join others with
- * a comma and a space, neither of which is what clients sign). Undefined where the header was not sent.
+ * The value of a header, repeated ones joined by a comma (node would drop all but the first of some and join others
+ * with a comma and a space, neither of which is what clients sign). Undefined where the header was not sent.
  *
  * @param name in lower case
  */
@@ -112,7 +112,9 @@ export function restoreHoistedHeaders({
   return restored;
 }
 
-/** Headers that describe the operation. Those that describe the connection or frame the body never come from the query. */
+/**
+ * Headers that describe the operation. Those that describe the connection or frame the body never come from the query.
+ */
 const OF_THE_OPERATION =
   /^(?:x-amz-.+|x-minio-.+|if-.+|content-(?:type|md5|disposition|encoding|language)|cache-control|expires|range)$/;
 

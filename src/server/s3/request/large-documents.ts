@@ -16,8 +16,8 @@ let bufferedBytes = 0;
 const parsers = new Slots(1);
 
 /**
- * Collects a document in one buffer, whatever the size of its pieces. A large one is returned in a turn of the event loop
- * that no other large document has, so that the caller may parse it at once.
+ * Collects a document in one buffer, whatever the size of its pieces. A large one is returned in a turn of the event
+ * loop that no other large document has, so that the caller may parse it at once.
  *
  * @param sizeMax the stream must not exceed it
  * @throws S3Error SlowDown

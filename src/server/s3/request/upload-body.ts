@@ -33,7 +33,9 @@ export interface Upload {
   readonly verify: (digests: ReadonlyMap<DigestName, Uint8Array>) => Received;
 }
 
-/** @throws S3Error MissingContentLength, EntityTooLarge, InvalidDigest, InvalidRequest before a byte of the body is read */
+/**
+ * @throws S3Error MissingContentLength, EntityTooLarge, InvalidDigest, InvalidRequest before a byte of the body is read
+ */
 export function receiveUpload(body: UploadBody, claims: BodyClaims): Upload {
   const size = body.uploadSize();
   const md5 = claimedMd5(claims);

@@ -1,6 +1,7 @@
 /**
  * Keeps a connection active while a response takes long, so that the client's read timeout does not expire. Unlike an
- * early 200 followed by whitespace, `100 Continue` leaves the status open, and clients of PutObject read only the status.
+ * early 200 followed by whitespace, `100 Continue` leaves the status open, and clients of PutObject read only the
+ * status.
  *
  * OkHttp fails at the second interim response, so there is only one, whose header is sent a byte at a time.
  */

@@ -37,7 +37,10 @@ export interface Readable {
   readonly content: Content | undefined;
 }
 
-/** @throws StorageError kms-key-missing, customer-key-missing, customer-key-needless, key-wrong, content-unknown, content-corrupt */
+/**
+ * @throws StorageError kms-key-missing, customer-key-missing, customer-key-needless, key-wrong, content-unknown,
+ * content-corrupt
+ */
 export async function readable(
   context: S3Context,
   bucket: string,

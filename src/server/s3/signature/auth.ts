@@ -24,7 +24,10 @@ export function sessionToken(request: RawRequest): string {
   return header(request, 'x-amz-security-token') ?? request.target.query.get('X-Amz-Security-Token') ?? '';
 }
 
-/** @throws S3Error AccessDenied, SignatureDoesNotMatch, RequestTimeTooSkewed, InvalidAccessKeyId, and those of malformed requests */
+/**
+ * @throws S3Error AccessDenied, SignatureDoesNotMatch, RequestTimeTooSkewed, InvalidAccessKeyId, and those of malformed
+ * requests
+ */
 export function authenticate(request: RawRequest, context: AuthContext): Verified {
   const { authorization } = request.message.headers;
   if (!hasQuerySignature(request)) return verifyAuthorization(request, authorization ?? '', context);

@@ -36,8 +36,8 @@ export interface SignedRequest {
 
 /**
  * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
- * MinIO's admin clients, but no presigned URL: applications presign paths that their users choose. It throws S3Errors and
- * the authority's errors.
+ * MinIO's admin clients, but no presigned URL: applications presign paths that their users choose. It throws S3Errors
+ * and the authority's errors.
  */
 export function createAuthenticator(
   authority: Authority,

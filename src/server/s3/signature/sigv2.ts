@@ -1,4 +1,7 @@
-/** Signature version 2, in the Authorization header and in presigned URLs, for old clients. Specified in "Signing and authenticating REST requests". */
+/**
+ * Signature version 2, in the Authorization header and in presigned URLs, for old clients. Specified in "Signing and
+ * authenticating REST requests".
+ */
 import { createHmac } from 'node:crypto';
 import { S3Error } from '../errors.js';
 import { decodeHeaderText, headerValue, restoreHoistedHeaders } from '../request/headers.js';

@@ -1,6 +1,6 @@
 /**
- * Resolves a website request to a redirect or an object. It has no access to objects of its own: each read is an anonymous
- * GetObject or HeadObject in the S3 pipeline.
+ * Resolves a website request to a redirect or an object. It has no access to objects of its own: each read is an
+ * anonymous GetObject or HeadObject in the S3 pipeline.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { bucketWebsite, type HostedWebsite } from '../../../shared/bucket/index.js';

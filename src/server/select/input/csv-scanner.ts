@@ -68,7 +68,9 @@ export class CsvScanner {
     this.#nextQuote = -1;
   }
 
-  /** Moves to the next record, skipping comments and blank lines. False if the window has no further complete record. */
+  /**
+   * Moves to the next record, skipping comments and blank lines. False if the window has no further complete record.
+   */
   next(): boolean {
     const { text, offset } = this.window;
     while (this.at < text.length) {

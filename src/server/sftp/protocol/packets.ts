@@ -115,6 +115,9 @@ export function readWriteMode(reader: WireReader): WriteMode | undefined {
   };
 }
 
-/** The size among the attributes that a client sets. Objects have no owner or mode, and their time is that of the upload. */
+/**
+ * The size among the attributes that a client sets. Objects have no owner or mode, and their time is that of the
+ * upload.
+ */
 export const readNewSize = (reader: WireReader): number | undefined =>
   (reader.uint32() & ATTRIBUTE.size) === 0 ? undefined : reader.uint64();

@@ -197,7 +197,9 @@ async function restore(context: SiteContext, { view, peer, scope }: BucketSource
   throw new SiteError(`Site ${peer.site.name} has not restored the bucket ${name}`);
 }
 
-/** The bucket has its settings from the start, so that no object is stored without its default encryption or retention. */
+/**
+ * The bucket has its settings from the start, so that no object is stored without its default encryption or retention.
+ */
 async function create(
   context: SiteContext,
   { view, peer, scope }: BucketSource,

@@ -1,6 +1,7 @@
 /**
- * With the replication of expiration rules, MinIO drops `DelMarkerExpiration` from each rule that also expires versions.
- * It keeps a rule that has only this action, so such rules are split before a join. Their effect stays the same.
+ * With the replication of expiration rules, MinIO drops `DelMarkerExpiration` from each rule that also expires
+ * versions. It keeps a rule that has only this action, so such rules are split before a join. Their effect stays the
+ * same.
  */
 import { randomUUID } from 'node:crypto';
 import { parseLifecycle, storedLifecycle, type LifecycleRule } from '../../../shared/bucket/index.js';

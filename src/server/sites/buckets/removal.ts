@@ -69,7 +69,9 @@ export async function requireCaughtUp({ store }: SiteContext, { peers }: SiteSta
     );
 }
 
-/** Deletes every version as a client would, and waits until the other sites have these deletions or stop taking them. */
+/**
+ * Deletes every version as a client would, and waits until the other sites have these deletions or stop taking them.
+ */
 export async function deleteEverywhere(context: SiteContext, bucket: string, lock: Held): Promise<void> {
   const { store, signal } = context;
   const guarded = store.under(lock);

@@ -1,6 +1,7 @@
 /**
- * Makes the change of an identity on MinIO, or on an old release of mts. These are the calls of an administrator, because
- * MinIO sends only those to its other peers. Where it can, a call names only the difference, so that it keeps a concurrent change.
+ * Makes the change of an identity on MinIO, or on an old release of mts. These are the calls of an administrator,
+ * because MinIO sends only those to its other peers. Where it can, a call names only the difference, so that it keeps a
+ * concurrent change.
  */
 import { isRecord, StorageError } from '../../../shared/base/index.js';
 import { isS3Error, loadIdentities, type Identities } from '../../../shared/client/index.js';

@@ -98,8 +98,8 @@ export class MinioExport {
   }
 
   /**
-   * Until April 2024, the export had no expirations, names or descriptions. They are requested for new and changed keys,
-   * and for a few of the others in turn. The rest keep those that they have here.
+   * Until April 2024, the export had no expirations, names or descriptions. They are requested for new and changed
+   * keys, and for a few of the others in turn. The rest keep those that they have here.
    */
   async #addDetails(
     { client }: Peer,

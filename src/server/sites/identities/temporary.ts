@@ -1,4 +1,7 @@
-/** Temporary credentials, and the policies that a login records with them. The site that issues or revokes them sends them. */
+/**
+ * Temporary credentials, and the policies that a login records with them. The site that issues or revokes them sends
+ * them.
+ */
 import { isS3Error } from '../../../shared/client/index.js';
 import { checkName, isExternalGroup, isMisreadByMinio } from '../../../shared/policy/index.js';
 import {

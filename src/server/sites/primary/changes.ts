@@ -103,7 +103,10 @@ export class ClientChanges {
     return new Forwarder(context, now, peer);
   }
 
-  /** Runs a change of identities. A follower repeats it on the primary's current state if it has started from an outdated one. */
+  /**
+   * Runs a change of identities. A follower repeats it on the primary's current state if it has started from an
+   * outdated one.
+   */
   async identities<T>(attempt: (write: SharedWriter) => Promise<T>): Promise<T> {
     const { following, contacted, notify } = this.tools;
     let forwarder: Forwarder | undefined;

@@ -1,4 +1,6 @@
-/** The primary, each follower's lag, and whatever keeps the sites from copying it, for `status` and `cluster status`. */
+/**
+ * The primary, each follower's lag, and whatever keeps the sites from copying it, for `status` and `cluster status`.
+ */
 import { errorMessage, plural, shell } from '../../../shared/base/index.js';
 import type { FollowerStatus, PrimaryStatus, ItemDifference } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';

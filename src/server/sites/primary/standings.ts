@@ -80,8 +80,8 @@ export class Standings {
   }
 
   /**
-   * Makes a change on the leader. It is counted first, so that the followers also find one that a crash has interrupted.
-   * Throws primary-unavailable on any other site.
+   * Makes a change on the leader. It is counted first, so that the followers also find one that a crash has
+   * interrupted. Throws primary-unavailable on any other site.
    */
   count<T>(subject: string, change: (lock: Held) => Promise<T>): Promise<T> {
     const work = async (lock: Held): Promise<T> => {

@@ -1,4 +1,6 @@
-/** The results of the health model: quorums and tolerances, the progress of rebuilds, and which nodes can be stopped. */
+/**
+ * The results of the health model: quorums and tolerances, the progress of rebuilds, and which nodes can be stopped.
+ */
 import {
   clusterHealth,
   isWritable,

@@ -1,4 +1,6 @@
-/** Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed. */
+/**
+ * Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed.
+ */
 import { adminPath, adminGet, adminRequest } from '../base/admin.js';
 import { conflict, expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';

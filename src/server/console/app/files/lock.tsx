@@ -19,7 +19,9 @@ interface LockProps {
   readonly versionId: string;
 }
 
-/** HeadObject is not used: it omits both settings if the user may not read them, which looks as if they were not set. */
+/**
+ * HeadObject is not used: it omits both settings if the user may not read them, which looks as if they were not set.
+ */
 export function Lock({ bucket, objectKey, versionId }: LockProps): JSX.Element {
   const needs = (action: string) => [onObject(action, bucket, objectKey, versionId)];
   const may = usePermissions({ hold: needs('s3:PutObjectLegalHold'), retain: needs('s3:PutObjectRetention') });

@@ -1,6 +1,6 @@
 /**
- * The canonical request of signature version 4, from the raw path, query and headers. Text is latin1 throughout, as node
- * hands headers over, so that bytes above ASCII are hashed as they came.
+ * The canonical request of signature version 4, from the raw path, query and headers. Text is latin1 throughout, as
+ * node hands headers over, so that bytes above ASCII are hashed as they came.
  */
 import { createHash } from 'node:crypto';
 import type { RawRequest } from '../../request/request.js';
@@ -21,9 +21,9 @@ export interface SignedParts {
 
 /**
  * The strings that the client may have signed, the likeliest first: the path as S3 encodes it and, where that differs,
- * the path as it was sent (some clients sign what they send); headers with runs of spaces joined, as specified, and with runs
- * of any white space joined, as botocore and the SDK for JavaScript do; repeated parameters sorted by value, as specified, and
- * as they were sent, as minio-go and mc do.
+ * the path as it was sent (some clients sign what they send); headers with runs of spaces joined, as specified, and
+ * with runs of any white space joined, as botocore and the SDK for JavaScript do; repeated parameters sorted by value,
+ * as specified, and as they were sent, as minio-go and mc do.
  */
 export function* stringsToSign(
   request: RawRequest,

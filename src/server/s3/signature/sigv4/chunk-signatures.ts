@@ -1,6 +1,6 @@
 /**
- * The signatures of an `aws-chunked` body. Each covers the signature that was sent before it, so chunks cannot be omitted,
- * repeated or reordered, and yet each can be checked by itself as soon as its hash is known.
+ * The signatures of an `aws-chunked` body. Each covers the signature that was sent before it, so chunks cannot be
+ * omitted, repeated or reordered, and yet each can be checked by itself as soon as its hash is known.
  */
 import { createHash, hash, type Hash } from 'node:crypto';
 import { assert } from '../../../../shared/base/index.js';
@@ -68,7 +68,10 @@ export class ChunkSignatures implements RangeOwner {
     this.#hasEnded = true;
   }
 
-  /** Returns only if the body has ended, and every signature was checked and matches. @throws S3Error SignatureDoesNotMatch */
+  /**
+   * Returns only if the body has ended, and every signature was checked and matches.
+   * @throws S3Error SignatureDoesNotMatch
+   */
   confirm(): void {
     this.#refuseMismatch();
     assert(this.#hasEnded && this.#waiting.length === 0, 'every signed chunk is hashed before its body is used');

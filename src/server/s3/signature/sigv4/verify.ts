@@ -226,8 +226,8 @@ function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly stri
 }
 
 /**
- * The holder of a presigned URL must not add MinIO's extension headers, which can turn one deletion into that of a whole
- * prefix. `x-minio-extract` is exempt: it reads only the path that was signed.
+ * The holder of a presigned URL must not add MinIO's extension headers, which can turn one deletion into that of a
+ * whole prefix. `x-minio-extract` is exempt: it reads only the path that was signed.
  */
 export function refuseUnsignedExtensions(request: RawRequest, signedHeaders: readonly string[]): void {
   for (const name in request.message.headers) {
