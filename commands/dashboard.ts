@@ -12,8 +12,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
   static override description =
     'Shows the problems, drives, capacity, traffic, busiest clients, background jobs and recent errors of an mts or MinIO ' +
     'cluster. The browser shows buckets, folders and objects by size, and works with any S3 service.\n' +
-    'Keys: arrow keys to move, Tab for the next panel, o for the browser, / to filter, h to heal the selection (after ' +
-    'confirmation), t for a live trace, ? for help, q to quit.\n' +
+    'Keys: arrow keys to move, Tab for the next panel, Enter for the page of the selection, o for the browser, / to ' +
+    'filter, t for a live trace, ? for help, q to quit.\n' +
     `The dashboard requires a terminal; without one, use \`mts cluster status ALIAS --watch\`. ${EXIT_HELP}`;
   static override args = { target: defaultAlias([], 'ALIAS, or ALIAS/BUCKET[/PREFIX] to start in the browser') };
   static override examples = [

@@ -50,10 +50,11 @@ groups:
           action: Run `mts cluster losses ALIAS`, and restore them before your backups expire.
 
       - alert: MtsNoDriveTolerance
-        # Sets of one or two drives have no tolerance even when they are healthy.
+        # Sets of one or two drives have no tolerance even when they are healthy. A cordoned node's absence is expected.
         expr: >-
           min by (job, pool, set) (mts_erasure_set_write_tolerance) == 0
           and max by (job, pool, set) (mts_erasure_set_degraded) == 1
+          unless max by (job, pool, set) (mts_erasure_set_in_maintenance) == 1
         for: 5m
         labels:
           severity: critical

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { Flags } from '@oclif/core';
 import { join, withSlashes } from '../../src/shared/platform/index.js';
-import { completeLocation, loadFind } from '../../src/cli/operations/index.js';
+import { completeLocation, loadCluster, loadFind } from '../../src/cli/operations/index.js';
 import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/cli/framework/index.js';
 
 /** The longest acceptable delay after TAB. */
@@ -30,15 +30,24 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     // Bash treats the text after a colon or an equals sign as a separate word.
     const begun = words.at(-1) ?? '';
     const passed = shell === 'bash' ? Math.max(begun.lastIndexOf(':'), begun.lastIndexOf('=')) + 1 : 0;
-    this.print(wanted.kind === 'place' ? 'places' : 'words');
+    // Bash quotes only places. A user's name such as `$(reboot)` must not reach the command line unquoted.
+    const needsQuotes = wanted.kind === 'name' && found.some((name) => /[^\w@%+=:,./-]/.test(name));
+    this.print(wanted.kind === 'place' || needsQuotes ? 'places' : 'words');
     for (const word of found) this.print(isEncoded ? encodeURIComponent(word) : word.slice(passed));
   }
 
-  #find(wanted: Expected): Promise<readonly string[]> {
-    if (wanted.kind === 'words') return Promise.resolve(wanted.words);
+  async #find(wanted: Expected): Promise<readonly string[]> {
+    if (wanted.kind === 'words') return wanted.words;
+    const signal = AbortSignal.any([this.signal, AbortSignal.timeout(LOOKUP_MS)]);
+    if (wanted.kind === 'name') {
+      const server = this.location(wanted.alias);
+      return server.kind === 'remote'
+        ? (await loadCluster()).completeNames(server.s3, wanted.of, wanted.begun, signal)
+        : [];
+    }
     const { begun, kind } = wanted;
     const scope = kind === 'alias' ? 'aliases' : wanted.isLocal ? 'files' : 'all';
-    return completeLocation(this.session, begun, scope, AbortSignal.any([this.signal, AbortSignal.timeout(LOOKUP_MS)]));
+    return completeLocation(this.session, begun, scope, signal);
   }
 
   /** The last word may be incomplete: inside an open quote, or still empty. */

@@ -59,20 +59,12 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
 
   async #serverLook(target: string): Promise<() => Promise<ClusterState>> {
     const { alias } = this.server(target);
-    const { clusterState, detailSignal } = await loadCluster();
+    const { readCluster } = await loadCluster();
     const look = async (): Promise<ClusterState> => {
       const { admin } = await this.target(target);
-      const requested = admin.info(this.signal);
-      const details = detailSignal(requested, this.signal);
-      const [info, storage, background] = await Promise.all([
-        requested.catch((error: unknown) => {
-          throw statusFailure('Unable to get the cluster status.', error);
-        }),
-        // Optional: a single-drive server has no background healing, and old servers have no storage info.
-        admin.storageInfo(details).catch(() => undefined),
-        admin.backgroundHeal(details).catch(() => undefined),
-      ]);
-      return clusterState({ info, storage, background, nowMs: Date.now() });
+      return readCluster(admin, this.signal).catch((error: unknown) => {
+        throw statusFailure('Unable to get the cluster status.', error);
+      });
     };
     if (!this.flags.watch) return look;
     // A node can fail during a refresh.

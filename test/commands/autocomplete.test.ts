@@ -24,6 +24,8 @@ beforeAll(async () => {
   for (const words of [
     ['mb', 'home/photos'],
     ['mb', 'home/phones'],
+    ['admin', 'user', 'add', 'home', 'ada', 'secret-of-ada'],
+    ['admin', 'user', 'add', 'home', 'eve$(id)', 'secret-of-eve'],
   ])
     await runMts(words, environment);
   mkdirSync(join(root, 'work', 'holiday'), { recursive: true });
@@ -60,8 +62,20 @@ it.each([
   ['mts admin info h', ['home']],
   ['mts server ho', ['holiday/', 'hotel bill.txt']],
   ['mts ls home/nosuch/', []],
+  ['mts admin user info home a', ['ada']],
 ])('bash completes commands, aliases, buckets, keys and local paths: %s', async (line, words) => {
   expect(await offered(line)).toEqual(words);
+});
+
+it.each([
+  ['mts drive offline home ', /^words\n(\/\S+\n)+$/],
+  ['mts node cordon home ', /^words\n\S+:\d+\n$/],
+  ['mts admin jobs status home scan', /^words\nscan\S*\n$/],
+  // Bash quotes only the kind `places`.
+  ['mts admin user info home e', /^places\neve\$\(id\)\n$/],
+])('the names for "%s" come from the server', async (line, output) => {
+  const complete = async () => (await runMts(['autocomplete', 'words', 'zsh', '--', line], environment)).stdout;
+  await expect.poll(complete).toMatch(output);
 });
 
 it.each(['bash', 'zsh'])('%s loads the script with the suggested profile line', async (shell) => {

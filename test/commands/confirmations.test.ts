@@ -65,6 +65,9 @@ const BY_FLAG: readonly (readonly [command: string, rest: string, refusal: strin
   ['undo', '-r a/data', 'even the only one. To restore only the deleted objects, add --action DELETE --force.'],
 ];
 
+/** These destroy nothing, and maintenance.test.ts covers their prompts. */
+const MAINTENANCE = ['drive offline', 'drive online', 'node cordon', 'node uncordon'];
+
 /** Their --force or --dangerous selects what the command does, or which paths it accepts. */
 const OTHER_MEANING = ['admin heal', 'heal', 'ilm tier add', 'mirror', 'mv', 'rb'];
 
@@ -72,7 +75,8 @@ const fileOf = (command: string): string => `${command.replaceAll(' ', '/')}.ts`
 const filesOf = (commands: readonly string[]): string[] => [...new Set(commands.map(fileOf))].sort();
 
 describe('the tables of commands in this test', () => {
-  const [prompting, byFlag] = [PROMPTING.map(({ command }) => command), BY_FLAG.map(([command]) => command)];
+  const prompting = [...PROMPTING.map(({ command }) => command), ...MAINTENANCE];
+  const byFlag = BY_FLAG.map(([command]) => command);
 
   it('have a row for each command with --yes, --force or --dangerous', () => {
     const { commands } = JSON.parse(readFileSync('oclif.manifest.json', 'utf8')) as {
@@ -96,6 +100,7 @@ describe('the tables of commands in this test', () => {
     const inBoth = (pattern: RegExp): string[] => ['commands', 'src'].flatMap((top) => sourcesMatching(top, pattern));
     expect(inBoth(/@inquirer|readline\/promises|\.question\(/)).toEqual(['cli/framework/command/ask.ts']);
     expect(inBoth(/as Confirmed\b/)).toEqual(['cli/framework/command/confirmation.ts']);
+    expect(inBoth(/confirmedByKey\(/)).toEqual(['cli/dashboard/changes.ts']);
     expect(inBoth(/prompts\.confirm\(/)).toEqual(['cli/framework/command/confirmation.ts']);
     // `rm --stdin` reads names.
     expect(inBoth(/input: process\.stdin/)).toEqual(['rm.ts', 'cli/framework/command/secrets.ts']);

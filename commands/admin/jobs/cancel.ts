@@ -1,4 +1,5 @@
 import { AdminCommand, EXIT_HELP, Failure, jobArguments } from '../../../src/cli/framework/index.js';
+import { loadJobsView } from '../../../src/cli/views/index.js';
 
 export default class AdminJobsCancel extends AdminCommand<typeof AdminJobsCancel> {
   static override summary = 'Cancel a background job.';
@@ -15,7 +16,6 @@ export default class AdminJobsCancel extends AdminCommand<typeof AdminJobsCancel
     const job = await (await this.jobs(alias)).cancel(id).catch((error: unknown) => {
       throw new Failure('Unable to cancel the job.', error);
     });
-    const outcome = job.state === 'canceling' ? 'stops when its current items are finished' : `is ${job.state}`;
-    this.say({ status: 'success', ...job }, `Job \`${id}\` ${outcome}.`);
+    this.say({ status: 'success', ...job }, (await loadJobsView()).canceledText(job));
   }
 }

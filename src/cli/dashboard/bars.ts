@@ -3,10 +3,10 @@ import type { Tone } from './line.js';
 
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
 
-/** The rows of a graph of the last `width` values (>= 0), scaled to the largest. Zero is a line, a missing value a gap. */
-export function graph(values: readonly (number | undefined)[], width: number, height: number): string[] {
+/** The rows of a graph of the last `width` values (>= 0), scaled to the largest, or to `least` if that is larger. Zero is a line, a missing value a gap. */
+export function graph(values: readonly (number | undefined)[], width: number, height: number, least = 0): string[] {
   const shown = values.slice(Math.max(0, values.length - width));
-  const top = Math.max(0, ...shown.map((value) => value ?? 0)) || 1;
+  const top = Math.max(least, ...shown.map((value) => value ?? 0)) || 1;
   const levels = shown.map((value) => (value === undefined ? 0 : 1 + Math.ceil((value / top) * (8 * height - 1))));
   return Array.from({ length: height }, (_, row) =>
     levels

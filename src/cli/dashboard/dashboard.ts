@@ -5,6 +5,7 @@ import { setFlagsFromString } from 'node:v8';
 import type { Admin } from '../../shared/client/index.js';
 import { hasUnicode } from '../views/index.js';
 import { loadCluster } from '../operations/index.js';
+import { Changes } from './changes.js';
 import { Folders } from './folders.js';
 import { frameOf } from './frame.js';
 import { Heals } from './heals.js';
@@ -92,6 +93,7 @@ class DashboardRun {
   readonly ended: Promise<DashboardEnd>;
   readonly #options: DashboardOptions;
   readonly #folders: Folders;
+  readonly #changes: Changes;
   readonly #screen = new Screen(process.stdout);
   readonly #closed = new AbortController();
   /** Stops the requests of the trace or the history, whichever is open. */
@@ -109,6 +111,7 @@ class DashboardRun {
       node: options.node,
     };
     this.#folders = new Folders(options.admin.s3, (folder) => this.dispatch({ kind: 'folder', folder }));
+    this.#changes = new Changes(options.admin, options.alias, (dialog) => this.dispatch({ kind: 'dialog', dialog }));
     this.heals = new Heals(options.admin, (job) => this.dispatch({ kind: 'heal', job }));
     this.ended = new Promise((resolve, reject) => {
       this.#settle = { resolve, reject };
@@ -169,6 +172,7 @@ class DashboardRun {
     this.#closed.abort(new Error('closed'));
     this.#liveView?.abort(new Error('closed'));
     this.#folders.close();
+    this.#changes.dismiss();
     this.#screen.close();
     this.#unmount();
   }
@@ -183,17 +187,24 @@ class DashboardRun {
         return void this.#folders.open(effect.path, this.#state.value.buckets, effect.isRecount);
       case 'close-browser':
         return this.#folders.close();
+      case 'plan':
+        return void this.#changes.plan(effect.change);
+      case 'confirm':
+        return void this.#changes.confirm();
+      case 'dismiss':
+        return this.#changes.dismiss();
       case 'history':
       case 'trace':
         this.#liveView?.abort(new Error('closed'));
         this.#liveView = effect.isOn ? new AbortController() : undefined;
-        if (this.#liveView !== undefined) void this.#follow(effect.kind, this.#liveView.signal);
+        if (this.#liveView !== undefined) void this.#follow(effect, this.#liveView.signal);
     }
   }
 
-  #follow(view: 'trace' | 'history', signal: AbortSignal): Promise<void> {
+  #follow({ kind, of = {} }: Extract<Effect, { readonly isOn: boolean }>, signal: AbortSignal): Promise<void> {
     const { admin } = this.#options;
-    if (view === 'history') return followHistory(admin, (update) => this.dispatch({ kind: 'history', update }), signal);
+    if (kind === 'history')
+      return followHistory(admin, of, (update) => this.dispatch({ kind: 'history', update }), signal);
     return followTrace(
       admin,
       {

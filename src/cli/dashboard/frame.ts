@@ -12,10 +12,13 @@ import {
 import { helpLines } from './help.js';
 import { bodyHeight, COLUMNS_MIN, isTooSmall, layoutOf, ROWS_MIN, type PanelBox } from './layout.js';
 import { fit, line, lineWidth, span, spread, type Line } from './line.js';
+import { pageSections } from './pages/sections.js';
+import { offersOf, PAGES, subjectOf } from './pages/table.js';
 import { browserPanel, entryDetail } from './panels/browser.js';
 import { bucketDetail, bucketsPanel } from './panels/buckets.js';
 import { capacityPanel } from './panels/capacity.js';
 import { clientsPanel } from './panels/clients.js';
+import { DIALOG_KEYS, dialogPanel } from './panels/dialog.js';
 import { driveDetail, drivesPanel } from './panels/drives.js';
 import { healingPanel } from './panels/healing.js';
 import { historyPanel } from './panels/history.js';
@@ -87,9 +90,17 @@ function tooSmall({ columns, rows }: State): Frame {
 function bodyOf(state: State): Pick<Frame, 'top' | 'columns'> {
   const whole = { width: state.columns, height: bodyHeight(state) };
   const alone = (key: string, content: PanelContent) => ({ top: titled(key, whole, content, true), columns: [] });
+  if (state.dialog !== undefined) return alone('dialog', dialogPanel(state.dialog, whole.width));
   if (state.view === 'help') return alone('help', { title: 'Help', lines: helpLines() });
   if (state.view === 'trace') return alone('trace', tracePanel(state, whole));
   if (state.view === 'history') return alone('history', historyPanel(state, whole));
+  if (state.page !== undefined) {
+    const lines = pageSections(state, state.page, whole.width, whole.height).flatMap(({ title, lines: own }, index) => [
+      titleLine(title, whole.width, index === 0),
+      ...own,
+    ]);
+    return { top: pane('page', whole.width, whole.height, lines), columns: [] };
+  }
   if (state.folder !== undefined) return alone('browser', browserPanel(state, state.folder, whole));
   const { top, columns } = layoutOf(state);
   const paneOf = (box: PanelBox): Pane =>
@@ -104,9 +115,12 @@ function titled(
   { title, lines }: PanelContent,
   isActive: boolean,
 ): Pane {
+  return pane(key, width, height, [titleLine(title, width, isActive), ...lines]);
+}
+
+function titleLine(title: string, width: number, isActive: boolean): Line {
   const words = span(`${isActive ? '▶' : '─'} ${title} `, isActive ? 'accent' : 'strong');
-  const rule = [words, span('─'.repeat(Math.max(0, width - lineWidth([words]))), isActive ? 'accent' : 'dim')];
-  return pane(key, width, height, [rule, ...lines]);
+  return [words, span('─'.repeat(Math.max(0, width - lineWidth([words]))), isActive ? 'accent' : 'dim')];
 }
 
 function headerLines(state: State): Line[] {
@@ -153,7 +167,8 @@ function shortFailure(failure: string): string {
 }
 
 function footerLines(state: State): Line[] {
-  const { question, typing, notice } = state;
+  const { question, typing, notice, dialog } = state;
+  if (dialog !== undefined) return [[], line(DIALOG_KEYS[dialog.stage], 'strong')];
   if (question?.kind === 'heal')
     return [
       line(
@@ -172,8 +187,13 @@ function footerLines(state: State): Line[] {
       [span('Filter: ', 'strong'), span(state.filters[typing]), span('_', 'chosen')],
       line('enter apply   esc clear filter', 'dim'),
     ];
+  const offers = offersOf(state)
+    .map(({ key, label }) => `${key} ${label}  `)
+    .join('');
+  const enter = subjectOf(state) === undefined ? 'enter zoom' : 'enter open';
   const words = {
-    panels: 'tab panel  enter zoom  o objects  e events  h heal  t trace  ? help  q quit',
+    panels: `tab panel  ${enter}  ${offers}o objects  e events  ${offers === '' ? 'h heal  t trace  ' : ''}? help  q quit`,
+    page: `esc back  ${offers}arrows scroll  / filter  ? help  q quit`,
     browser: `enter open  left parent  s sort  r recount  / filter  ${state.adminFailure === '' ? 'o back  ' : ''}? help  q quit`,
     trace: 't back  / filter  arrows select  ? help  q quit',
     history: 'e back  / filter  arrows scroll  ? help  q quit',
@@ -184,6 +204,7 @@ function footerLines(state: State): Line[] {
 
 /** The full details of the selected item; a list row has space for only some of them. */
 function detailOf(state: State): string {
+  if (state.page !== undefined) return `$ ${PAGES[state.page.kind].command(state.page.id, state.alias)}`;
   const list = state.view === 'help' ? undefined : listOf(state);
   switch (list) {
     case 'drives':

@@ -5,7 +5,7 @@ import type { HealTarget, State } from './state.js';
 
 /** Returns undefined if nothing healable is selected. */
 export function healTarget(state: State): HealTarget | undefined {
-  if (state.view !== 'panels') return undefined;
+  if (state.view !== 'panels' && state.view !== 'page') return undefined;
   if (state.panel === 'buckets') return bucketTarget(state);
   return state.panel === 'drives' ? driveTarget(state) : undefined;
 }

@@ -1,6 +1,15 @@
 /** The dashboard's lists: their filtered items and selection. */
 import { byUrgency } from '../../shared/health/status/problem.js';
-import type { BucketSize, DriveView, FolderEntry, NodeView, SeenRequest, SetView } from '../operations/index.js';
+import type { JobSummary } from '../../shared/client/index.js';
+import type {
+  BucketSize,
+  ClientLoad,
+  DriveView,
+  FolderEntry,
+  NodeView,
+  SeenRequest,
+  SetView,
+} from '../operations/index.js';
 import type { EventRow } from '../views/index.js';
 import type { ListName, State } from './state.js';
 
@@ -58,7 +67,8 @@ const driveWords = ({ endpoint, state, pool, set, remark }: DriveView): string =
 
 /** Nodes with a problem are first. */
 export function nodeItems({ value, filters }: Pick<State, 'value' | 'filters'>): readonly NodeView[] {
-  const isWell = ({ state, reason }: NodeView): number => Number(state === 'online' && reason === '');
+  const isWell = ({ state, reason, cordon }: NodeView): number =>
+    Number(state === 'online' && reason === '' && cordon === undefined);
   return (value.cluster?.nodes ?? [])
     .filter(({ endpoint, state, version, reason }) =>
       matches(`${endpoint} ${state} ${version} ${reason}`, filters.nodes),
@@ -68,6 +78,16 @@ export function nodeItems({ value, filters }: Pick<State, 'value' | 'filters'>):
 
 export function bucketItems({ value, filters }: Pick<State, 'value' | 'filters'>): readonly BucketSize[] {
   return value.buckets.filter(({ name }) => matches(name, filters.buckets));
+}
+
+export function jobItems({ value: { jobs = [] }, filters }: State): readonly JobSummary[] {
+  return jobs.filter(({ id, state, description }) => matches(`${id} ${state} ${description}`, filters.jobs));
+}
+
+export const clientId = ({ user, address }: ClientLoad): string => JSON.stringify([user, address]);
+
+export function clientItems({ value: { clients = [] }, filters }: State): readonly ClientLoad[] {
+  return clients.filter(({ user, address }) => matches(`${user || 'anonymous'} ${address}`, filters.clients));
 }
 
 export function folderItems({ folder, filters }: State): readonly FolderEntry[] {
@@ -122,6 +142,10 @@ export function idsOf(list: ListName, state: State): string[] {
       return nodeItems(state).map(({ endpoint }) => endpoint);
     case 'buckets':
       return bucketItems(state).map(({ name }) => name);
+    case 'jobs':
+      return jobItems(state).map(({ id }) => id);
+    case 'clients':
+      return clientItems(state).map(clientId);
     case 'requests':
       return requestItems(state).map(({ id }) => id);
     case 'browser':

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../shared/client/index.js';
+import type { HistoryQuery } from '../../shared/history/index.js';
 import { loadEventsView } from '../views/index.js';
 import { HISTORY_DAYS, type HistoryUpdate } from './state.js';
 
@@ -11,12 +12,13 @@ const LIMIT_MS = 15_000;
 /** Runs until the signal is aborted. */
 export async function followHistory(
   admin: Admin,
+  subject: HistoryQuery,
   onUpdate: (update: HistoryUpdate) => void,
   signal: AbortSignal,
 ): Promise<void> {
   const { eventRow, gapText } = await loadEventsView();
   while (!signal.aborted) {
-    const query = { sinceMs: Date.now() - HISTORY_DAYS * 86_400_000 };
+    const query = { ...subject, sinceMs: Date.now() - HISTORY_DAYS * 86_400_000 };
     const update = await admin.history(query, AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])).then(
       ({ events, unreachable, isTruncated }): HistoryUpdate => ({
         rows: events.map(eventRow).reverse(),

@@ -1,11 +1,15 @@
 /** A pure function from the state and a key press or update to the next state and its effects. */
 import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
 import { onBrowserKey, openBrowser, openFolder, withFolder } from './browser.js';
+import { closePage, onDialogKey, onOfferKey, openPage } from './drill-down.js';
 import { healTarget } from './heal-target.js';
 import { bodyHeight, driveIdLines, nextPanel, panelBoxOf } from './layout.js';
 import { chosenId, idsOf } from './lists.js';
+import { subjectOf } from './pages/table.js';
+import { withSample } from './pages/trends.js';
 import {
   listOf,
+  type Dialog,
   type Effect,
   type HealJob,
   type HistoryUpdate,
@@ -24,6 +28,7 @@ export type Action =
   | { readonly kind: 'trace'; readonly lines: readonly SeenRequest[] }
   | { readonly kind: 'trace-failed'; readonly failure: string }
   | { readonly kind: 'history'; readonly update: HistoryUpdate }
+  | { readonly kind: 'dialog'; readonly dialog: Dialog }
   /** A heal that was started here, as it is now. */
   | { readonly kind: 'heal'; readonly job: HealJob };
 
@@ -38,7 +43,14 @@ export function reduce(state: State, action: Action): Step {
     case 'size':
       return still({ ...state, columns: action.columns, rows: action.rows });
     case 'value':
-      return still({ ...state, value: action.value, nowMs: action.nowMs });
+      return still({
+        ...state,
+        value: action.value,
+        nowMs: action.nowMs,
+        trends: withSample(state.trends, action.value),
+      });
+    case 'dialog':
+      return still({ ...state, dialog: action.dialog });
     case 'browse':
       return openFolder(state, action.path);
     case 'folder':
@@ -70,12 +82,23 @@ export function runningHeals({ heals }: Pick<State, 'heals'>): HealJob[] {
 
 function onKey(state: State, key: string): Step {
   if (key === 'ctrl-c') return { state, effects: [{ kind: 'quit', isInterrupted: true }] };
+  if (state.dialog !== undefined) return onDialogKey(state, state.dialog, key);
   if (state.question !== undefined) return onAnswer(state, key);
   if (state.typing !== undefined) return still(onTyping(state, state.typing, key));
   if (state.view === 'help')
-    return key === 'q' ? askToQuit(state) : still({ ...state, view: state.folder ? 'browser' : 'panels' });
+    return key === 'q'
+      ? askToQuit(state)
+      : still({ ...state, view: state.page ? 'page' : state.folder ? 'browser' : 'panels' });
   const ofBrowser = state.folder && onBrowserKey(state, state.folder, key);
   if (ofBrowser !== undefined) return ofBrowser;
+  const ofOffer = onOfferKey(state, key);
+  if (ofOffer !== undefined) return ofOffer;
+  if (state.page !== undefined && ['o', 't', 'e'].includes(key)) {
+    const closed = closePage(state);
+    const opened = onKey(closed.state, key);
+    return { state: opened.state, effects: [...closed.effects, ...opened.effects] };
+  }
+  const isOnPanels = state.view === 'panels';
   switch (key) {
     case 'o':
       return isLive(state.view) ? still(state) : openBrowser(state);
@@ -95,9 +118,13 @@ function onKey(state: State, key: string): Step {
       return onEscape(state);
     case 'tab':
     case 'shift-tab':
-      return still(isLive(state.view) ? state : { ...state, panel: nextPanel(state, key === 'tab' ? 1 : -1) });
+      return still(isOnPanels ? { ...state, panel: nextPanel(state, key === 'tab' ? 1 : -1) } : state);
     case 'enter':
-      return still(isLive(state.view) ? state : { ...state, isZoomed: !state.isZoomed });
+    case 'z': {
+      if (!isOnPanels) return still(state);
+      const subject = key === 'enter' ? subjectOf(state) : undefined;
+      return subject === undefined ? still({ ...state, isZoomed: !state.isZoomed }) : openPage(state, subject);
+    }
     default:
       return still(onMove(state, key));
   }
@@ -147,7 +174,7 @@ function onEscape(state: State): Step {
   const list = listOf(state);
   if (list !== undefined && state.filters[list] !== '') return still(withFilter(state, list, ''));
   if (isLive(state.view)) return toggleLiveView(state, state.view);
-  return still({ ...state, isZoomed: false });
+  return state.page === undefined ? still({ ...state, isZoomed: false }) : closePage(state);
 }
 
 function startTyping(state: State): State {

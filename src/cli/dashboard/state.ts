@@ -1,5 +1,6 @@
 /** The dashboard's data and UI state, as one value. */
-import type { DashboardValue, Folder, SeenRequest } from '../operations/index.js';
+import type { HistoryQuery } from '../../shared/history/index.js';
+import type { DashboardValue, Folder, SeenRequest, WantedChange } from '../operations/index.js';
 import type { EventRow } from '../views/index.js';
 
 /** As often as `cluster status --watch`. */
@@ -27,7 +28,35 @@ export type Panel =
 export type Order = 'size' | 'objects' | 'name';
 
 /** Panels that are lists, and the lists that take the whole screen. */
-export type ListName = 'drives' | 'nodes' | 'buckets' | 'requests' | 'trace' | 'history' | 'browser';
+export type ListName = PageKind | 'requests' | 'trace' | 'history' | 'browser';
+
+/** The lists whose items have a page. */
+export type PageKind = 'drives' | 'nodes' | 'jobs' | 'buckets' | 'clients';
+
+export interface Subject {
+  readonly kind: PageKind;
+  readonly id: string;
+}
+
+/** For each item, the recent values of each figure of its page. NaN is a gap, which keeps the arrays compact. */
+export type Trends = ReadonlyMap<string, readonly (readonly number[])[]>;
+
+export interface Change {
+  readonly action: WantedChange['action'] | 'cancel';
+  /** The drive, the node or the job, as it is written in commands. */
+  readonly name: string;
+}
+
+/** A change on its way from the plan to the result. */
+export interface Dialog {
+  readonly stage: 'planning' | 'asking' | 'working' | 'ended';
+  /** The command line that does the same. */
+  readonly command: string;
+  /** The plan, and at the end the result. */
+  readonly sentences: readonly string[];
+  readonly question?: string;
+  readonly isFailed?: boolean;
+}
 
 export const HISTORY_DAYS = 7;
 
@@ -72,7 +101,12 @@ export interface State {
   readonly rows: number;
   readonly value: DashboardValue;
   readonly nowMs: number;
-  readonly view: 'panels' | 'help' | 'trace' | 'history' | 'browser';
+  readonly view: 'panels' | 'help' | 'trace' | 'history' | 'browser' | 'page';
+  /** The item whose page is open. */
+  readonly page: Subject | undefined;
+  readonly trends: Trends;
+  /** Covers the view while it is open. */
+  readonly dialog: Dialog | undefined;
   /** The folder in the browser, sorted by `order`; undefined while the browser is closed. */
   readonly folder: Folder | undefined;
   readonly order: Order;
@@ -104,7 +138,10 @@ export type Effect =
   | { readonly kind: 'heal'; readonly target: HealTarget }
   | { readonly kind: 'browse'; readonly path: string; readonly isRecount: boolean }
   | { readonly kind: 'close-browser' }
-  | { readonly kind: 'trace' | 'history'; readonly isOn: boolean };
+  | { readonly kind: 'plan'; readonly change: Change }
+  | { readonly kind: 'confirm' | 'dismiss' }
+  /** `of` limits the history to one item. */
+  | { readonly kind: 'trace' | 'history'; readonly isOn: boolean; readonly of?: HistoryQuery };
 
 export interface Step {
   readonly state: State;
@@ -114,13 +151,26 @@ export interface Step {
 export type Size = Pick<State, 'columns' | 'rows'>;
 
 export function initialState(alias: string, size: Size, value: DashboardValue): State {
-  const none = { drives: '', nodes: '', buckets: '', requests: '', trace: '', history: '', browser: '' };
+  const none = {
+    drives: '',
+    nodes: '',
+    jobs: '',
+    buckets: '',
+    clients: '',
+    requests: '',
+    trace: '',
+    history: '',
+    browser: '',
+  };
   return {
     alias,
     ...size,
     value,
     nowMs: value.atMs,
     view: 'panels',
+    page: undefined,
+    trends: new Map(),
+    dialog: undefined,
     folder: undefined,
     order: 'size',
     adminFailure: '',
@@ -141,5 +191,6 @@ export function initialState(alias: string, size: Size, value: DashboardValue): 
 /** The list that has the keyboard focus; undefined for panels that are not lists. */
 export function listOf({ view, panel }: State): ListName | undefined {
   if (view === 'trace' || view === 'history' || view === 'browser') return view;
-  return panel === 'drives' || panel === 'nodes' || panel === 'buckets' || panel === 'requests' ? panel : undefined;
+  if (view === 'page') return 'history';
+  return panel === 'problems' || panel === 'capacity' || panel === 'traffic' || panel === 'healing' ? undefined : panel;
 }

@@ -4,6 +4,7 @@
  */
 export { AdminCommand, type AdminTarget } from './admin/admin-command.js';
 export * from './admin/jobs.js';
+export * from './admin/maintenance.js';
 export * from './admin/measurements.js';
 export const loadParityUpgrade = () => import('./admin/upgrade-parity.js');
 export { ACCESS_KEY_PROMPT, prompt, givenSecret, SECRET_KEY_PROMPT, secretFlags } from './command/secrets.js';
@@ -20,7 +21,7 @@ export * from './buckets/event-flags.js';
 export { encryptionFlags, readKeyFlags } from './objects/encryption-flags.js';
 export { argument, defaultAlias, targetArguments } from './command/positionals.js';
 export { ask } from './command/ask.js';
-export { confirmByFlag, needsYes } from './command/confirmation.js';
+export { confirmByFlag, confirmedByKey, needsYes } from './command/confirmation.js';
 export { MtsCommand } from './command/command.js';
 export { CLUSTER_EXIT, CLUSTER_EXIT_HELP, EXIT, EXIT_HELP } from './command/exit-codes.js';
 export { ProgressCommand, statsFlags } from './progress/progress-command.js';

@@ -5,6 +5,7 @@
 export { infoText } from './admin/admin-info.js';
 export * from './admin/cluster-summary.js';
 export * from './admin/dead-letters.js';
+export * from './admin/drive-facts.js';
 export * from './admin/drive-names.js';
 export type { EventRow } from './admin/events.js';
 export { restartEventText, stopText } from './admin/maintenance.js';
@@ -51,9 +52,11 @@ export { countsObject, statsLine, statsObject, summaryText, type Ending } from '
 export const loadClusterView = () => import('./admin/cluster-status.js');
 export const loadDoctorView = () => import('./admin/doctor.js');
 export const loadEventsView = () => import('./admin/events.js');
+export const loadDriveView = () => import('./admin/drive-info.js');
 export const loadHealStatusView = () => import('./admin/heal-status.js');
 export const loadHealView = () => import('./admin/heal.js');
 export const loadJobsView = () => import('./admin/jobs.js');
+export const loadMaintenanceView = () => import('./admin/maintenance-plan.js');
 export const loadPoolsView = () => import('./admin/pools.js');
 export const loadProvisioningView = () => import('./admin/provisioning.js');
 export const loadSpaceView = () => import('./admin/space.js');

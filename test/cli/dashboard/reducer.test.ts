@@ -82,7 +82,7 @@ describe("the dashboard's keys", () => {
   });
 
   it('maximize and restore a panel', () => {
-    const zoomed = after(['tab', 'enter']);
+    const zoomed = after(['tab', 'z']);
     expect(textOf(zoomed)).toContain('▶ Nodes (3)');
     expect(textOf(zoomed)).not.toContain('Drives (6)');
     expect(textOf(press(zoomed, 'escape').state)).toContain('Drives (6)');

@@ -108,7 +108,7 @@ it('the remedy of the drive-errors check works when a disk has had twelve corrup
   await expectProblem(
     server,
     'warning drive-errors',
-    /^0 WARNING .*drive2 had 12 corrupt shards\..* --scan deep srv`\. Then replace the disk/,
+    /^0 WARNING .*drive2 had 12 corrupt shards\..* --scan deep srv`, then `mts drive offline srv \S+drive2`\. Replace the disk/,
   );
   await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
   sh(`umount -l ${drive(2)}`);

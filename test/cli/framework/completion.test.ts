@@ -45,4 +45,22 @@ describe('shell completion', () => {
   ])('of "%s" offers paths', (line, location) => {
     expect(at(line)).toEqual(location);
   });
+
+  it.each([
+    ['mts drive offline --yes prod ', 'drive'],
+    ['mts drive info prod ', 'drive'],
+    ['mts node cordon --for 2h prod ', 'node'],
+    ['mts admin trace prod --node ', 'node'],
+    ['mts admin jobs cancel prod ', 'job'],
+    ['mts admin user disable prod ', 'user'],
+    ['mts admin group add prod staff ada ', 'user'],
+    ['mts admin policy attach prod readonly --user ', 'user'],
+  ])('of "%s" asks the server for each %s', (line, of) => {
+    expect(at(line)).toEqual({ kind: 'name', of, alias: 'prod', begun: '' });
+  });
+
+  it.each(['mts node cordon --for 2h ', 'mts admin user add prod ', 'mts admin group add prod '])(
+    'of "%s" asks no server',
+    (line) => expect(at(line).kind).toBe('alias'),
+  );
 });

@@ -21,7 +21,7 @@ const REPORTS =
   admin:policy:entities admin:policy:list admin:prometheus:generate admin:prometheus:metrics admin:quarantine:list
   admin:rebalance:status admin:replicate:info admin:replicate:status admin:scanner:status admin:top:api admin:top:drives
   admin:top:locks admin:trace admin:user:list batch:list cluster:events cluster:losses cluster:space cluster:status
-  dashboard doctor
+  dashboard doctor drive:info
   event:dead-letter:list export format:inspect idp:ldap:accesskey:list idp:ldap:info idp:ldap:list idp:ldap:policy:entities
   idp:openid:accesskey:list idp:openid:info idp:openid:list ilm:tier:info ilm:tier:list ping ready`.split(/\s+/);
 

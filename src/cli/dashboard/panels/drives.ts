@@ -4,6 +4,7 @@ import { lowestParity } from '../../../shared/health/index.js';
 import {
   distinctNames,
   driveMark,
+  driveStateText,
   endOf,
   formatCallTime,
   formatPercent,
@@ -113,11 +114,11 @@ function setRow({ set }: DriveGroup, width: number): Line {
 function driveRow(drive: DriveView, name: string, hasFacts: boolean): Line {
   const { symbol, tone } = driveMark(drive);
   const head = [span(`${slotText(drive)} `), span(`${symbol} `, tone)];
-  const word = drive.state === 'online' ? '' : stateText(drive);
+  const word = drive.state === 'online' ? '' : driveStateText(drive);
   if (!hasFacts) return [...head, span(`${name} `), word === '' ? span(usedText(drive), 'dim') : span(word, tone)];
   return [
     ...head,
-    span(word.padEnd(STATE_COLUMNS), tone),
+    span(`${word} `.padEnd(STATE_COLUMNS), tone),
     ...usedBar(drive),
     span(
       ` ${usedText(drive).padStart(4)}${drive.totalBytes === undefined ? '' : ` of ${formatSize(drive.totalBytes)}`}`.padEnd(
@@ -156,15 +157,6 @@ function usedText({ usedBytes, totalBytes }: DriveView): string {
     : formatPercent(usedBytes, totalBytes);
 }
 
-function healedText({ healing }: DriveView): string {
-  return healing?.percent === undefined ? '' : `${Math.floor(healing.percent)}%`;
-}
-
-function stateText(drive: DriveView): string {
-  if (drive.isUnmounted === true) return 'not mounted';
-  return drive.state === 'healing' ? `healing ${healedText(drive)}`.trimEnd() : drive.state;
-}
-
 /** The full details of the selected drive or set. */
 export function driveDetail(state: State): string {
   const id = chosenId('drives', state);
@@ -182,7 +174,7 @@ export function driveDetail(state: State): string {
   if (drive === undefined) return '';
   const { endpoint, usedBytes, totalBytes, latencyMs, healing, remark } = drive;
   return [
-    `${endpoint === '' ? '(none)' : endpoint}: ${stateText(drive)}`,
+    `${endpoint === '' ? '(none)' : endpoint}: ${driveStateText(drive)}`,
     ...(remark === '' ? [] : [remark]),
     ...(totalBytes === undefined ? [] : [`${formatSize(usedBytes ?? 0)} of ${formatSize(totalBytes)}`]),
     ...(latencyMs === undefined ? [] : [`${formatCallTime(latencyMs)} latency`]),

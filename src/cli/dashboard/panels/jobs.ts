@@ -3,16 +3,26 @@ import { plural } from '../../../shared/base/index.js';
 import type { JobSummary } from '../../../shared/client/index.js';
 import { formatRemaining } from '../../views/index.js';
 import type { PanelBox } from '../layout.js';
-import { fit, line, span, type Line } from '../line.js';
+import { span, type Line } from '../line.js';
+import { chosenId, idsOf, jobItems } from '../lists.js';
 import type { State } from '../state.js';
-import type { PanelContent } from './panel.js';
+import { emptyList, type PanelContent } from './panel.js';
+import { rowsAround } from './rows.js';
 
 const TONES = { running: 'warn', canceling: 'warn', completed: 'good', failed: 'bad', canceled: 'dim' } as const;
 
-export function jobsPanel({ value: { jobs = [] } }: State, { width, height }: PanelBox): PanelContent {
-  const running = jobs.filter(({ state }) => state === 'running').length;
-  const lines = jobs.length === 0 ? [line('There are no jobs.', 'dim')] : jobs.slice(0, height - 1).map(jobRow);
-  return { title: running === 0 ? 'Jobs' : `Jobs (${running} running)`, lines: lines.map((one) => fit(one, width)) };
+export function jobsPanel(state: State, { width, height }: PanelBox): PanelContent {
+  const items = jobItems(state);
+  const running = items.filter((job) => job.state === 'running').length;
+  const chosen = idsOf('jobs', state).indexOf(chosenId('jobs', state) ?? '');
+  const { jobs: filter } = state.filters;
+  return {
+    title: `Jobs${running === 0 ? '' : ` (${running} running)`}${filter && ` /${filter}`}`,
+    lines:
+      items.length === 0
+        ? emptyList(filter, 'There are no jobs.')
+        : rowsAround({ items, chosen, isActive: state.panel === 'jobs', width, height: height - 1, row: jobRow }),
+  };
 }
 
 function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, description }: JobSummary): Line {

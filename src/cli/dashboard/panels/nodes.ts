@@ -1,4 +1,11 @@
-import { distinctNames, formatRoughDuration, nodeMark, stopText, withoutDomain } from '../../views/index.js';
+import {
+  distinctNames,
+  formatRoughDuration,
+  formatTightSize,
+  nodeMark,
+  stopText,
+  withoutDomain,
+} from '../../views/index.js';
 import type { NodeView } from '../../operations/index.js';
 import type { PanelBox } from '../layout.js';
 import { span, type Line } from '../line.js';
@@ -11,15 +18,18 @@ import { rowsAround } from './rows.js';
 const CLOCK_WARNING_MS = 1000;
 /** The columns of a row beside the name, up to the end of the uptime. */
 const STATE_COLUMNS = 22;
+/** The same up to the end of the network load. */
+const LOAD_COLUMNS = 25;
 
 export function nodesPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = nodeItems(state);
   const all = (state.value.cluster?.nodes ?? []).map(({ endpoint }) => endpoint);
-  const isWide = all.every(({ length }) => length <= width - STATE_COLUMNS);
+  const hasLoad = items.some(({ resources }) => resources !== undefined);
+  const isWide = all.every(({ length }) => length <= width - (hasLoad ? LOAD_COLUMNS : STATE_COLUMNS));
   const nameOf = distinctNames(all, isWide ? String : withoutDomain);
   const nameColumns = Math.max(0, ...items.map(({ endpoint }) => nameOf(endpoint).length));
   return {
-    title: listTitle('Nodes', items.length, state.filters.nodes),
+    title: listTitle('Nodes', items.length, state.filters.nodes) + (hasLoad ? ': CPU, memory, network' : ''),
     lines:
       items.length === 0
         ? emptyList(state.filters.nodes, 'The server did not report its nodes.')
@@ -41,10 +51,28 @@ function nodeRow(node: NodeView, name: string): Line {
     span(`${symbol} `, tone),
     span(`${name} `),
     span(`${node.drivesOnline}/${node.drivesTotal} `, node.drivesOnline === node.drivesTotal ? 'plain' : 'warn'),
-    ...(isOnline ? [span(`up ${formatRoughDuration(node.uptimeMs)} `)] : [span(`${node.state} `, tone)]),
+    ...(isOnline ? [] : [span(`${node.state} `, tone)]),
+    ...(node.cordon === undefined ? [] : [span('cordoned ', 'warn')]),
     ...clock(node),
+    ...(isOnline ? [span(`${loadText(node)}up ${formatRoughDuration(node.uptimeMs)} `)] : []),
     span(node.version, 'dim'),
   ];
+}
+
+export function memoryPercent({ resources }: NodeView): number | undefined {
+  const { memoryUsedBytes: used, memoryTotalBytes: total } = resources ?? {};
+  return used === undefined || total === undefined || total === 0 ? undefined : (used * 100) / total;
+}
+
+/** CPU, memory, and the network traffic in both directions. */
+function loadText(node: NodeView): string {
+  if (node.resources === undefined) return '';
+  const { cpuPercent, receivedBytesPerSecond: received, sentBytesPerSecond: sent } = node.resources;
+  const percent = (value: number | undefined): string =>
+    (value === undefined ? '-' : `${Math.floor(value)}%`).padStart(3);
+  const network =
+    received === undefined || sent === undefined ? '-' : `${formatTightSize(Math.round(received + sent))}/s`;
+  return `${percent(cpuPercent)} ${percent(memoryPercent(node))} ${network.padStart(8)} `;
 }
 
 function clock({ clockOffsetMs }: NodeView): Line {

@@ -13,6 +13,8 @@ interface CommandEntry {
   readonly aliases?: readonly string[];
   readonly hiddenAliases?: readonly string[];
   readonly flags?: Readonly<Record<string, FlagEntry>>;
+  /** In the order of the command line. */
+  readonly args?: Readonly<Record<string, { readonly multiple?: boolean }>>;
 }
 
 interface FlagEntry {

@@ -2,10 +2,13 @@
  * Determines the completions at the cursor from the command table alone. The caller looks up locations (files, aliases,
  * buckets, keys).
  */
+import type { NameKind } from '../../operations/index.js';
 import { commandIds, type CommandTable } from './arguments.js';
 
 export type Expected =
   | { readonly kind: 'words'; readonly words: readonly string[] }
+  /** A name that the server of `alias` knows. */
+  | { readonly kind: 'name'; readonly of: NameKind; readonly alias: string; readonly begun: string }
   /** An alias, and nothing below it. */
   | { readonly kind: 'alias'; readonly begun: string }
   /** `isLocal`: on this machine only. */
@@ -13,7 +16,16 @@ export type Expected =
 
 /** Commands that take only local drives or files; all others also accept remote paths. */
 const LOCAL = /^(server|inspect|rescue:.*|format:rebuild)$/;
-const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|idp:.*|ping|ready)$/;
+const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|drive:.*|idp:.*|node:.*|ping|ready)$/;
+
+/** What an argument or a flag of a command names, if the server can list it. */
+function nameKindOf(id: string, parameter: string): NameKind | undefined {
+  if (parameter === 'drive' && id.startsWith('drive:')) return 'drive';
+  if (parameter === 'node') return 'node';
+  if (parameter === 'id' && id.startsWith('admin:jobs:')) return 'job';
+  // The other commands take a new user, a former root user, or a user of an identity provider.
+  return parameter === 'user' && !/^(idp:|admin:user:add$|admin:root:)/.test(id) ? 'user' : undefined;
+}
 
 /** @param words all words up to the cursor, the program's name first; the last is the one that is being typed, maybe empty */
 export function expected(words: readonly string[], table: CommandTable): Expected {
@@ -39,9 +51,18 @@ export function expected(words: readonly string[], table: CommandTable): Expecte
     return startingWith(below(isShownTopic ? shown : entries.flatMap(([, { hiddenAliases = [] }]) => hiddenAliases)));
   }
   const flags = Object.entries(command.flags ?? {});
-  const valued = flags.find(
-    ([name, { type, char }]) => type === 'option' && (before === `--${name}` || before === `-${char}`),
-  )?.[1];
+  const valuedFlag = (word = ''): (typeof flags)[number] | undefined =>
+    flags.find(([name, { type, char }]) => type === 'option' && (word === `--${name}` || word === `-${char}`));
+  const given = words
+    .slice(1, -1)
+    .filter((word, index) => !word.startsWith('-') && valuedFlag(words[index]) === undefined)
+    .slice(depth);
+  const [flagName, valued] = valuedFlag(before) ?? [];
+  const args = Object.entries(command.args ?? {});
+  const [argumentName = ''] = args[given.length] ?? args.find(([, { multiple }]) => multiple === true) ?? [];
+  const of = nameKindOf(id, flagName ?? argumentName);
+  if (of !== undefined && given[0] !== undefined && !begun.startsWith('-'))
+    return { kind: 'name', of, alias: given[0], begun };
   if (valued !== undefined)
     return valued.options === undefined ? { kind: 'place', begun, isLocal: true } : startingWith(valued.options);
   if (begun.startsWith('-'))

@@ -39,3 +39,6 @@ export async function confirmShown<Subject>(
     return current as Confirmed<Subject>;
   throw new UsageError('Nothing was changed, because the server has changed meanwhile.', 'Run the command again.');
 }
+
+/** For the dashboard, which owns the terminal, and has shown the subject and read the answer itself. */
+export const confirmedByKey = <Subject>(shown: Subject): Confirmed<Subject> => shown as Confirmed<Subject>;

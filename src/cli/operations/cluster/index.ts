@@ -1,5 +1,6 @@
 /** What the admin commands and the dashboard compute from admin API responses. */
 export type { Capacity } from './capacity.js';
+export type { ClientLoad } from './client-load.js';
 export { clusterState, setView, summarize } from '../../../shared/health/status/cluster-state.js';
 export type {
   ClusterState,
@@ -25,3 +26,7 @@ export { restartPlan, rollingRestart, type RestartEvent } from './rolling-restar
 export type { StopDecision } from '../../../shared/health/index.js';
 export { isWanted } from './trace-filter.js';
 export { followResize } from './follow-resize.js';
+export { readCluster } from './read-cluster.js';
+export { findDrive, listedDrives } from './names.js';
+export { completeNames, type NameKind } from './complete-names.js';
+export { makeChange, planChange, type PlannedChange, type WantedChange } from './maintenance.js';

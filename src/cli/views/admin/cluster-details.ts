@@ -6,6 +6,7 @@ import type { ClusterState, DriveView, NodeView, SetView } from '../../operation
 import { formatCallTime, formatRoughDuration } from '../output/short-time.js';
 import { formatSize } from '../output/size.js';
 import { formatPercent, HEALTH_LABELS } from './cluster-summary.js';
+import { driveStateText, errorsText } from './drive-facts.js';
 import { maintenanceSentences } from './maintenance.js';
 import { driveMark, HEALTH_TONES, nodeMark, toAscii } from './marks.js';
 import { alignedRows, markText, paintOf, paragraph, type StatusStyle } from './status-style.js';
@@ -33,7 +34,7 @@ function nodeCells(node: NodeView, style: StatusStyle): string[] {
   return [
     markText(nodeMark(node), style),
     sanitize(endpoint),
-    state,
+    node.cordon === undefined ? state : `${state}, cordoned`,
     state === 'online' && (uptimeMs > 0 || version !== '') ? `up ${formatRoughDuration(uptimeMs)}` : '',
     `${drivesOnline}/${drivesTotal} drives`,
     sanitize(version),
@@ -89,17 +90,13 @@ function setLines(set: SetView, style: StatusStyle): string[] {
 function driveLines(drives: readonly DriveView[], style: StatusStyle): string[] {
   const rows = alignedRows(
     drives.map((drive) => {
-      const { slot, endpoint, state, healing, usedBytes = 0, totalBytes, latencyMs } = drive;
+      const { slot, endpoint, usedBytes = 0, totalBytes, latencyMs } = drive;
       const latency = latencyMs === undefined ? '' : formatCallTime(latencyMs);
       return [
         markText(driveMark(drive), style),
         slot < 0 ? '-' : String(slot + 1),
         endpoint === '' ? '(none)' : sanitize(endpoint),
-        healing?.percent === undefined
-          ? drive.isUnmounted === true
-            ? 'not mounted'
-            : state
-          : `healing ${Math.floor(healing.percent)}%`,
+        driveStateText(drive),
         totalBytes === undefined ? '' : `${formatPercent(usedBytes, totalBytes)} of ${formatSize(totalBytes)}`,
         style.hasUnicode ? latency : toAscii(latency),
       ];
@@ -110,16 +107,8 @@ function driveLines(drives: readonly DriveView[], style: StatusStyle): string[] 
 
 /** The disk, its errors and its last deep scan, as far as there are any. */
 function recordLines(drive: DriveView, { width }: StatusStyle): string[] {
-  const { since = '', corruptShards = 0, ioErrors = 0, timeouts = 0, lastDeepScan } = drive.record ?? {};
-  const dateOf = (time: string): string => time.slice(0, 'YYYY-MM-DD'.length);
-  const errors = Object.entries({ 'corrupt shard': corruptShards, 'I/O error': ioErrors, timeout: timeouts })
-    .flatMap(([noun, count]) => (count === 0 ? [] : plural(count, noun)))
-    .join(', ');
-  const parts = [
-    diskName(drive),
-    errors && `${errors} since ${dateOf(since)}`,
-    lastDeepScan && `deep scan on ${dateOf(lastDeepScan)}`,
-  ];
+  const scanned = drive.record?.lastDeepScan?.slice(0, 'YYYY-MM-DD'.length);
+  const parts = [diskName(drive), errorsText(drive), scanned && `deep scan on ${scanned}`];
   const indent = ' '.repeat(8);
   return paragraph(parts.filter(Boolean).join('; '), width - indent.length).map((line) => indent + line);
 }

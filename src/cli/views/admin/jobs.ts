@@ -50,6 +50,9 @@ export async function jobsTable(jobs: readonly JobSummary[]): Promise<string> {
   );
 }
 
+export const canceledText = ({ id, state }: JobSummary): string =>
+  `Job \`${id}\` ${state === 'canceling' ? 'stops when its current items are finished' : `is ${state}`}.`;
+
 export async function jobText(job: JobDetails): Promise<string> {
   const { failed, total, failures, tasks } = job;
   const sections = [

@@ -5,7 +5,7 @@ import { formatRemaining } from '../output/short-time.js';
 
 const REASONS_SHOWN = 3;
 
-function reasonsText(reasons: readonly string[]): string {
+export function reasonsText(reasons: readonly string[]): string {
   const more = reasons.length - REASONS_SHOWN;
   return [...reasons.slice(0, REASONS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])].join('; ');
 }
@@ -17,6 +17,7 @@ export function stopText({ canStop, obstacles, waitMs }: StopDecision): string {
   if (waitMs !== undefined) return `can be stopped in about ${formatRemaining(Math.max(1000, waitMs))}: ${why}`;
   const kinds = new Set(obstacles.map(({ kind }) => kind));
   if (kinds.has('layout')) return `cannot be stopped without an outage: ${why}`;
+  if (kinds.has('maintenance')) return `cannot be stopped until other maintenance ends: ${why}`;
   if (kinds.has('drive') || kinds.has('node') || kinds.has('link'))
     return `cannot be stopped until this is fixed: ${why}`;
   return `${kinds.has('unknown') ? 'may not be safe to stop' : 'cannot be stopped until healing ends'}: ${why}`;

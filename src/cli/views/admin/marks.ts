@@ -36,8 +36,8 @@ export function driveMark({ state, isHindered, missedChanges, isReadable, isWrit
   return state === 'online' && missedChanges > 0 ? HEALING : DRIVE_MARKS[state];
 }
 
-export const nodeMark = ({ state, reason }: Pick<NodeView, 'state' | 'reason'>): Mark =>
-  state === 'offline' ? FAILED : state === 'online' && reason === '' ? WORKING : IMPAIRED;
+export const nodeMark = ({ state, reason, cordon }: Pick<NodeView, 'state' | 'reason' | 'cordon'>): Mark =>
+  state === 'offline' ? FAILED : state === 'online' && reason === '' && cordon === undefined ? WORKING : IMPAIRED;
 
 export const problemMark = ({ isHealing, severity }: Problem): Mark =>
   severity === 'critical' ? FAILED : isHealing === true ? HEALING : IMPAIRED;

@@ -69,7 +69,12 @@ export interface WireDrive {
   readonly availspace?: number;
   readonly used_inodes?: number;
   readonly free_inodes?: number;
-  readonly metrics?: { readonly lastMinute?: Readonly<Record<string, WireCallCounts>>; readonly totalWaiting?: number };
+  readonly metrics?: {
+    readonly lastMinute?: Readonly<Record<string, WireCallCounts>>;
+    readonly totalWaiting?: number;
+    /** MinIO's count of I/O errors and timeouts; omitted if 0. */
+    readonly totalErrorsAvailability?: number;
+  };
   readonly heal_info?: WireHealInfo;
   readonly pool_index: number;
   readonly set_index: number;

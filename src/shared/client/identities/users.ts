@@ -74,8 +74,8 @@ export class Users {
     });
   }
 
-  async list(): Promise<Readonly<Record<string, UserInfo>>> {
-    return (await this.calls.sealed<Record<string, UserInfo>>('GET', 'list-users')) ?? {};
+  async list(signal?: AbortSignal): Promise<Readonly<Record<string, UserInfo>>> {
+    return (await this.calls.sealed<Record<string, UserInfo>>('GET', 'list-users', signal && { signal })) ?? {};
   }
 
   info(accessKey: string): Promise<UserInfo> {

@@ -1,7 +1,21 @@
 /** Derives the state of a cluster, and what it means for reads and writes, from the admin responses of mts or MinIO. */
 import type { BackgroundHeal, ServerInfo, StorageInfo, WireDrive, WireServer } from '../../client/admin/types.js';
-import { clusterHealth, setTolerance, decideStop, type ClusterHealth, type NodeFacts } from '../../health/index.js';
-import type { ClusterState, DriveView, NodeView, SetView } from './cluster-views.js';
+import {
+  clusterHealth,
+  setTolerance,
+  decideStop,
+  type ClusterHealth,
+  type NodeFacts,
+  type WireCordon,
+} from '../../health/index.js';
+import {
+  STOPPING,
+  type ClusterState,
+  type CordonView,
+  type DriveView,
+  type NodeView,
+  type SetView,
+} from './cluster-views.js';
 import { driveView, slowThresholds, unmountedTest } from './drive-view.js';
 import { isOnline, setFacts, setsWithoutLocks } from './health-facts.js';
 import { forecastOf } from './history/forecast.js';
@@ -163,6 +177,7 @@ function nodeFacts({ endpoint, state, network, mts }: WireServer, servers: reado
   return {
     name: endpoint,
     isOnline: state === 'online' && mts?.stopping !== true,
+    isCordoned: mts?.cordon !== undefined,
     unreachableNodes: others.filter((other) => (network?.[other] ?? 'online') !== 'online'),
     unusedDrives: mts?.unusedDrives,
     skippedDrives: mts?.skippedDrives,
@@ -258,8 +273,7 @@ function nodeView(
   nodes: readonly NodeFacts[],
   nowMs: number,
 ): NodeView {
-  const fault =
-    server.mts?.reason ?? (server.mts?.stopping === true ? 'it is stopping' : brokenLinks(server.endpoint, nodes));
+  const fault = server.mts?.reason ?? (server.mts?.stopping === true ? STOPPING : brokenLinks(server.endpoint, nodes));
   const roundTripMs = (server.mts?.roundTrip ?? 0) / 1e6;
   const slowness =
     roundTripMs < SLOW_NODE_MS
@@ -284,10 +298,17 @@ function nodeView(
     clockOffsetMs,
     ...(skew !== undefined && fault === undefined && { isClockSkewed: true }),
     ...(expires !== undefined && { certificate: { expires, leftMs: Date.parse(expires) - nowMs } }),
+    ...(server.mts?.cordon !== undefined && { cordon: cordonView(server.mts.cordon, nowMs) }),
+    ...(server.mts?.resources !== undefined && { resources: server.mts.resources }),
     drivesOnline: own.filter(isOnline).length,
     drivesTotal: own.length,
     pools: server.poolNumbers ?? (server.poolNumber === undefined ? [] : [server.poolNumber]),
   };
+}
+
+function cordonView(cordon: WireCordon, nowMs: number): CordonView {
+  const leftMs = Date.parse(cordon.until) - nowMs;
+  return { ...cordon, ageMs: nowMs - Date.parse(cordon.since), leftMs, isOverdue: !(leftMs > 0) };
 }
 
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);

@@ -1,6 +1,13 @@
 /** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
 import type { LossSummary, StoredParity } from '../../client/admin/data-types.js';
-import type { ServerInfo, UnreadableObject, WireDriveHardware, WireDriveRecord } from '../../client/admin/types.js';
+import type { WireAnnouncement, WireCordon } from '../../client/admin/maintenance-types.js';
+import type {
+  ServerInfo,
+  UnreadableObject,
+  WireDriveHardware,
+  WireDriveRecord,
+  WireResources,
+} from '../../client/admin/types.js';
 import type { Health, SetTolerance, StopDecision, WriteRefusal } from '../../health/index.js';
 import type { RecentHistory } from '../../history/events.js';
 import type { Forecast } from './history/forecast.js';
@@ -64,7 +71,11 @@ export interface DriveView {
   readonly freeInodes?: number;
   /** Its path is a bare mount point. `state` is then `unformatted` or `offline`. */
   readonly isUnmounted?: true;
+  /** Present if an operator took the drive offline. `state` is then `offline`. */
+  readonly takenOffline?: WireAnnouncement & { readonly ageMs: number };
   readonly hardware?: WireDriveHardware;
+  /** MinIO's count of I/O errors and timeouts since its node started. mts has `record` instead. */
+  readonly errorsSinceStart?: number;
   readonly record?: WireDriveRecord & { readonly lastErrorAgeMs?: number };
   /** Writes missed while offline and not yet healed. */
   readonly missedChanges: number;
@@ -97,6 +108,16 @@ export interface CertificateView {
   readonly leftMs: number;
 }
 
+/** The `reason` of a node that is shutting down. */
+export const STOPPING = 'it is stopping';
+
+export interface CordonView extends WireCordon {
+  readonly ageMs: number;
+  /** The time until `until`; negative after it. */
+  readonly leftMs: number;
+  readonly isOverdue: boolean;
+}
+
 export interface NodeView {
   readonly endpoint: string;
   readonly state: 'online' | 'offline' | 'initializing';
@@ -112,6 +133,10 @@ export interface NodeView {
   readonly isClockSkewed?: true;
   /** The first of its TLS certificates to expire; absent if it reports none. */
   readonly certificate?: CertificateView;
+  /** Present if an operator has announced maintenance of the node. */
+  readonly cordon?: CordonView;
+  /** Absent if the node is offline, or runs MinIO. */
+  readonly resources?: WireResources;
   readonly drivesOnline: number;
   readonly drivesTotal: number;
   /** One-based. */

@@ -45,6 +45,7 @@ export function driveView(
 ): DriveView {
   const latencyMs = latencyOf(drive);
   const isOnline = drive.state === 'ok';
+  const takenOffline = drive.mts?.takenOffline;
   const refusesWrites = isOnline ? refusalOf(drive, hasPools) : undefined;
   const state = stateOf(drive, latencyMs !== undefined && latencyMs > slowAtMs);
   return {
@@ -74,6 +75,11 @@ export function driveView(
     ...(drive.used_inodes !== undefined && { usedInodes: drive.used_inodes, freeInodes: drive.free_inodes ?? 0 }),
     ...(drive.mts?.hardware !== undefined && { hardware: drive.mts.hardware }),
     ...recordOf(drive, nowMs),
+    ...(takenOffline !== undefined && {
+      takenOffline: { ...takenOffline, ageMs: nowMs - Date.parse(takenOffline.since) },
+    }),
+    ...(drive.mts === undefined &&
+      drive.metrics !== undefined && { errorsSinceStart: drive.metrics.totalErrorsAvailability ?? 0 }),
     // The last latency of an offline drive is stale.
     latencyMs: drive.state === 'ok' ? latencyMs : undefined,
     healing: state === 'healing' ? healingOf(drive.heal_info, nowMs) : undefined,

@@ -25,6 +25,7 @@ function driveFacts(drive: DriveView): DriveFacts {
     endpoint,
     node,
     isOnline: isOnline(drive),
+    isTakenOffline: drive.takenOffline !== undefined,
     isRebuilding: isOnline(drive) && !isReadable,
     refusesWrites,
     missedWrites: missedChanges,

@@ -114,6 +114,8 @@ export const CHINESE_STATUS: Translation = {
   corrupt: '已损坏',
   unrecognized: '状态未知',
   hindered: '无法修复',
+  takenOffline: '已停用：{by} 于 {age}前将其下线',
+  cordoned: '已封锁：{by} 于 {age}前宣布维护',
   behind: '正在修复 {count} 次遗漏的写入',
 
   canFail: '{sets} 还可容忍 {count} 块磁盘故障。',
@@ -141,6 +143,10 @@ export const CHINESE_STATUS: Translation = {
   clientsWillRefuse: '届时客户端会拒绝连接。',
   mixedVersionsEffect: '全部升级之前，请勿更改用户或设置。',
   eventsQueued: '{count} 个事件正在排队。',
+  cordonedDown: '该节点已离线。',
+  cordonedStarting: '该节点正在启动。',
+  cordonEnds: '{time}内不会因此告警。',
+  cordonEnded: '宣布的维护时间已于 {time}前结束。',
   kmsEffect: '加密对象无法读写。',
   backlog: '{count} 项更改正在等待，最早的已等待 {age}。',
 
@@ -163,6 +169,7 @@ export const CHINESE_STATUS: Translation = {
   setClockToJoin: '请用 `{command}` 校正时钟，之后节点会重新加入。',
   renewCertificate: '请更新证书目录中的 public.crt 和 private.key；节点无需重启即可加载。',
   upgradeNext: '接下来请升级 {name}：在该节点安装 {version} 并运行 `{command}`。',
+  upgradeCordoned: '接下来请升级 {name}：运行 `{cordon}`，在该节点安装 {version}，运行 `{command}`，然后解除封锁。',
   upgradeLater: '接下来请将 {name} 升级到 {version}，但目前无法安全停止该节点：参见 `{command}`。',
   upgradeMinio: '请在 {name} 及其他旧版本节点上安装 {version}，并运行 `{command}`。',
   restoreQuorum: '请恢复其磁盘，不要擦除或格式化其中任何一块。',
@@ -178,6 +185,17 @@ export const CHINESE_STATUS: Translation = {
     '请先运行 `mts admin heal -r --scan deep {alias}`，再在同一路径换上一块空硬盘，并保留旧硬盘直到重建结束。',
   healThenReplace:
     '该纠删集的其他磁盘也有故障。请先排除这些故障，运行 `mts admin heal -r --scan deep {alias}`，再逐块更换硬盘并保留旧硬盘。',
+  offlineHanging:
+    '请运行 `{offline}`，不再等待该磁盘。如果文件系统被冻结，请运行 `{command}`；否则请查看内核日志。请保持节点运行。',
+  offlineFailing: '请检查挂载和内核日志。修理或更换硬盘之前，请运行 `{offline}`。',
+  offlineSlow:
+    '请检查 SMART 数据和内核日志。如需更换硬盘，请先运行 `mts admin heal -r --scan deep {alias}`，再运行 `{offline}`。',
+  offlineDying:
+    '请先运行 `mts admin heal -r --scan deep {alias}`，再运行 `{offline}`。在同一路径换上一块空硬盘，运行 `{online}`，并保留旧硬盘直到重建结束。',
+  replaceThenOnline: '请修理硬盘，或在同一路径挂载一块空硬盘并保留旧硬盘直到重建结束。然后运行 `{command}`。',
+  repairThenOnline: '修理完成后，请运行 `{command}`。',
+  bringBack: '请挂载原硬盘，并用 `{command}` 使其重新上线。',
+  uncordon: '维护结束后，请运行 `{command}`。',
   copyDisk: '没有可用于重建的校验数据：请停止服务器，并用该硬盘的副本更换它。',
   runHeal: '请排除原因，然后运行 `{command}`。',
   rescue: '如果没有备份，请保存其剩余部分。',

@@ -118,6 +118,8 @@ const ENGLISH = {
   corrupt: 'corrupt',
   unrecognized: 'in an unknown state',
   hindered: 'impossible to heal',
+  takenOffline: 'out of service: {by} took it offline {age} ago',
+  cordoned: 'cordoned: {by} announced maintenance {age} ago',
   behind: 'healing {count|missed write|missed writes}',
 
   canFail: '{count|more drive|more drives} can fail in {sets}.',
@@ -145,6 +147,10 @@ const ENGLISH = {
   clientsWillRefuse: 'Clients will then refuse to connect.',
   mixedVersionsEffect: 'Change no users or settings until all are upgraded.',
   eventsQueued: '{count|event is|events are} queued.',
+  cordonedDown: 'It is offline.',
+  cordonedStarting: 'It is starting.',
+  cordonEnds: 'It raises no alert for another {time}.',
+  cordonEnded: 'The announced time ended {time} ago.',
   kmsEffect: 'Encrypted objects cannot be read or written.',
   backlog: '{count|change is|changes are} waiting, the oldest for {age}.',
 
@@ -168,6 +174,7 @@ const ENGLISH = {
   renewCertificate:
     'Renew public.crt and private.key in the certificates directory; the node loads them without a restart.',
   upgradeNext: 'Upgrade {name} next: install {version} there and run `{command}`.',
+  upgradeCordoned: 'Upgrade {name} next: run `{cordon}`, install {version} there, run `{command}`, and uncordon it.',
   upgradeLater: 'Upgrade {name} to {version} next, but it cannot be stopped safely now: see `{command}`.',
   upgradeMinio: 'Install {version} on {name} and the other older nodes, and run `{command}` there.',
   restoreQuorum: 'Bring its drives back. Do not erase or format any of them.',
@@ -184,6 +191,18 @@ const ENGLISH = {
     'Run `mts admin heal -r --scan deep {alias}`. Then replace the disk with an empty one at the same path, and keep the old one until the rebuild ends.',
   healThenReplace:
     'Other drives of the set have faults too. Fix those, run `mts admin heal -r --scan deep {alias}`, then replace one disk at a time and keep it.',
+  offlineHanging:
+    'Stop waiting for it with `{offline}`. If it is frozen, run `{command}`; otherwise read the kernel log. Keep the node running.',
+  offlineFailing: 'Check the mount and the kernel log. Before you repair or replace the disk, run `{offline}`.',
+  offlineSlow:
+    'Check the SMART data and the kernel log. To replace the disk, run `mts admin heal -r --scan deep {alias}`, then `{offline}`.',
+  offlineDying:
+    'Run `mts admin heal -r --scan deep {alias}`, then `{offline}`. Replace the disk with an empty one at the same path, run `{online}`, and keep the old disk until the rebuild ends.',
+  replaceThenOnline:
+    'Repair the disk, or mount an empty one at the same path and keep the old one until the rebuild ends. Then run `{command}`.',
+  repairThenOnline: 'After the repair, run `{command}`.',
+  bringBack: 'Mount the same disk, and bring it back with `{command}`.',
+  uncordon: 'After the maintenance, run `{command}`.',
   copyDisk: 'There is no parity to rebuild from: stop the server, and replace the disk with a copy of it.',
   runHeal: 'Remove the cause, then run `{command}`.',
   rescue: 'Without a backup, save what is left of it.',

@@ -29,6 +29,8 @@ export interface Problem {
   readonly percent?: number | undefined;
   /** The summary or another problem says the same, so the status leaves it out. `doctor` and the metric have it. */
   readonly isImplied?: boolean;
+  /** An operator has announced it, so the metric leaves it out, and it raises no alert. */
+  readonly isAnnounced?: boolean;
 }
 
 export function problem(

@@ -67,6 +67,13 @@ function lackingForWrites({ writeFailuresLeft, drives }: SetView): number {
 export const isMinio = ({ nodes }: ClusterState): boolean =>
   nodes.some(({ version }) => /^(?:\d{4}-\d\d-|DEVELOPMENT)/.test(version));
 
+/**
+ * True if the server has the calls of `mts drive offline` and `mts node cordon`. MinIO and mts 0.6 lack them, and report
+ * no resources either.
+ */
+export const hasMaintenanceCalls = ({ nodes }: ClusterState): boolean =>
+  nodes.some(({ resources }) => resources !== undefined);
+
 /** What the summary and the list of problems cannot cover. */
 export function caveatsOf(state: ClusterState): Phrase[] {
   const { parity, losses, waitingFor } = state;

@@ -114,7 +114,7 @@ function SetMap({ set }: { readonly set: SetView }): JSX.Element {
 
 /** A drive with its fill level. The letter repeats the state that the colour shows. */
 function Tile({ drive }: { readonly drive: DriveView }): JSX.Element {
-  const { letter, tone, name } = driveLabels(drive.state);
+  const { letter, tone, name } = driveLabels(drive);
   const part = drive.healing?.percent ?? ((drive.usedBytes ?? 0) * 100) / Math.max(1, drive.totalBytes ?? 1);
   return (
     <li class={tone} title={`${drive.endpoint}: ${name}`}>
@@ -136,7 +136,7 @@ function DriveTable({ drives }: { readonly drives: readonly DriveView[] }): JSX.
       ]}
     >
       {drives.map((drive) => {
-        const { tone, name } = driveLabels(drive.state);
+        const { tone, name } = driveLabels(drive);
         const healed = drive.healing?.percent;
         return (
           <tr key={`${drive.slot}-${drive.endpoint}`}>
@@ -184,6 +184,12 @@ function Nodes({ nodes }: { readonly nodes: readonly NodeView[] }): JSX.Element 
               <span class={`state ${node.state === 'online' ? 'good' : node.state === 'offline' ? 'bad' : 'warn'}`}>
                 {node.state === 'online' ? t('online') : node.state === 'offline' ? t('offline') : t('starting')}
               </span>
+              {node.cordon !== undefined && (
+                <>
+                  {' '}
+                  <span class="state warn">{t('cordoned')}</span>
+                </>
+              )}
             </td>
             <td class="number">
               {node.drivesOnline} / {node.drivesTotal}

@@ -1,6 +1,6 @@
 /** The cluster status, computed by the same rules as `mts cluster status`. */
 import { clusterState } from '../../../../shared/health/status/cluster-state.js';
-import type { ClusterState, DriveState, SetHealth } from '../../../../shared/health/status/cluster-views.js';
+import type { ClusterState, DriveState, DriveView, SetHealth } from '../../../../shared/health/status/cluster-views.js';
 import type { BackgroundHeal, ServerInfo, StorageInfo } from '../../../../shared/client/admin/types.js';
 import { phrase, phraseText, sentencesText, type Translation } from '../../../../shared/health/status/phrases.js';
 import { CHINESE_STATUS } from '../../../../shared/health/status/phrases-chinese.js';
@@ -55,7 +55,8 @@ interface DriveLabels {
   readonly name: string;
 }
 
-export function driveLabels(state: DriveState): DriveLabels {
+export function driveLabels({ state, takenOffline }: DriveView): DriveLabels {
+  if (takenOffline !== undefined) return { letter: 'T', tone: 'warn', name: t('taken offline') };
   const labels: Record<DriveState, [letter: string, tone: Tone, name: string]> = {
     online: ['O', 'good', t('online')],
     healing: ['H', 'warn', t('healing')],

@@ -5,7 +5,9 @@ import { isOnline } from '../health-facts.js';
 import { phrase, type PhraseId } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { isFailing, needsFailingDrives } from '../replacement.js';
+import { hasMaintenanceCalls } from '../summary.js';
 import { readSmart } from './drives.js';
+import { driveCommand } from './maintenance.js';
 import { allDrives, byCause, diskEffects, driveNames, setsWith } from './subjects.js';
 
 const REPEATED_ERRORS = 5;
@@ -20,6 +22,7 @@ function hasRepeatedErrors({ record }: DriveView): boolean {
 }
 
 export function driveErrorProblems(context: ProblemContext): Problem[] {
+  const { alias } = context;
   const dying = allDrives(context.state).filter(hasRepeatedErrors);
   return byCause(dying, context, (drive) => String(isOnline(drive))).map((drives) => {
     const counts = (['corruptShards', 'ioErrors', 'timeouts'] as const).flatMap((kind) => {
@@ -31,7 +34,11 @@ export function driveErrorProblems(context: ProblemContext): Problem[] {
     return problem('warning', cause, readSmart(drives[0]), {
       subjects: drives.map(({ endpoint }) => endpoint),
       effects: [phrase('dyingEffect'), ...diskEffects(drives, context)],
-      remedy: phrase(remedyFor(drives, context), { alias: context.alias }),
+      remedy: phrase(remedyFor(drives, context), {
+        alias,
+        offline: driveCommand('offline', drives[0], alias),
+        online: driveCommand('online', drives[0], alias),
+      }),
       // The check `drives` reports an offline drive.
       isImplied: !isOnline(drives[0]),
     });
@@ -49,5 +56,6 @@ function remedyFor(drives: readonly DriveView[], { state }: ProblemContext): Phr
   }));
   if (sets.some(({ parity }) => parity === 0)) return 'copyDisk';
   const hasOtherFaults = sets.some((set) => set.drives.filter(isFailing).length > 1);
-  return sets.some(needsFailingDrives) || hasOtherFaults ? 'healThenReplace' : 'replaceDisk';
+  if (sets.some(needsFailingDrives) || hasOtherFaults) return 'healThenReplace';
+  return hasMaintenanceCalls(state) ? 'offlineDying' : 'replaceDisk';
 }

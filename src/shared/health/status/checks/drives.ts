@@ -6,11 +6,14 @@ import { isOnline } from '../health-facts.js';
 import { durationPhrase, phrase, type Phrase, type PhraseId } from '../phrases.js';
 import { impactOn, problem, type Problem, type ProblemContext } from '../problem.js';
 import { DISCARD_ADVICE, isFailing, mayNeedFailingDrives, needsFailingDrives } from '../replacement.js';
+import { hasMaintenanceCalls } from '../summary.js';
+import { driveCommand } from './maintenance.js';
 import {
   afterRepair,
   allDrives,
   byCause,
   diskEffects,
+  driveName,
   drivesAre,
   ofAbsentNode,
   setsWith,
@@ -30,6 +33,8 @@ interface Cause {
    * needed.
    */
   readonly ifNeeded?: PhraseId;
+  /** Replaces `remedy` if the server can take the drive offline, and the drive's data is not needed. */
+  readonly withOffline?: PhraseId;
 }
 
 const mount = ({ path }: DriveView): string => shell`mount ${path}`;
@@ -49,7 +54,7 @@ function moveFormatAside({ path }: DriveView): string {
 
 const CAUSES: Readonly<Record<Condition, Cause>> = {
   offline: { remedy: 'mountOrReplace', command: mount, ifNeeded: 'mount' },
-  faulty: { remedy: 'mountOrReplace', command: mount, ifNeeded: 'mount' },
+  faulty: { remedy: 'mountOrReplace', command: mount, ifNeeded: 'mount', withOffline: 'offlineFailing' },
   unmounted: { remedy: 'mountDisk', command: mount },
   unformatted: { remedy: 'mountOrFormat', command: mount },
   unknown: { remedy: 'mount', command: mount },
@@ -58,15 +63,21 @@ const CAUSES: Readonly<Record<Condition, Cause>> = {
     command: ({ path }) => shell`fsfreeze -u ${path}`,
     isMild: true,
     ifNeeded: 'thaw',
+    withOffline: 'offlineHanging',
   },
   corrupt: { remedy: 'moveFormatAside', command: moveFormatAside, ifNeeded: 'mount' },
   foreign: { remedy: 'mountCorrect', command: inspect },
   doubled: { remedy: 'mountCorrect', command: inspect },
   misplaced: { remedy: 'mountCorrect', command: inspect, isMild: true },
   full: { remedy: 'freeSpace', command: ({ path }) => shell`df -h ${path}` },
-  'read-only': { remedy: 'remount', command: ({ path }) => shell`mount -o remount,rw ${path}`, ifNeeded: 'mount' },
+  'read-only': {
+    remedy: 'remount',
+    command: ({ path }) => shell`mount -o remount,rw ${path}`,
+    ifNeeded: 'mount',
+    withOffline: 'offlineFailing',
+  },
   denied: { remedy: 'chown', command: chown },
-  slow: { remedy: 'checkSmart', command: readSmart, isMild: true, ifNeeded: 'mount' },
+  slow: { remedy: 'checkSmart', command: readSmart, isMild: true, ifNeeded: 'mount', withOffline: 'offlineSlow' },
   hindered: { remedy: 'runHeal', command: heal, isMild: true },
   behind: { remedy: 'follow', command: heal, isMild: true },
   healing: { remedy: 'follow', command: (_, alias) => shell`mts admin heal ${alias}`, isMild: true },
@@ -102,7 +113,8 @@ export function checkOf(drive: DriveView): 'drives' | Resource {
 export function driveProblems(context: ProblemContext, check: 'drives' | Resource): Problem[] {
   const isOfAbsentNode = ofAbsentNode(context.state);
   const faulty = allDrives(context.state).filter(
-    (drive) => hasFault(drive) && !isOfAbsentNode(drive) && checkOf(drive) === check,
+    (drive) =>
+      hasFault(drive) && !isOfAbsentNode(drive) && drive.takenOffline === undefined && checkOf(drive) === check,
   );
   const causeOf = (drive: DriveView): string =>
     [
@@ -162,10 +174,11 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
   const isDoubtful = isFailing(first) && !isNeeded && sets.some((set) => mayNeedFailingDrives(set, state.nodes));
   const isReplaceable = cause.ifNeeded !== undefined;
   const isGuarded = isReplaceable && (isNeeded || isDoubtful);
+  const withOffline = hasMaintenanceCalls(state) && !isNeeded ? cause.withOffline : undefined;
   return {
     ...common,
     // Remove the advice to discard the drive, because the dashboard may show this text without the warning below.
-    ...((isNeeded || isGuarded) && { detail: detail.replace(DISCARD_ADVICE, '') }),
+    ...((isNeeded || isGuarded || withOffline !== undefined) && { detail: detail.replace(DISCARD_ADVICE, '') }),
     effects: [
       ...common.effects,
       ...(isNeeded ? [phrase('keepDrives')] : []),
@@ -173,10 +186,11 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
     ],
     caution: isDoubtful && (isReplaceable || DISCARD_ADVICE.test(detail)) ? phrase('replaceLast') : undefined,
     // The remark on a failed drive has a remedy only if it has a semicolon; otherwise it is a plain error message.
-    isExplained: detail.includes('; ') || (detail !== '' && isOnline(first)),
-    remedy: phrase((isGuarded ? cause.ifNeeded : undefined) ?? cause.remedy, {
+    isExplained: withOffline === undefined && (detail.includes('; ') || (detail !== '' && isOnline(first))),
+    remedy: phrase(withOffline ?? (isGuarded ? cause.ifNeeded : undefined) ?? cause.remedy, {
       alias,
       command,
+      offline: driveCommand('offline', first, alias),
       path: shell`${first.path}`,
     }),
     followUp: isOnline(first) ? undefined : afterRepair(context),
@@ -192,7 +206,7 @@ function driveCause(drives: readonly DriveView[], condition: Condition, context:
 /** mts serves a drive wherever it is mounted. If only two are misplaced, each belongs at the other's path. */
 function swappedProblem(drives: readonly DriveView[], common: Problem, context: ProblemContext): Problem {
   const misplaced = allDrives(context.state).filter(({ state }) => state === 'misplaced');
-  const [first = '', second = ''] = misplaced.map(({ endpoint }) => endpoint.replace(/^https?:\/\//, ''));
+  const [first = '', second = ''] = misplaced.map(driveName);
   return {
     ...common,
     effects: [phrase('misplacedEffect'), ...diskEffects(drives, context)],

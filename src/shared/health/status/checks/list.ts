@@ -9,6 +9,7 @@ import { lossProblems, parityProblems, quorumProblems } from './data.js';
 import { driveErrorProblems } from './drive-errors.js';
 import { driveProblems } from './drives.js';
 import { forecastProblems } from './forecast.js';
+import { cordonProblems, takenOfflineProblems } from './maintenance.js';
 import { nodeProblems } from './nodes.js';
 import { isolationProblems, kmsProblems, queueProblems, siteProblems } from './services.js';
 import { capacityProblems } from './space.js';
@@ -27,9 +28,9 @@ export interface HealthCheck<Code extends string = string> {
 const ROWS = [
   {
     code: 'nodes',
-    warning: 'A node is slow or stopping, cannot reach another, or does not use a working drive',
-    critical: 'A node is offline or starting',
-    evaluate: nodeProblems,
+    warning: 'A node is slow, stopping or cordoned, cannot reach another, or does not use a working drive',
+    critical: 'A node is offline or starting, except during its announced maintenance',
+    evaluate: (context) => [...nodeProblems(context), ...cordonProblems(context)],
   },
   { code: 'versions', warning: 'The nodes run different releases', evaluate: versionProblems },
   { code: 'clock', warning: 'A clock differs by 2 seconds', critical: 'By 5 minutes', evaluate: clockProblems },
@@ -53,9 +54,9 @@ const ROWS = [
   { code: 'quorum', critical: 'An erasure set lacks read or write quorum', evaluate: quorumProblems },
   {
     code: 'drives',
-    warning: 'A drive is slow, misplaced, being rebuilt or lacking writes',
+    warning: 'A drive is slow, misplaced, taken offline, being rebuilt or lacking writes',
     critical: 'It is unmounted, offline, faulty or not writable, or has a wrong `format.json`',
-    evaluate: (context) => driveProblems(context, 'drives'),
+    evaluate: (context) => [...driveProblems(context, 'drives'), ...takenOfflineProblems(context)],
   },
   {
     code: 'drive-errors',

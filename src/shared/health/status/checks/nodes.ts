@@ -1,11 +1,12 @@
 /** The check `nodes`. A node that is offline or starting is one problem together with its drives. */
 import { shell } from '../../../base/shell.js';
-import type { DriveView, NodeView } from '../cluster-views.js';
 import { ageOf } from '../history/recent.js';
+import { STOPPING, type DriveView, type NodeView } from '../cluster-views.js';
 import { durationPhrase, namesPhrase, phrase, type Phrase } from '../phrases.js';
 import { impactOn, problem, setsPhrase, type Problem, type ProblemContext } from '../problem.js';
 import { isRefusedForClock, SET_CLOCK } from './clocks.js';
 import { hasFault } from './drives.js';
+import { isExcused } from './maintenance.js';
 import { afterRepair, allDrives, byCause, isAbsent, ofAbsentNode, setsWith, type Group } from './subjects.js';
 
 export const READ_SERVICE_LOG = 'journalctl -n 50 -u mts -u minio';
@@ -15,7 +16,13 @@ export function nodeProblems(context: ProblemContext): Problem[] {
   const drives = allDrives(state);
   const absentDrives = drives.filter(ofAbsentNode(state));
   const faulty = state.nodes.filter((node) => node.state !== 'online' || (node.reason !== '' && !node.isClockSkewed));
-  const groups = byCause(faulty, context, (node) => `${node.state} ${nodeDetail(node)}`);
+  const isExpected = (node: NodeView): boolean =>
+    isExcused(node, state) && (node.state !== 'online' || node.reason === STOPPING);
+  const groups = byCause(
+    faulty.filter((node) => !isExpected(node)),
+    context,
+    (node) => `${node.state} ${nodeDetail(node)}`,
+  );
   const obstacles = state.waitingFor === undefined ? [] : (state.warnings ?? []);
   return [
     ...groups.map((nodes) => nodeProblem(nodes, absentDrives, context)),

@@ -51,11 +51,14 @@ export function drivesAre(drives: readonly DriveView[], state: Phrase, context: 
   });
 }
 
+/** `store-1:9000/mnt/disk3`, or only the path on a single node. Commands accept this name. */
+export const driveName = ({ endpoint }: Pick<DriveView, 'endpoint'>): string => endpoint.replace(/^https?:\/\//, '');
+
 /** `store-1:9000/mnt/disk3`. A drive on the same node as the one before it has only its path. */
 export function driveNames(drives: readonly DriveView[], context: ProblemContext): Phrase['values'][string] {
   if (context.isPerSubject === true) return phrase('theDrive');
   const names = [...groupBy(drives, ({ node }) => node).values()].flatMap((own) =>
-    own.map(({ endpoint, path }, index) => (index > 0 ? path : endpoint.replace(/^https?:\/\//, ''))),
+    own.map((drive, index) => (index > 0 ? drive.path : driveName(drive))),
   );
   return namesPhrase(names, context.namesShown);
 }

@@ -3,7 +3,8 @@ import { shell } from '../../../base/shell.js';
 import { groupBy } from '../../../base/values.js';
 import { namesPhrase, phrase, phraseText } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
-import { isMinio } from '../summary.js';
+import { hasMaintenanceCalls, isMinio } from '../summary.js';
+import { nodeCommand } from './maintenance.js';
 
 /** `1.0.0-rc1` precedes `1.0.0`. MinIO's versions are dates. */
 function byRelease(a: string, b: string): number {
@@ -17,8 +18,9 @@ export function versionProblems({ state, alias, namesShown }: ProblemContext): P
   const releases = [...groupBy(known, ({ version }) => version)].sort(([a], [b]) => byRelease(b, a));
   const [[version] = [''], ...older] = releases;
   const outdated = older.flatMap(([, nodes]) => nodes.map(({ endpoint }) => endpoint));
-  const stoppable = outdated.find((name) => state.maintenance?.some(({ node, canStop }) => canStop && node === name));
-  const name = stoppable ?? outdated[0];
+  const canStop = (name: string): boolean => state.maintenance?.find(({ node }) => node === name)?.canStop === true;
+  const cordoned = state.nodes.find(({ cordon }) => cordon !== undefined)?.endpoint;
+  const name = outdated.find((node) => node === cordoned) ?? outdated.find(canStop) ?? outdated[0];
   if (name === undefined) return [];
   const detail = releases.map(([release, nodes]) => {
     const names = nodes.map(({ endpoint }) => endpoint);
@@ -26,17 +28,24 @@ export function versionProblems({ state, alias, namesShown }: ProblemContext): P
       phrase('versionOn', { version: release, names: namesPhrase(names, Math.max(1, namesShown - 2)) }),
     );
   });
+  // The server refuses a cordon while any node runs 0.6.
+  const canCordon = hasMaintenanceCalls(state) && !known.some((node) => node.version.startsWith('0.6.'));
   const why = shell`mts cluster status --all ${alias}`;
   const [remedy, command] = isMinio(state)
     ? (['upgradeMinio', 'systemctl restart minio'] as const)
-    : stoppable === undefined
+    : !canStop(name)
       ? (['upgradeLater', why] as const)
-      : (['upgradeNext', 'systemctl restart mts'] as const);
+      : ([canCordon && name !== cordoned ? 'upgradeCordoned' : 'upgradeNext', 'systemctl restart mts'] as const);
   return [
     problem('warning', phrase('mixedVersions'), command, {
       detail: detail.join('; '),
       effects: [phrase('mixedVersionsEffect')],
-      remedy: phrase(remedy, { name, version, command }),
+      remedy: phrase(remedy, {
+        name,
+        version,
+        command,
+        cordon: nodeCommand('cordon', name, alias),
+      }),
     }),
   ];
 }

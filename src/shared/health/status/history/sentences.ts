@@ -101,6 +101,8 @@ const STATES: Readonly<Record<string, PhraseId>> = {
   percentFull: 'nearlyFull',
   percentInodes: 'shortOfInodes',
   behind: 'catchingUp',
+  takenOffline: 'outOfService',
+  cordoned: 'inMaintenance',
   noReadQuorum: 'belowReads',
   noWriteQuorum: 'belowWrites',
 };

@@ -95,6 +95,8 @@ export const CHINESE_HISTORY: Readonly<Record<keyof typeof HISTORY_WORDS, string
   nearlyFull: '空间即将用尽',
   shortOfInodes: 'inode 即将用尽',
   catchingUp: '正在修复遗漏的写入',
+  outOfService: '已停用',
+  inMaintenance: '已封锁',
   cutOff: '与其他节点失去连接',
   belowReads: '不满足读取仲裁',
   belowWrites: '不满足写入仲裁',

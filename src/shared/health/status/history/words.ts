@@ -102,6 +102,8 @@ export const HISTORY_WORDS = {
   nearlyFull: 'nearly full',
   shortOfInodes: 'short of inodes',
   catchingUp: 'healing missed writes',
+  outOfService: 'out of service',
+  inMaintenance: 'cordoned',
   cutOff: 'cut off from other nodes',
   belowReads: 'below read quorum',
   belowWrites: 'below write quorum',

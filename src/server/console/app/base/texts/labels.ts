@@ -305,6 +305,8 @@ export const LABELS = {
   'Start healing': '开始修复',
   'Started {time}': '开始于 {time}',
   starting: '启动中',
+  cordoned: '已封锁',
+  'taken offline': '已手动下线',
   'Statement {number}: {problem}': '第 {number} 条语句：{problem}',
   Statements: '策略语句',
   'Static website': '静态网站',

@@ -1,0 +1,47 @@
+/** The part of the reducer that opens and closes pages, and the dialogs of changes. */
+import { chosenId } from './lists.js';
+import { offersOf, PAGES } from './pages/table.js';
+import type { Dialog, State, Step, Subject } from './state.js';
+
+/** A list is sorted by health or load. Without this, a change of the order would move a selection that was never moved. */
+const withPinnedChoice = (state: State, { kind }: Subject): State => ({
+  ...state,
+  chosen: { ...state.chosen, [kind]: chosenId(kind, state) ?? '' },
+});
+
+export function openPage(state: State, page: Subject): Step {
+  return {
+    state: {
+      ...withPinnedChoice(state, page),
+      view: 'page',
+      page,
+      history: { warnings: [] },
+      filters: { ...state.filters, history: '' },
+    },
+    effects: [{ kind: 'history', isOn: true, of: PAGES[page.kind].history(page.id) }],
+  };
+}
+
+export const closePage = (state: State): Step => ({
+  state: { ...state, view: 'panels', page: undefined },
+  effects: [{ kind: 'history', isOn: false }],
+});
+
+/** Undefined unless the key starts a change of the selected item. */
+export function onOfferKey(state: State, key: string): Step | undefined {
+  const change = offersOf(state).find((offer) => offer.key === key)?.change;
+  if (change === undefined) return undefined;
+  return {
+    state: { ...state, dialog: { stage: 'planning', command: '', sentences: [] } },
+    effects: [{ kind: 'plan', change }],
+  };
+}
+
+/** Only `y` confirms, and only while the plan is shown, so a `y` that was typed ahead confirms nothing. */
+export function onDialogKey(state: State, dialog: Dialog, key: string): Step {
+  if (dialog.stage === 'working' || (dialog.stage === 'planning' && key !== 'escape')) return { state, effects: [] };
+  if (dialog.stage === 'asking' && (key === 'y' || key === 'Y'))
+    return { state: { ...state, dialog: { ...dialog, stage: 'working' } }, effects: [{ kind: 'confirm' }] };
+  const notice = dialog.stage === 'ended' ? '' : 'Nothing was changed.';
+  return { state: { ...state, dialog: undefined, notice }, effects: [{ kind: 'dismiss' }] };
+}

@@ -1,0 +1,64 @@
+/** What a page says about a drive, node, job, bucket or client. Each kind has a file that fills in `PageParts`. */
+import type { HistoryQuery } from '../../../shared/history/index.js';
+import type { DashboardValue } from '../../operations/index.js';
+import type { Fact } from '../../views/index.js';
+import type { Curve } from '../curves.js';
+import type { Change } from '../state.js';
+
+export interface Offer {
+  readonly key: string;
+  readonly label: string;
+  readonly change: Change;
+}
+
+type FigureLooks = Omit<Curve, 'values'>;
+
+interface PageParts<Item> {
+  readonly items: (value: DashboardValue) => readonly Item[];
+  /** For drives and nodes, this is their name in `Problem.subjects`. */
+  readonly idOf: (item: Item) => string;
+  readonly title: (id: string) => string;
+  /** Stands in for the facts if the last poll did not list the item. */
+  readonly whenMissing: string;
+  readonly facts: (item: Item) => Fact[];
+  readonly figures: readonly (FigureLooks & { readonly of: (item: Item) => number | undefined })[];
+  readonly history: (id: string) => HistoryQuery;
+  /** The command line that reports on the same item. */
+  readonly command: (id: string, alias: string) => string;
+  readonly offers?: (item: Item) => Offer[];
+}
+
+/** The parts of a page, by the ID of its item. */
+export interface Page extends Pick<PageParts<never>, 'title' | 'whenMissing' | 'history' | 'command'> {
+  readonly figures: readonly FigureLooks[];
+  /** The current figures of each item, in the order of `figures`. */
+  readonly sample: (value: DashboardValue) => Map<string, (number | undefined)[]>;
+  readonly facts: (value: DashboardValue, id: string) => Fact[] | undefined;
+  readonly offers: (value: DashboardValue, id: string) => Offer[];
+}
+
+/** Figures are recorded for this many items of a kind, which bounds the memory with very many buckets. */
+const SAMPLED_MAX = 2048;
+
+export function pageOf<Item>({ items, idOf, facts, offers, ...parts }: PageParts<Item>): Page {
+  const find = (value: DashboardValue, id: string): Item | undefined => items(value).find((item) => idOf(item) === id);
+  return {
+    ...parts,
+    sample: (value) =>
+      new Map(
+        items(value)
+          .slice(0, SAMPLED_MAX)
+          .map((item) => [idOf(item), parts.figures.map(({ of }) => of(item))]),
+      ),
+    facts: (value, id) => {
+      const item = find(value, id);
+      return item === undefined ? undefined : facts(item);
+    },
+    offers: (value, id) => {
+      const item = find(value, id);
+      return item === undefined ? [] : (offers?.(item) ?? []);
+    },
+  };
+}
+
+export const PERCENT = { show: (value: number): string => `${Math.floor(value)}%`, top: 100 } as const;
