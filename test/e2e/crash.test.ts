@@ -144,7 +144,7 @@ function litterOn(drive: string): string[] {
       (path) => basename(path) !== 'xl.meta' && basename(path) !== 'format.json' && !referenced.has(dirname(path)),
     )
     .map((path) => relative(drive, path))
-    .filter((path) => !['.minio.sys/mts/generation', '.minio.sys/mts/spare'].includes(dirname(path)));
+    .filter((path) => !/^\.minio\.sys\/mts\/(?:generation|history|spare)$/.test(dirname(path)));
 }
 
 describe('kill -9 under load', () => {

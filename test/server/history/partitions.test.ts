@@ -2,11 +2,11 @@
 import { expect, it } from 'vitest';
 
 import { ConnectionWatch } from '../../../src/server/admin/history/connection-watch.js';
-import { Gossip } from '../../../src/server/admin/history/gossip.js';
+import { Gossip, type Evaluation } from '../../../src/server/admin/history/gossip.js';
 import { OpenProblems } from '../../../src/server/admin/history/open-problems.js';
 import { History, type ClusterTime } from '../../../src/server/history/index.js';
 import { silentLog, systemRandom } from '../../../src/shared/base/index.js';
-import { respond } from '../../../src/shared/history/index.js';
+import { respond, type ProblemFacts } from '../../../src/shared/history/index.js';
 import type { Peer, PeerService } from '../../../src/shared/net/index.js';
 import { ManualClock } from '../../support/doubles/manual-clock.js';
 import { scaled } from '../../support/soak.js';
@@ -19,6 +19,7 @@ interface Process {
   readonly handlers: Map<string, Handler>;
   readonly peers: FakePeer[];
   watch?: ConnectionWatch;
+  evaluate?: (findings: readonly ProblemFacts[]) => Promise<unknown>;
 }
 
 class FakePeer {
@@ -82,7 +83,19 @@ class Network {
     const cluster = { peers: peers as unknown as Peer[], service: service as unknown as PeerService };
     const history = this.#histories.get(self)!;
     const problems = new OpenProblems(history);
-    const gossip = new Gossip(self, cluster, problems, () => undefined);
+    const accept = ({ findings }: Evaluation): void =>
+      void problems.update(
+        'cluster',
+        findings.map((facts) => ({ facts })),
+        () => false,
+      );
+    const gossip = new Gossip(self, cluster, problems, accept);
+    process.evaluate = async (findings) => {
+      if (gossip.evaluator !== self) return;
+      const evaluation = { findings, silent: [], sample: undefined };
+      accept(evaluation);
+      await gossip.exchange([], evaluation);
+    };
     process.watch = new ConnectionWatch({ self, clock: this.#clock }, history, problems, gossip);
   }
 
@@ -102,6 +115,11 @@ class Network {
     }
   }
 
+  /** The node whose turn it is finds these problems in the whole cluster. */
+  async evaluate(...findings: ProblemFacts[]): Promise<void> {
+    for (const { evaluate } of this.running.values()) await evaluate!(findings);
+  }
+
   events(): string[] {
     const entries = [...this.#histories.values()].flatMap((history) => history.entries());
     return respond(entries, {}, undefined).events.map((one) =>
@@ -110,6 +128,15 @@ class Network {
   }
 }
 
+const KMS_OFFLINE = {
+  kind: 'problem',
+  check: 'kms',
+  subject: 'kes',
+  severity: 'critical',
+  condition: 'offline',
+  cause: '',
+  detail: '',
+} as const;
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 
 it.each(Array.from({ length: scaled(10, 500) }, (_, index) => FIRST_SEED + index))(
@@ -135,6 +162,25 @@ it.each(Array.from({ length: scaled(10, 500) }, (_, index) => FIRST_SEED + index
         network.sever(node, [other]);
         await network.pass(20);
         expected.push(`${[node, other].sort().join(', ')} brokenLink ended`);
+      },
+      async () => {
+        for (let count = 0; count < 3; count++) {
+          await network.evaluate(KMS_OFFLINE);
+          await network.evaluate();
+          expected.push('kes offline ended');
+        }
+      },
+      // Another node takes over the evaluation, and hands it back.
+      async () => {
+        await network.evaluate(KMS_OFFLINE);
+        network.running.delete('n1');
+        await network.pass(6);
+        await network.evaluate(KMS_OFFLINE);
+        await restart('n1', 1);
+        await network.pass(6);
+        await network.evaluate(KMS_OFFLINE);
+        await network.evaluate();
+        expected.push('kes offline ended');
       },
       // All observers restart during the outage.
       async (node) => {

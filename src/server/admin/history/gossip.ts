@@ -26,7 +26,6 @@ interface Message {
 }
 
 interface Reply {
-  readonly claims: Claims;
   readonly endedIds: readonly string[];
   /** Those of `lost` that have just answered the receiver. */
   readonly reached: readonly string[];
@@ -50,8 +49,7 @@ export class Gossip {
       this.#members.set(caller.node, caller.processId);
       if (evaluation !== undefined && caller.node === this.evaluator) onEvaluation(evaluation);
       problems.adopt(claims);
-      const reply = { claims: problems.claims(), endedIds: problems.endedAmong(inheritedIds) };
-      return { ...reply, reached: await this.#reach(lost) };
+      return { endedIds: problems.endedAmong(inheritedIds), reached: await this.#reach(lost) };
     });
   }
 
@@ -76,7 +74,6 @@ export class Gossip {
         const reply = (await peer.call(EXCHANGE, message, { deadlineMs: EXCHANGE_MS })) as Reply;
         this.#members.set(peer.node, peer.processId);
         problems.endInherited(reply.endedIds);
-        problems.adopt(reply.claims);
         for (const processId of reply.reached) result.reached.add(processId);
         result.answered++;
       } catch (error) {

@@ -9,7 +9,7 @@ import type { History } from '../../history/index.js';
 /** Each scope is evaluated separately: this node's own drives, its connections, and everything else. */
 export type Scope = 'drives' | 'connections' | 'cluster';
 
-/** For each open problem, its key and the lowest ID that is known for it. */
+/** For each open problem, its key and the ID of its entry. */
 export type Claims = readonly (readonly [key: string, id: string])[];
 
 interface Open {
@@ -25,8 +25,11 @@ export interface Finding {
   readonly startMs?: number | undefined;
 }
 
+/** An entry gets one link for each other observer. The sum of a node that flaps would get them for each outage. */
+const LINKS_MAX = 64;
+
 const keyOf = ({ check, subject, severity }: ProblemFacts): string => `${check} ${severity} ${subject}`;
-const lowestId = ({ id, links = [] }: Entry): string => links.reduce((a, b) => (b < a ? b : a), id);
+const idsOf = ({ id, links = [] }: Entry): string[] => [id, ...links];
 
 function scopeOf({ drive, check, condition }: ProblemFacts): Scope {
   if (drive !== undefined) return 'drives';
@@ -77,40 +80,38 @@ export class OpenProblems {
 
   /** An inherited problem is not claimed, because it may have ended and returned while this node was down. */
   claims(): Claims {
-    return this.#shared().flatMap(([key, { entry, isInherited }]) =>
-      isInherited ? [] : [[key, lowestId(entry)] as const],
-    );
+    return this.#shared().flatMap(([key, { entry, isInherited }]) => (isInherited ? [] : [[key, entry.id] as const]));
   }
 
   /** Links to the problems that another node has open too. */
   adopt(claims: Claims): void {
     for (const [key, id] of claims) {
       const open = this.#open.get(key);
-      if (open?.isInherited === false && id < lowestId(open.entry)) this.#link(open.entry, id);
+      if (open?.isInherited === false) this.#link(open.entry, id);
     }
   }
 
   link(facts: ProblemFacts, id: string): void {
     const entry = this.#open.get(keyOf(facts))?.entry;
-    if (entry !== undefined && entry.sum === undefined && entry.links?.includes(id) !== true) this.#link(entry, id);
+    if (entry !== undefined && entry.sum === undefined) this.#link(entry, id);
   }
 
   inheritedIds(): string[] {
-    return this.#shared().flatMap(([, { entry, isInherited }]) => (isInherited ? lowestId(entry) : []));
+    return this.#shared().flatMap(([, { entry, isInherited }]) => (isInherited ? idsOf(entry) : []));
   }
 
   /** Those of the IDs whose problem this node has seen end. */
   endedAmong(ids: readonly string[]): string[] {
     if (ids.length === 0) return [];
     const ended = this.history.own('problem').filter(({ endMs }) => endMs !== undefined);
-    const known = new Set(ended.flatMap(({ id, links = [] }) => [id, ...links]));
+    const known = new Set(ended.flatMap(idsOf));
     return ids.filter((id) => known.has(id));
   }
 
   /** Ends the inherited problems whose end another node has seen. */
   endInherited(ids: readonly string[]): void {
     for (const [key, { entry, isInherited }] of this.#shared())
-      if (isInherited && ids.includes(lowestId(entry))) this.#end(key);
+      if (isInherited && idsOf(entry).some((id) => ids.includes(id))) this.#end(key);
   }
 
   #shared(): [string, Open][] {
@@ -118,7 +119,8 @@ export class OpenProblems {
   }
 
   #link(entry: Entry, id: string): void {
-    this.history.change(entry, { links: [...(entry.links ?? []), id] });
+    const { links = [] } = entry;
+    if (!links.includes(id) && links.length < LINKS_MAX) this.history.change(entry, { links: [...links, id] });
   }
 
   /**
