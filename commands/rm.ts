@@ -85,8 +85,8 @@ export default class Rm extends ProgressCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      // No retry command with --rewind, because a second run would remove the next older versions. There is none either
-      // if only an ambiguous --exclude has kept names, because no argument then remains.
+      // Suggest no retry command with --rewind, because a second run would remove the next older versions. Nor if no
+      // argument is left to retry, as when the only failures are names that an ambiguous --exclude has kept.
       remainder: (line) =>
         (flags.rewind !== undefined && !flags.versions) || remaining.size === 0
           ? undefined

@@ -122,7 +122,7 @@ export function corsRuleFor(rules: readonly CorsRule[], wish: CorsRequest): Cors
   );
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, readonly CorsRule[]>();
 
 /** The rules of a bucket, undefined if it has none. Throws what parseCors throws. */

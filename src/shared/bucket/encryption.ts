@@ -56,7 +56,7 @@ export function encryptionDocument({ algorithm, keyId }: DefaultEncryption): str
   );
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, DefaultEncryption>();
 
 /** Undefined if the bucket has no default encryption. Throws document-malformed. */

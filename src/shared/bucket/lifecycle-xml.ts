@@ -177,7 +177,7 @@ function flag(parent: XmlElement, name: string): boolean | undefined {
   return text === undefined || text === '' ? undefined : text === 'true' || text === '1';
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const parsed = new WeakMap<Uint8Array, Lifecycle>();
 
 /** The rules of a bucket, undefined if it has none. Throws what parseLifecycle throws. */

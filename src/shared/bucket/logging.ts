@@ -93,7 +93,7 @@ export function loggingDocument({ targetBucket, targetPrefix, partitionedBy }: B
   );
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, BucketLogging | undefined>();
 
 /** The logging configuration of a bucket, undefined if it has none. Throws document-malformed. */

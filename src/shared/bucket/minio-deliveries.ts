@@ -108,7 +108,8 @@ export function afterTransfer(current: Version, { sent, arn, isMinio, isSite, ke
 }
 
 /**
- * Once every target has a change, no site can still send an older one. Schedules the check of unconfirmed deliveries.
+ * Schedules a check of the unconfirmed deliveries once every target has received the change. Only then is it certain
+ * that no other site can still overwrite them with an older change.
  */
 export function afterLastTransfer(sent: Version, completed: Version): Version {
   const statuses = targetStatuses(completed);

@@ -126,7 +126,7 @@ export function isKeyIn(key: string, { prefix, suffix }: KeyFilter): boolean {
   return key.length >= prefix.length + suffix.length && key.startsWith(prefix) && key.endsWith(suffix);
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, readonly NotificationRule[]>();
 
 /** Skips invalid stored rules, which could never match: MinIO accepts a prefix that no key can have, for example. */

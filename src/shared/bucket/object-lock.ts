@@ -68,7 +68,7 @@ export function objectLockDocument(retention: DefaultRetention | undefined): str
   );
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, DefaultRetention | 'none'>();
 
 /** The default retention of an object created at `fromMs`. Throws what parseObjectLock throws. */

@@ -10,11 +10,11 @@
  * | `purgestatus`                  | source | as `replication-status`, for a deletion that some target still lacks  |
  * | `tagging-timestamp`, `objectlock-retention-timestamp`, `objectlock-legalhold-timestamp` | both | last change |
  * | `replication-remote-versions`  | source | `ARN=VERSION;` for plain S3 targets, which assign IDs; not MinIO's     |
- * | `replication-exempt`           | both   | `ARN;` for targets to which it is no existing object; not MinIO's     |
+ * | `replication-exempt`           | both   | `ARN;` for targets that must not get it as an existing object; not MinIO's |
  * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
- * | `replication-kept-until`       | source | of a delete marker for a version that has not arrived; not MinIO's    |
- * | `replication-deliveries`       | source | `ARN=TIME;` of the tags sent to MinIO, `TIME?` until read again; not MinIO's |
- * | `replication-tag-removal`      | target | when a source last sent no tags, with too early a time; not MinIO's   |
+ * | `replication-kept-until`       | source | until when a delete marker must not expire; not MinIO's               |
+ * | `replication-deliveries`       | source | `ARN=TIME;` of the tags sent to MinIO, `TIME?` if unconfirmed; not MinIO's |
+ * | `replication-tag-removal`      | target | when a source last sent a removal of tags that looked outdated; not MinIO's |
  */
 import { createHash } from 'node:crypto';
 import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
@@ -78,8 +78,8 @@ export function isReplica({ metaSys, metaUser }: StoredVersion): boolean {
 }
 
 /**
- * True if a target that the bucket still replicates to has not received the version or its last change, and while other
- * versions of its key may still arrive from another site.
+ * True if a target that the bucket still replicates to lacks the version or its last change. Also true for every
+ * version while the bucket is catching up, because other versions of its key may still arrive from another site.
  */
 export function awaitsReplication(version: StoredVersion, settings: BucketSettings): boolean {
   const document = settings.documents.get('ReplicationConfigXML');
@@ -256,8 +256,8 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
 
 /**
  * The modification time that marks a placeholder. MinIO cannot delete a delete marker with the null version ID, so
- * replication overwrites the marker with an empty object and deletes that. This time is older than every version, and
- * no uploaded file has it, because tools give files whole seconds.
+ * replication overwrites the marker with an empty object and deletes that. This time is older than every version. The
+ * extra nanosecond tells it from a file that a tool has dated to the first second of 1970.
  */
 export const PLACEHOLDER_TIME_NS = NS_PER_SECOND + 1n;
 

@@ -170,7 +170,7 @@ function filterElements({ prefix, tags }: ReplicationRule): string {
   return prefix === '' && tags.length === 1 ? elements : wrap('And', element('Prefix', prefix || undefined) + elements);
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const parsed = new WeakMap<Uint8Array, readonly ReplicationRule[]>();
 const NO_RULES: readonly ReplicationRule[] = [];
 

@@ -45,7 +45,7 @@ const stored = storedDocument<BucketSiteState>({
     }),
 });
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, BucketSiteState>();
 
 /** Throws state-unreadable. */

@@ -111,7 +111,7 @@ export function isBelowAny(prefixes: readonly string[], key: string): boolean {
   return prefixes.some((prefix) => matchesWildcard(`${prefix}*`, key));
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, readonly string[]>();
 
 function excludedPrefixes(documents: VersioningSettings['documents']): readonly string[] {

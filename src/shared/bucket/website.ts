@@ -151,7 +151,7 @@ export function websiteDocument(website: Website): string {
   );
 }
 
-/** Caches parsed documents. A document stays the same object until the bucket's settings change. */
+/** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, Website>();
 
 /** Undefined if the bucket is not a website. Throws what parseWebsite throws. */

@@ -20,7 +20,7 @@ export interface ConnectionOptions {
   readonly idleTimeoutMs?: number | undefined;
   /** Replaces that time for requests during which the server copies or assembles data. */
   readonly slowTimeoutMs?: number | undefined;
-  /** Includes the TLS handshake. Each of the three is off if 0. */
+  /** Includes the TLS handshake. For this timeout and the two above, 0 means no limit. */
   readonly connectTimeoutMs?: number | undefined;
   /** Receives the lines of the `--debug` trace. */
   readonly trace?: (text: string) => void;

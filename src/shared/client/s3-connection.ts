@@ -81,7 +81,10 @@ export interface S3Options extends ConnectionOptions {
   readonly headers?: Readonly<Record<string, string>>;
   /** From `--enc-s3`, `--enc-kms` and `--enc-c`. */
   readonly encryption?: Encryption | undefined;
-  /** Makes S3 requests wait for a server that has become unavailable. The server's own work has queues for that. */
+  /**
+   * Makes S3 requests wait for a server that has become unavailable. The mts server omits it for its own requests, such
+   * as those of replication, which it queues and repeats later.
+   */
   readonly outage?: OutageOptions | undefined;
   /** Replaces the default number of attempts of a request. */
   readonly attempts?: number | undefined;

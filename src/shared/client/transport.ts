@@ -344,7 +344,10 @@ function proxyError({ statusCode: status }: http.IncomingMessage): Error {
 const requestsBySignal = new WeakMap<AbortSignal, InFlightMap<number, http.ClientRequest>>();
 let requestCount = 0;
 
-/** Costs a fraction of the `signal` option of Node.js, because concurrent requests share one listener. */
+/**
+ * Destroys the request when `signal` aborts. All requests of one signal share a listener, which costs a fraction of the
+ * `signal` option of Node.js.
+ */
 function destroyOnAbort(outgoing: http.ClientRequest, signal: AbortSignal): void {
   if (signal.aborted) return abort(outgoing);
   let requests = requestsBySignal.get(signal);

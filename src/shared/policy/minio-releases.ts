@@ -95,7 +95,10 @@ function requirementsOf(statement: MinioStatement, bucket: string | undefined): 
   ];
 }
 
-/** A pattern is valid once it matches an action. Undefined if it does so in every release, or in none. */
+/**
+ * The first release in which the pattern matches an action, and so is valid. Undefined if it matches one in every
+ * release, or in none.
+ */
 function firstReleaseOf(pattern: string): string | undefined {
   const matches = ACTION_NAMES.filter((action) => matchesWildcard(pattern, action));
   return matches.map((action) => ACTIONS_SINCE.get(action) ?? '').sort()[0] || undefined;

@@ -58,7 +58,10 @@ export class NameFilter implements Selection {
   readonly #excludedTrees: readonly RegExp[];
   /** The exclude patterns with `**`, each as it matches in rclone and rsync: at any depth. */
   readonly #foreign: readonly (readonly [string, RegExp])[];
-  /** The exclude patterns that match only at the top, each as it matches in other tools: in every directory. */
+  /**
+   * The exclude patterns that here match only in the top directory. Each comes with an expression for the names in
+   * subdirectories that it would also match in rsync, rclone and tar.
+   */
   readonly #topOnly: readonly (readonly [string, RegExp])[];
   /** The text of each include pattern before its first wildcard. */
   readonly #includedPrefixes: readonly string[];

@@ -33,7 +33,8 @@ export type Outcome =
 interface Settings {
   readonly isIgnoringErrors?: boolean | undefined;
   /**
-   * A watch finds the same lasting problem in every comparison. Only an outcome that is new is counted and reported.
+   * If given, only the outcomes for which it returns true are counted and reported. A watch uses it, because it finds
+   * the same lasting problem in every comparison.
    */
   readonly isNew?: ((outcome: Outcome) => boolean) | undefined;
 }

@@ -229,6 +229,9 @@ class Watch {
 
 const ORIGINS = ['growing', 'initial'] as const;
 
-/** A cache entry that marks a target as this watch's copy of a file. It names only the inode, so it survives writes. */
+/**
+ * A cache entry that marks a target as this watch's copy of a source file. It names only the file's inode, so that it
+ * still matches after the file has been written to.
+ */
 const ownCopy = (origin: (typeof ORIGINS)[number], state: string): string =>
   `${origin === 'growing' ? 'copy' : 'first copy'} of inode ${inodeOf(state)}`;

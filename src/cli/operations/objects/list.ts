@@ -2,8 +2,8 @@
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
  * directory or prefix, so views need not know where an entry came from.
  */
-// Node.js loads `fs.promises` on first use. Using it only for local paths keeps it out of the start-up of `mts ls
-// ALIAS`.
+// Node.js loads `fs.promises` only when that property is first read, which here happens only for local paths. Importing
+// `node:fs/promises` instead would slow the start-up of `mts ls ALIAS`.
 import fs from 'node:fs';
 import { basename, dirname, join, resolve } from '../../../shared/platform/index.js';
 import { isErrno } from '../../../shared/base/index.js';

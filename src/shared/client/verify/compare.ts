@@ -95,7 +95,10 @@ async function* pairs({ source, target, matchesMarkersByPosition }: Comparison):
   }
 }
 
-/** Replaces each marker that only the target has with one that only the source has above the same version. */
+/**
+ * Makes delete markers with different IDs compare as equal. Returns the target's versions (`copies`), in which each
+ * marker that the source lacks is replaced with a marker of the source that hides the same version.
+ */
 function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly ListedVersion[]): ListedVersion[] {
   const unmatched = (
     versions: readonly ListedVersion[],

@@ -103,7 +103,10 @@ function freeVersionOf(gone: XlVersionEntry, versionId: string): XlVersionEntry 
   );
 }
 
-/** Removes free versions that would cause another version's data to be deleted. */
+/**
+ * Removes each free version whose data on the tier an ordinary version still refers to, so that the data is not
+ * deleted.
+ */
 export function withoutContradiction(meta: XlMeta): XlMeta {
   if (!meta.versions.some(({ header }) => header.isFreeVersion)) return meta;
   const named = new Set(

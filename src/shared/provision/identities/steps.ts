@@ -69,7 +69,9 @@ export function identitySteps(iam: Identities, transition: Transition, isMinioSi
 
 const toAttach = (status: AccountStatus): string => (status === 'enabled' ? 'AttachUserOrGroupPolicy' : 'ImportIAM');
 
-/** Servers change the policies of a disabled user or group only in an import. */
+/**
+ * Sets the attached policies. For the status `disabled` it uses an import, because the ordinary call can be refused.
+ */
 function setPolicies(
   iam: Identities,
   kind: 'user' | 'group',

@@ -12,7 +12,10 @@ export type OwnerState = 'running' | 'ended' | 'unknown';
 /** Namespace, process ID, a random number for the process, and a serial number. */
 export const TAG_PATTERN = '[0-9a-f]{12}-\\d+-[0-9a-f]{8}-\\d+';
 
-/** A file that has not been written for this long is taken as abandoned, because its process ID may have been reused. */
+/**
+ * A file that has not been written for this long counts as abandoned even if its owner seems to be running, because
+ * another process may have got that process ID.
+ */
 export const ABANDONED_MS = 3_600_000;
 
 let self: { readonly namespace: string; readonly prefix: string } | undefined;

@@ -40,7 +40,8 @@ export function excessOf(drive: DriveView, resource: Resource, { state }: Proble
 }
 
 /**
- * Advice for drives that are short of the resource. Either all of them or none must have an excess (see `excessOf`).
+ * Advice for drives that are short of the resource. The caller groups them so that either all or none hold more than
+ * the other drives of their set (`excessOf`), because the advice differs.
  */
 export function usageAdvice(
   drives: Group<DriveView>,
