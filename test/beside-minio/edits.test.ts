@@ -14,6 +14,8 @@ async function start(env: Readonly<Record<string, string>>): Promise<EditedServe
 }
 
 for (const [index, [name, group]] of Object.entries(EDIT_GROUPS).entries())
-  it(`edits of ${name} keep the other fields`, { tags: index === 0 ? [] : ['exhaustive'], timeout: 300_000 }, () =>
-    expectNarrowEdits(group, 'minio', start),
+  it(
+    `on MinIO, a command that edits one field leaves the other fields unchanged: ${name}`,
+    { tags: index === 0 ? [] : ['exhaustive'], timeout: 300_000 },
+    () => expectNarrowEdits(group, 'minio', start),
   );

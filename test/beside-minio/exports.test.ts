@@ -64,7 +64,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
   });
   afterAll(() => Promise.all([old, next, back].map((site) => site[Symbol.asyncDispose]())));
 
-  it('reports its bucket policies and its limits to the migration check', async () => {
+  it('passes doctor --migration, which names its bucket policy, and mentions --replicate-ilm-expiry only for a release before 2024', async () => {
     const { code, stdout } = await runMts(['doctor', '--migration', 'old'], old.alias);
     expect(code, stdout).toBe(0);
     expect(stdout).toContain(`bucket policy: ${BUCKET}`);
@@ -110,7 +110,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
   });
 
   if (date < '2024-08')
-    it('makes an export fail, instead of being incomplete, if it cannot provide everything', async () => {
+    it('makes an export of buckets or identities fail, instead of being incomplete, if the user lacks a permission that the export needs', async () => {
       const Statement = [{ Effect: 'Allow', Action: ['admin:ExportIAM', 'admin:ExportBucketMetadata'] }];
       await old.iam.policies.create('exporters', JSON.stringify({ Version: '2012-10-17', Statement }));
       const s3 = old.client(await old.addUser('exporter', 'exporters'));

@@ -400,26 +400,30 @@ for (const [first, second] of [
     expect(await describeAll(s3, [PLAIN])).toEqual(before);
   });
 
-it('the pool commands of mts work with MinIO', { timeout: 400_000, tags: ['exhaustive'] }, async () => {
-  await using site = new Site(await reservePort());
-  const { s3, old, fresh } = site;
-  const refusal = (...words: string[]): Promise<unknown> =>
-    site.mts('admin', ...words).catch(({ stdout, stderr }: { stdout: string; stderr: string }) => stdout + stderr);
-  await site.serve('MinIO', [old]);
-  await fillPlain(s3, 400, 1000);
-  expect(await refusal('decommission', 'start', 'srv', old)).toContain('at least two pools');
-  await site.serve('MinIO', [old, fresh]);
-  expect(await refusal('decommission', 'start', 'srv', '/other')).toContain(`the pools are ${old} and ${fresh}`);
-  const success = { status: 'success' };
-  expect(await site.mts('admin', 'decommission', 'start', 'srv', old)).toMatchObject(success);
-  expect(await site.mts('admin', 'decommission', 'cancel', 'srv', old)).toMatchObject(success);
-  expect(await site.decommissionInfo()).toMatchObject({ complete: false, startTime: '0001-01-01T00:00:00Z' });
-  // MinIO can refuse the first start after a cancellation, with a quorum error.
-  await expect.poll(() => refusal('decommission', 'start', 'srv', old), WAIT).toMatchObject(success);
-  await expect.poll(() => site.decommissionInfo(), WAIT).toMatchObject({ complete: true });
-  expect(await site.mts('admin', 'rebalance', 'start', 'srv')).toMatchObject(success);
-  expect(await site.mts('admin', 'rebalance', 'stop', 'srv')).toMatchObject(success);
-});
+it(
+  'mts admin decommission and mts admin rebalance control those jobs on a MinIO server',
+  { timeout: 400_000, tags: ['exhaustive'] },
+  async () => {
+    await using site = new Site(await reservePort());
+    const { s3, old, fresh } = site;
+    const refusal = (...words: string[]): Promise<unknown> =>
+      site.mts('admin', ...words).catch(({ stdout, stderr }: { stdout: string; stderr: string }) => stdout + stderr);
+    await site.serve('MinIO', [old]);
+    await fillPlain(s3, 400, 1000);
+    expect(await refusal('decommission', 'start', 'srv', old)).toContain('at least two pools');
+    await site.serve('MinIO', [old, fresh]);
+    expect(await refusal('decommission', 'start', 'srv', '/other')).toContain(`the pools are ${old} and ${fresh}`);
+    const success = { status: 'success' };
+    expect(await site.mts('admin', 'decommission', 'start', 'srv', old)).toMatchObject(success);
+    expect(await site.mts('admin', 'decommission', 'cancel', 'srv', old)).toMatchObject(success);
+    expect(await site.decommissionInfo()).toMatchObject({ complete: false, startTime: '0001-01-01T00:00:00Z' });
+    // MinIO can refuse the first start after a cancellation, with a quorum error.
+    await expect.poll(() => refusal('decommission', 'start', 'srv', old), WAIT).toMatchObject(success);
+    await expect.poll(() => site.decommissionInfo(), WAIT).toMatchObject({ complete: true });
+    expect(await site.mts('admin', 'rebalance', 'start', 'srv')).toMatchObject(success);
+    expect(await site.mts('admin', 'rebalance', 'stop', 'srv')).toMatchObject(success);
+  },
+);
 
 it('MinIO finishes a rebalance that mts began', { timeout: 400_000, tags: ['exhaustive'] }, async () => {
   await using site = new Site(await reservePort());

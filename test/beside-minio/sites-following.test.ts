@@ -29,7 +29,7 @@ async function limitsOf(site: Member, accessKey: string): Promise<object> {
 }
 
 it.each(RELEASES)(
-  'an mts site copies the changes and removals that MinIO $date has not delivered',
+  'an mts site fetches the changes and removals of identities, buckets and bucket settings that its peer MinIO $date has not delivered',
   async ({ program }) => {
     shortenTimers();
     await using old = await Member.start('old', { program });
@@ -147,7 +147,7 @@ it.each(RELEASES)(
   },
 );
 
-it('a follower only disables accounts while the MinIO primary is offline, and keeps them disabled until MinIO has that change', async () => {
+it('while the MinIO primary site is offline, an mts site refuses to remove a user but can disable one, who stays disabled when MinIO returns', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
@@ -184,7 +184,7 @@ it('a follower only disables accounts while the MinIO primary is offline, and ke
   }
 });
 
-it('mts removes nothing from mts sites that add an empty MinIO site, even if it cannot be filled at once', async () => {
+it('mts sites keep their users and bucket policies when they add an empty MinIO site, even if MinIO at first refuses to receive them', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

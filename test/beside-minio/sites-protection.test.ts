@@ -34,7 +34,7 @@ afterAll(async () => {
 });
 
 it(
-  'site replication with MinIO keeps a bucket that is still catching up, and restores the settings that the join reset',
+  'a site that joins MinIO refuses to delete a bucket whose objects it has not received yet, and the lock and versioning settings that the join reset are restored',
   { tags: ['soak'] },
   async () => {
     await expect(mts.s3.deleteBucket('docs')).rejects.toMatchObject({ code: 'BucketNotEmpty' });
@@ -86,7 +86,7 @@ it(
   },
 );
 
-it('site replication with MinIO keeps later tags on MinIO in a resync', async () => {
+it('a resync from mts does not overwrite tags that a client has set more recently on MinIO', async () => {
   await mts.makeBucket('tagged');
   const [untagged, retagged] = [await mts.put('tagged', 'untagged'), await mts.put('tagged', 'retagged')];
   await expect.poll(() => mts.isDrained('tagged'), WAIT).toBe(true);

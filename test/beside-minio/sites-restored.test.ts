@@ -45,7 +45,7 @@ it('a restored mts site sends MinIO no tags from the backup while the site that 
   }
 });
 
-it('a site that is restored from a backup with MinIO as its only peer adopts a site that has joined since', async () => {
+it('a site that is restored from a backup that lists only MinIO as a peer starts to replicate with a site that joined after the backup', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using restored = await Member.start('restored');
@@ -80,7 +80,7 @@ it('a site that is restored from a backup with MinIO as its only peer adopts a s
   expect(await restored.quarantined()).toEqual([`docs/deleted ${deleted}`]);
 });
 
-it('a restored site does not adopt a removed site that MinIO still lists', async () => {
+it('a site that is restored from a backup does not add a removed site to its site list, although MinIO still lists that site', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using restored = await Member.start('restored');

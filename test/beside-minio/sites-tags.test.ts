@@ -264,7 +264,7 @@ it.each([
   ['a prompt change replaces', 0, 'state=second'],
   ['a delayed change yields to', -60_000, 'state=later'],
 ])(
-  'if the replication user lacks s3:PutObjectTagging, %s later tags on MinIO, and the legal hold stays',
+  'if the replication user lacks s3:PutObjectTagging, replicating a tag change keeps the legal hold on MinIO, and %s the tags that were set there later',
   async (_, skewMs, tags) => {
     skewClocks();
     await using old = await Member.start('old', { program: MINIO });

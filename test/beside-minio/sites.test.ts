@@ -78,12 +78,14 @@ describe('mts adds a MinIO site', () => {
     await mts.iam.policies.remove('address');
     await mts.setSetting('policy', '');
   });
-  it('finds the revocations that MinIO could not deliver', EXHAUSTIVE, () =>
+  it('applies access revocations that were made on MinIO while MinIO could not deliver them', EXHAUSTIVE, () =>
     revocationsSurviveOutage(minio, mts, false),
   );
   it('receives buckets and their settings', EXHAUSTIVE, () => bucketsFollow(minio, mts));
-  it('keeps a bucket with unreplicated versions that MinIO deletes', EXHAUSTIVE, () =>
-    deletionSparesUnreplicated(minio, mts, false),
+  it(
+    'keeps a bucket that is deleted on MinIO if the mts site has versions in it that are not replicated yet',
+    EXHAUSTIVE,
+    () => deletionSparesUnreplicated(minio, mts, false),
   );
 
   it('serves the admin commands of mc', async () => {
@@ -95,20 +97,24 @@ describe('mts adds a MinIO site', () => {
   });
 });
 
-it('mts continues a site that MinIO set up, and MinIO continues it afterwards', { tags: ['soak'] }, async () => {
-  await using a = await TestSite.start('a', { program: MINIO });
-  await using b = await TestSite.start('b', { program: MINIO });
-  await joinWithData(a, b);
-  for (const [round, program] of [undefined, MINIO].entries()) {
-    await a.restartAs(program);
-    await expect.poll(async () => (await a.admin.sites()).enabled, WAIT).toBe(true);
-    await a.put(`from-a-${round}`);
-    await expectSameVersions(a, b, round + 1);
-    await expectPermissions(b, await a.addUser(`user-${round}`, 'listers'), ['list']);
-    await a.s3.createBucket(`bucket-${round}`);
-    await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
-  }
-});
+it(
+  "site replication that MinIO set up keeps working when mts takes over one site's drives, and when MinIO takes them back",
+  { tags: ['soak'] },
+  async () => {
+    await using a = await TestSite.start('a', { program: MINIO });
+    await using b = await TestSite.start('b', { program: MINIO });
+    await joinWithData(a, b);
+    for (const [round, program] of [undefined, MINIO].entries()) {
+      await a.restartAs(program);
+      await expect.poll(async () => (await a.admin.sites()).enabled, WAIT).toBe(true);
+      await a.put(`from-a-${round}`);
+      await expectSameVersions(a, b, round + 1);
+      await expectPermissions(b, await a.addUser(`user-${round}`, 'listers'), ['list']);
+      await a.s3.createBucket(`bucket-${round}`);
+      await expect.poll(() => b.buckets(), WAIT).toContain(`bucket-${round}`);
+    }
+  },
+);
 
 it.each([
   ['a', 'b', 'c'],

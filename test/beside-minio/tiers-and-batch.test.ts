@@ -113,7 +113,7 @@ async function isSettled(): Promise<boolean> {
 }
 
 it(
-  'transitions and restores across a kill, and leaves no orphan on the tier',
+  'mts transitions objects to a tier and restores them although it is killed meanwhile, and leaves no orphaned data on the tier',
   { tags: ['soak'], timeout: 240_000 },
   async () => {
     const location = ['--endpoint', link.url, '--bucket', 'archive', '--prefix', 'site/'];

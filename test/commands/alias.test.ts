@@ -112,10 +112,10 @@ test('--debug shows requests, never a signature', async () => {
   expect(stderr).not.toContain(harness.server.secretKey + '/');
 });
 
-test('--version is one line', async () => {
+test('--version prints one line with the versions of mts and Node.js', async () => {
   const child = harness.spawn(['--version']);
   const [out] = await Promise.all([buffer(child.stdout!), new Promise((resolve) => child.once('close', resolve))]);
-  expect(out.toString()).toMatch(/^mts version \d+\.\d+\.\d+ \(node v\d+/);
+  expect(out.toString()).toMatch(/^mts version \d+\.\d+\.\d+ \(node v\d+.*\)\n$/);
 });
 
 test('mts does not load the TypeScript compiler under NODE_ENV=test', async () => {

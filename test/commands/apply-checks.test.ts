@@ -115,7 +115,7 @@ describe("the caller's permissions", () => {
     expect([code, stderr]).toEqual([2, expect.stringContaining('admin:AddUserToGroup')]);
   });
 
-  it('are not needed for its own access keys', () =>
+  it("need not include admin permissions for access keys if the file creates only the caller's own keys", () =>
     applied('desk', { accessKeys: [{ accessKey: 'OWN', user: 'desk', secretKey: 'OWN-secret' }] }));
 
   it('are checked for more buckets than one request can ask about', async () => {
@@ -139,7 +139,7 @@ describe('a caller of an identity provider', () => {
     expect(await mts('root', `admin cluster iam import t ${path}`)).toMatchObject({ code: 0 });
   });
 
-  it('can narrow a policy that it does not have', () =>
+  it('can remove permissions from a policy that is not attached to the caller', () =>
     applied('openid', { policies: [allowing('helpdesk', 'admin:ListUsers')] }));
 
   it.each<[string, object]>([
@@ -151,7 +151,7 @@ describe('a caller of an identity provider', () => {
     ],
   ])('cannot lock itself out by %s', (_, file) => expectRefusal('openid', file, 'would lock out openid'));
 
-  it('can deny all addresses but its own', () =>
+  it("can apply a bucket policy that denies all IP addresses except the caller's own", () =>
     applied('openid', {
       buckets: [denying('office', { Condition: { NotIpAddress: { 'aws:SourceIp': '127.0.0.0/8' } } })],
     }));

@@ -283,23 +283,26 @@ describe('replicate', () => {
     });
   });
 
-  it.each(['push', 'pull'])('%s adds null versions to the history of a versioned target, once', async (direction) => {
-    const bucket = `history-${direction}`;
-    const [from, to] = direction === 'push' ? [s3, remote] : [remote, s3];
-    await Promise.all([from.createBucket(bucket), to.createBucket(bucket)]);
-    await to.put(bucket, 'a', content(1));
-    await to.setVersioning(bucket, 'Enabled');
-    const sides = direction === 'push' ? [here(bucket), there(bucket)] : [there(bucket), here(bucket)];
-    const yaml = job('replicate', { source: sides[0], target: sides[1] });
-    for (const size of [2, 3, 2]) {
-      await from.put(bucket, 'a', content(size));
-      expect(await run(yaml)).toMatchObject({ state: 'completed' });
-    }
-    await from.setVersioning(bucket, 'Suspended');
-    await from.delete(bucket, 'a');
-    for (const _ of [1, 2]) expect(await run(yaml)).toMatchObject({ state: 'completed' });
-    expect((await versionsIn(to, bucket)).map(({ sizeBytes }) => sizeBytes)).toEqual([0, 2, 3, 2, 1]);
-  });
+  it.each(['push', 'pull'])(
+    'appends each new null version of the source to the history of a versioned target exactly once: %s',
+    async (direction) => {
+      const bucket = `history-${direction}`;
+      const [from, to] = direction === 'push' ? [s3, remote] : [remote, s3];
+      await Promise.all([from.createBucket(bucket), to.createBucket(bucket)]);
+      await to.put(bucket, 'a', content(1));
+      await to.setVersioning(bucket, 'Enabled');
+      const sides = direction === 'push' ? [here(bucket), there(bucket)] : [there(bucket), here(bucket)];
+      const yaml = job('replicate', { source: sides[0], target: sides[1] });
+      for (const size of [2, 3, 2]) {
+        await from.put(bucket, 'a', content(size));
+        expect(await run(yaml)).toMatchObject({ state: 'completed' });
+      }
+      await from.setVersioning(bucket, 'Suspended');
+      await from.delete(bucket, 'a');
+      for (const _ of [1, 2]) expect(await run(yaml)).toMatchObject({ state: 'completed' });
+      expect((await versionsIn(to, bucket)).map(({ sizeBytes }) => sizeBytes)).toEqual([0, 2, 3, 2, 1]);
+    },
+  );
 
   it('copies later changes of tags and locks, and never unlocks a copy', async () => {
     await Promise.all([s3, remote].map((client) => client.createBucket('held', { withLock: true })));
@@ -404,7 +407,7 @@ describe('replicate', () => {
   });
 });
 
-it('a job is run with the batch commands', async () => {
+it('mts batch previews, starts, lists and describes an expire job, shows its status, and fails to cancel an unknown job', async () => {
   const mts = (...words: string[]): Promise<Ended> =>
     runMts(['batch', ...words, '--json'], { MC_HOST_srv: hostOf(endpoint) });
   await s3.createBucket('commands');

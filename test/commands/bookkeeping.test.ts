@@ -83,14 +83,17 @@ describe('a backup in a local backup directory', () => {
     'chmod -R go-rwx old',
     'cp -a old copy; rm -r old; mv copy old',
     'tar cf all.tar old; rm -r old; tar xf all.tar',
-  ])('keeps its age after `%s`', async (tidying) => {
-    await backUp('all', 'first');
-    const cutoff = await instant();
-    await backUp('all', 'second');
-    sh(tidying);
-    await mts(`rm -r --force --older-than ${cutoff} old/`);
-    expect(files()).toBe('old/all/d/second');
-  });
+  ])(
+    'is still pruned by the time of the backup after the directory was tidied, copied or archived: `%s`',
+    async (tidying) => {
+      await backUp('all', 'first');
+      const cutoff = await instant();
+      await backUp('all', 'second');
+      sh(tidying);
+      await mts(`rm -r --force --older-than ${cutoff} old/`);
+      expect(files()).toBe('old/all/d/second');
+    },
+  );
 
   it.each(['mv -r', 'cp -r', 'mirror'])(
     'keeps its age when `%s --preserve` moves or copies its directory',

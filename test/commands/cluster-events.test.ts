@@ -93,7 +93,7 @@ describe('with a server', () => {
     expect((await mtsOn(server, ['cluster', 'space'])).stdout).toMatch(/No forecast yet: it needs 7 daily samples/);
   });
 
-  it('watches across a restart and shows each event once, as the drives do without the server', async () => {
+  it('--watch continues across a server restart and shows each event once, the same events that --local reads from the drives', async () => {
     const host = server.url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`);
     const flags = ['cluster', 'events', '--kind', 'node,admin,objects'];
     const watch = spawnMts([...flags, '--watch', 'srv'], { MC_HOST_srv: host, MTS_OUTAGE_SECONDS: '0' });
@@ -153,7 +153,7 @@ it.each([
   ['--bucket /2024 srv', '--bucket names nothing'],
   ['--kind reads srv', 'problem, node, job, admin, objects'],
   ['srv/invoices/2024', 'mts cluster events --bucket invoices/2024 srv'],
-])('refuses %s', async (line, message) => {
+])('cluster events refuses invalid or contradictory arguments with the reason: %s', async (line, message) => {
   const { code, stderr } = await eventsOf(answer(200), ...line.split(' '));
   expect([code, stderr]).toEqual([1, expect.stringContaining(message)]);
 });

@@ -121,7 +121,7 @@ describe('interrupted transfers', () => {
     expect(h.sessionLines()).toBe(0);
   });
 
-  it('a pipe stores all or nothing', async () => {
+  it('mts pipe stores its whole input, or leaves no object and no incomplete upload if it is interrupted', async () => {
     const whole = h.spawn(['pipe', 'loc/bkt/piped'], {}, 'pipe');
     const wholeEnd = ended(whole);
     whole.stdin!.end(bytes);

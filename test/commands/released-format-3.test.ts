@@ -97,7 +97,7 @@ it('a dead letter is replayed', async () => {
   await expect.poll(() => webhook.messages.map(({ Key }) => Key), WAIT).toEqual(['watched/rejected']);
 });
 
-it('the changes in the site outbox are shown, and a promotion applies them', async () => {
+it('identity and bucket changes that a site had queued but not sent are shown in the status, and promoting that site to primary applies them on its peer', async () => {
   await expect.poll(() => output('admin replicate status berlin'), WAIT).toMatch(/user joiner/);
   await output('admin replicate promote berlin --force --yes');
   await expect.poll(() => output('cat paris/later/key', 'joiner:joiner-secret'), WAIT).toBe('hello');

@@ -20,7 +20,7 @@ it('format 5 data: serves the stored website, and picks the later of two changes
   expect(await shell.run('get 9000/locked/key; curl -s -H Host:site.localhost 127.0.0.1:8080/')).toBe('content\nhome');
 });
 
-it("format 5 data: a site applies the removals that it missed (a user's only after a promotion), and keeps the rest", async () => {
+it('format 5 data: a site applies an object deletion that it missed, applies a missed user removal once the other site is promoted to primary, and keeps everything else', async () => {
   await using shell = new Shell();
   await shell.run(`${SET_UP}; serve 9001 "$PWD/two"`);
   expect(await shell.run('get 9001/shared/removed')).toBe('removed');

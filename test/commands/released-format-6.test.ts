@@ -56,7 +56,7 @@ afterEach(() => {
 const mts = ({ url }: RunningServer, ...words: string[]): Promise<Ended> =>
   runMts(words, { MC_HOST_srv: url.replace('//', '//minioadmin:minioadmin@') });
 
-it('lists the same losses before and after a heal, and not the acknowledged one', async () => {
+it('cluster losses lists the same stored lost versions before and after a heal, and omits the loss that was acknowledged', async () => {
   await using server = await startServer({ drives: [at(DRIVES)] });
   const listed = textOf('losses.json')
     .trim()
@@ -72,7 +72,7 @@ it('lists the same losses before and after a heal, and not the acknowledged one'
   expect((await mts(server, 'cluster', 'losses', '--keys', 'srv/photos')).stdout).toBe('lost\ntruncated\n');
 });
 
-it("knows the stored parity from the scanner's inventory", async () => {
+it('the number of versions for each parity is read from the inventory that the scanner stored in format 6', async () => {
   // A server would replace the inventory with its first scan, so the store is opened without background work.
   const { pools } = await parseDriveArguments([at(DRIVES)], {
     listen: { host: undefined, port: 0 },

@@ -46,11 +46,14 @@ describe('rm', () => {
     [['--non-current', 'loc/bkt/one'], /cannot specify --non-current/],
     [['--vid', 'x', '-r', '--force', 'loc/bkt'], /cannot specify --version-id/],
     [['loc/bkt/dir'], /is a prefix with objects under it/],
-  ])('refuses %j and removes nothing', async (words, message) => {
-    const { code, stderr } = await h.run('rm', ...words);
-    expect(stderr).toMatch(message);
-    expect([code, await h.keys()]).toEqual([1, ['dir/a', 'dir/b', 'directory/c', 'one']]);
-  });
+  ])(
+    'removes nothing, and gives the reason, if a required flag is missing or flags conflict: %j',
+    async (words, message) => {
+      const { code, stderr } = await h.run('rm', ...words);
+      expect(stderr).toMatch(message);
+      expect([code, await h.keys()]).toEqual([1, ['dir/a', 'dir/b', 'directory/c', 'one']]);
+    },
+  );
 
   it('treats a directory name as exact, not as a prefix of other names', async () => {
     const dry = await h.run('rm', '-r', '--force', '--dry-run', 'loc/bkt/dir');

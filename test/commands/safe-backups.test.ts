@@ -107,14 +107,14 @@ test('a backup keeps the mode and time of a file', async () => {
   expect(fs.statSync(h.path('old/a'))).toMatchObject({ mode: 0o100600, mtimeMs: 1_000_000 });
 });
 
-test('two links to one directory are no cycle', async () => {
+test('cp -r -L follows two links to the same directory, and does not mistake them for a cycle', async () => {
   h.file('src/real/b', 'b');
   for (const name of ['src/one', 'src/two']) link(name, 'src/real');
   await run('cp -r -L src/ dst');
   expect(['one', 'real', 'two'].map((name) => read(`dst/${name}/b`))).toEqual(['b', 'b', 'b']);
 });
 
-test('a watch follows new links and keeps backups', async () => {
+test('mirror --watch -L follows a link that is created later, and moves replaced and removed files to --backup-dir', async () => {
   h.file('outside/b', 'b');
   const child = h.spawn('mirror -w -L --overwrite --remove --backup-dir old src dst'.split(' '));
   const ending = ended(child);
@@ -145,11 +145,14 @@ test.each([
   ['legalhold set loc/locked/a', '1 change'],
   ['ilm restore -r loc/locked', '0 changes'],
   ['mirror . loc', '2 files copied (6 B)'],
-])('%s --dry-run has totals and only reads', async (line, totals) => {
-  const { code, stderr } = await run(`${line} --dry-run`);
-  expect(stderr).toContain(`Dry run: ${totals}`);
-  expect([code, read('dst/a'), proxy.log.filter((entry) => !/\b(?:GET|HEAD) /.test(entry))]).toEqual([0, 'old', []]);
-});
+])(
+  'a command with --dry-run prints the totals of what it would change, and sends only GET and HEAD requests: %s',
+  async (line, totals) => {
+    const { code, stderr } = await run(`${line} --dry-run`);
+    expect(stderr).toContain(`Dry run: ${totals}`);
+    expect([code, read('dst/a'), proxy.log.filter((entry) => !/\b(?:GET|HEAD) /.test(entry))]).toEqual([0, 'old', []]);
+  },
+);
 
 test('diff distinguishes equal content from content that it cannot read', async () => {
   const diff = async (flag: string): Promise<unknown> => (await run(`diff ${flag} --exclude b src loc/locked`)).code;

@@ -234,7 +234,7 @@ describe('a mirror whose target differs', () => {
     expect(await textOf('site/a')).toBe('new');
   });
 
-  it('overwrites in a rollback with --remove', async () => {
+  it('replaces newer objects without --overwrite if it rolls a prefix back with --rewind and --remove', async () => {
     await harness.s3.put('kept', 'back/a', Buffer.from('old'));
     const [{ modifiedAt } = expect.unreachable()] = await versionsIn(harness.s3, 'kept', 'back/a');
     await until(() => Date.now() > modifiedAt.getTime() + 5, 'the clock has advanced');
@@ -280,7 +280,7 @@ describe('an --exclude that other tools match in every directory', () => {
       expect(await mts(line.replace('$', '--exclude notes.txt --older-than 1d')), line).toMatchObject({ code: 0 });
   });
 
-  it('keeps a local file and its directory', async () => {
+  it('makes rm, mv and find --exec fail for a nested local file of that name, which stays with its directory', async () => {
     for (const name of ['d/notes.txt', 'e/other']) harness.file(`local-tree/${name}`, 'a');
     for (const line of [
       'rm -r --force $ local-tree/',

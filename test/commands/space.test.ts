@@ -79,7 +79,7 @@ describe.each(sampled([1], [2, 3, 4, 5, 6]))('cluster space, seed %i', (seed) =>
     await server.close();
   });
 
-  it('gets the same figures from the scanner, and shows them with bars and commands', async () => {
+  it("reports the expected figures from a running server's scanner too, with bars and the command that reclaims orphaned data", async () => {
     const sinceMs = Date.now();
     await start();
     expectRows(await scene.counted(['srv'], sinceMs));

@@ -214,7 +214,7 @@ describe('a transition', () => {
     await expect.poll(state, SOON).toEqual([['RACE', 'RACE', 'STANDARD'], 2]);
   });
 
-  it('waits for an offline tier, as do deletions', async () => {
+  it('is retried until an offline tier is back, and so is the deletion of data on that tier', async () => {
     await tieredBucket('offline');
     await s3.put('offline', 'deleted', content(1));
     await expect.poll(() => classes('offline'), SOON).toEqual(['OFFLINE']);
@@ -356,7 +356,7 @@ describe('one faulty object on a tier', () => {
   });
 });
 
-it('a recall copies an object again whose metadata is replaced meanwhile', async () => {
+it('a recall from a tier keeps metadata that a client replaces while the object is being copied back', async () => {
   await tieredBucket('edited');
   await s3.put('edited', 'a', content(3), { headers: { 'x-amz-checksum-crc32': crc32Header(content(3)) } });
   await expect.poll(() => classes('edited'), SOON).toEqual(['EDITED']);

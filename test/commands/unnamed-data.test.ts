@@ -140,18 +140,22 @@ it('mts keeps the delete marker of a version that cannot be removed', async () =
   expect((await s3.listVersions('locked')).entries.map(({ key }) => key)).toEqual(['ON', 'ON']);
 });
 
-it('mts removes the versions and markers of more than one page', { tags: ['soak'] }, async () => {
-  const { s3 } = harness;
-  await s3.createBucket('many');
-  await s3.setVersioning('many', 'Enabled');
-  const items = Array.from({ length: 340 }, (_, index) => ({ key: `k${index}` }));
-  for (const { key } of [...items, ...items]) await s3.put('many', key, new Uint8Array());
-  await s3.deleteMany('many', items);
-  expect((await mts('rm -r --force --versions --json loc/many')).objects).toHaveLength(1020);
-  expect((await s3.listVersions('many')).entries).toEqual([]);
-});
+it(
+  'rm --versions removes all versions and delete markers even if they fill more than one listing page',
+  { tags: ['soak'] },
+  async () => {
+    const { s3 } = harness;
+    await s3.createBucket('many');
+    await s3.setVersioning('many', 'Enabled');
+    const items = Array.from({ length: 340 }, (_, index) => ({ key: `k${index}` }));
+    for (const { key } of [...items, ...items]) await s3.put('many', key, new Uint8Array());
+    await s3.deleteMany('many', items);
+    expect((await mts('rm -r --force --versions --json loc/many')).objects).toHaveLength(1020);
+    expect((await s3.listVersions('many')).entries).toEqual([]);
+  },
+);
 
-it('mts keeps metadata files current, and refuses one that would set other headers', async () => {
+it('mirror --metadata-files updates and removes metadata files with their objects, and cp refuses a metadata file that sets x-amz-acl', async () => {
   const mirror = (): Promise<Ended> => mts('mirror --metadata-files --overwrite --remove loc/bkt/site t');
   for (const key of ['site/a', 'site/d/b']) await harness.put(key, 'x');
   await mirror();

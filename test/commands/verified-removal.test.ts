@@ -49,18 +49,21 @@ test.each(['during the copy', 'after the last check'])('mv keeps an object that 
 test.each([
   ['removes the source if the target is its own copy', 'same', []],
   ['keeps the source if another client has created the target', 'else', ['lost/source']],
-])('mv --no-overwrite %s', async (_title, stored, remaining) => {
-  await h.put('lost/source', 'same');
-  const put = h.s3.put.bind(h.s3);
-  // As if the first request had succeeded without a response.
-  vi.spyOn(h.s3, 'put').mockImplementationOnce(async (...args) => {
-    await put('bkt', `found/${stored}`, Buffer.from(stored));
-    return put(...args);
-  });
-  const target = { ...at(`found/${stored}`), alias: 'other' };
-  await copy(at('lost/source'), target, contextIn(h.configDir), { isMove: true, keepsExisting: true });
-  expect([await h.keys('bkt', 'lost/'), String(await h.bytes(`found/${stored}`))]).toEqual([remaining, stored]);
-});
+])(
+  'mv --no-overwrite compares the content if the target appears during its upload, and %s',
+  async (_title, stored, remaining) => {
+    await h.put('lost/source', 'same');
+    const put = h.s3.put.bind(h.s3);
+    // As if the first request had succeeded without a response.
+    vi.spyOn(h.s3, 'put').mockImplementationOnce(async (...args) => {
+      await put('bkt', `found/${stored}`, Buffer.from(stored));
+      return put(...args);
+    });
+    const target = { ...at(`found/${stored}`), alias: 'other' };
+    await copy(at('lost/source'), target, contextIn(h.configDir), { isMove: true, keepsExisting: true });
+    expect([await h.keys('bkt', 'lost/'), String(await h.bytes(`found/${stored}`))]).toEqual([remaining, stored]);
+  },
+);
 
 test('mv succeeds if it repeats its DELETE in a versioned bucket', async () => {
   await h.s3.createBucket('versioned');
@@ -72,7 +75,7 @@ test('mv succeeds if it repeats its DELETE in a versioned bucket', async () => {
   expect([await h.keys('versioned', ''), String(await h.bytes('moved'))]).toEqual([[], 'content']);
 });
 
-test('mv plans nothing if two sources have one target', async () => {
+test('mv fails before it moves anything if two sources would get the same target name', async () => {
   for (const key of ['jan/first', 'jan/report', 'feb/report']) await h.put(key, key);
   const plan = planCopies([at('jan/'), at('feb/')], at('all/'), { isRecursive: true, isMove: true, signal });
   await expect(plan.next()).rejects.toThrow('would both be moved to `loc/bkt/all/report`');

@@ -117,14 +117,17 @@ it.each<[string, (s3: S3) => Promise<unknown>, object]>([
     { kind: 'policies of group' },
   ],
   ['an access key of root', imported('svcaccts', { 'root-key': rootKey }), { name: 'root-key', isNotReplicated: true }],
-])('the comparison of two deployments reports %s until the new site has it too', async (_, change, line) => {
-  await change(old);
-  const found = await losses();
-  expect(found).toMatchObject([line]);
-  expect(JSON.stringify(found)).not.toMatch(/\w-secret/);
-  await change(next);
-  expect(await losses()).toEqual([]);
-});
+])(
+  'the comparison of two deployments reports anything that only the old one has as a loss, until the new one has it too: %s',
+  async (_, change, line) => {
+    await change(old);
+    const found = await losses();
+    expect(found).toMatchObject([line]);
+    expect(JSON.stringify(found)).not.toMatch(/\w-secret/);
+    await change(next);
+    expect(await losses()).toEqual([]);
+  },
+);
 
 it("the comparison of two deployments prints commands that recreate root's access key with all of its restrictions", async () => {
   const expiration = new Date(Date.now() + 86_400_000).toISOString();

@@ -129,7 +129,7 @@ const tested: string[] = [];
 /** @param repeated runs until the alerts fire */
 function fires(alerts: readonly string[], when: string, cause: () => unknown, repeated?: () => unknown): void {
   tested.push(...alerts.map((alert) => alert.split(' ')[0]!));
-  it(`Prometheus fires ${alerts.join(', ')}: ${when}`, async () => {
+  it(`Prometheus fires the alerts for a real fault, and not before it: ${alerts.join(', ')} (${when})`, async () => {
     const active = async (): Promise<string[]> => {
       const all = await firing();
       return alerts.filter((alert) => all.includes(alert));

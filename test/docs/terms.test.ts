@@ -37,7 +37,7 @@ it('file names use standard terms', () => {
 it.each([
   ['exported names', EXPORTED_NAME, ''],
   ['test titles', TEST_TITLE, 'test'],
-])('%s use standard terms', (_, pattern, directory) => {
+])("%s contain none of the project's former private terms", (_, pattern, directory) => {
   const found = sources
     .filter(({ path }) => path.startsWith(directory))
     .flatMap(({ path, code }) => [...code.matchAll(pattern)].map(({ groups }) => ({ path, text: groups!['text']! })));

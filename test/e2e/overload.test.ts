@@ -190,11 +190,15 @@ it('the server refuses a request whose secret key was replaced while it waited',
   await expect(listed).rejects.toMatchObject({ $metadata: { httpStatusCode: 403 } });
 });
 
-it('admits 500 transfers with the budget of a 512 MB container', { tags: ['soak'] }, async () => {
-  const { send, hold } = await open(1, { MTS_MEMORY_BUDGET: '80MiB' });
-  await Promise.all(times(500, hold));
-  expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(OK);
-});
+it(
+  'the server accepts an upload while 500 other transfers are open, with the memory budget of a 512 MB container',
+  { tags: ['soak'] },
+  async () => {
+    const { send, hold } = await open(1, { MTS_MEMORY_BUDGET: '80MiB' });
+    await Promise.all(times(500, hold));
+    expect(await send('PUT', 'bkt/key', LARGE)).toMatchObject(OK);
+  },
+);
 
 it('the server reports a lack of file descriptors as overload, and keeps its drives online', async () => {
   const { server, send, refused } = await open(4, {});

@@ -114,7 +114,7 @@ describe(`${WORKERS} request workers`, () => {
     }
   });
 
-  it('share one encryption key', async () => {
+  it('can each read an SSE-S3 object that one of them has written', async () => {
     const Body = randomBytes(100_000);
     await s3.send(new PutObjectCommand({ Bucket: BUCKET, Key: 'sealed', Body, ServerSideEncryption: 'AES256' }));
     for (let worker = 0; worker < WORKERS; worker++) expect(sha256(await contentOf(s3, 'sealed'))).toBe(sha256(Body));

@@ -117,7 +117,7 @@ describe('the screen of a cluster', () => {
     expect(text).toMatch(/p99 +- /);
   });
 
-  it('shows the capacity, clients and the end of a job at 80x24', () => {
+  it('shows the capacity, the clients and the remaining time of a job at 80x24', () => {
     const sample = { atMs: NOW_MS, usedBytes: 1024 ** 3, freeBytes: 3 * 1024 ** 3 };
     const none = { objects: 0, bytes: 0 };
     const text = textOf({

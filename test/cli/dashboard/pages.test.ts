@@ -84,13 +84,13 @@ describe.each([
   });
 });
 
-it('a page has the figures from before it was opened, and a gap for a failed poll', () => {
+it("the graph on a drive's detail page includes the polls from before the page was opened, and has a gap for a failed poll", () => {
   const polls = [valueOf([], [withLatency(8)]), { failure: 'connection refused' }, valueOf([], [withLatency(4)])];
   const { text } = run(on('drives'), ...polls.map(poll), 'enter');
   expect(text).toMatch(/latency +4\.0ms +█+ +\n {2}peak +8\.0ms +█+ +▅+\n +▇+█+ +█+\n/);
 });
 
-it('a page stays with its item when that is no longer reported, and then offers no change', () => {
+it("a job's detail page stays open if the server no longer reports the job, says so, and ignores the key that cancels it", () => {
   const { text, effects } = run(on('jobs'), 'enter', poll({ jobs: [] }), 'c');
   expect(text).toMatch(/Job rebalance-1[^]*no longer reports this job/);
   expect(effects).toHaveLength(1);
@@ -113,12 +113,15 @@ describe('a change in the dashboard', () => {
     ['c cordon', on('nodes'), { action: 'cordon', name: nodeName(0) }],
     ['u uncordon', on('nodes', out), { action: 'uncordon', name: nodeName(0) }],
     ['c cancel', on('jobs'), { action: 'cancel', name: 'rebalance-1' }],
-  ])('is offered as "%s" in the list and on the page, and is only planned by that key', (offer, list, change) => {
-    for (const state of [list, run(list, 'enter').state]) {
-      expect(run(state).text).toMatch(new RegExp(`${offer} .* q quit`));
-      expect(run(state, offer[0]!).effects).toEqual([{ kind: 'plan', change }]);
-    }
-  });
+  ])(
+    'is offered in the list and on the detail page, and its key only requests a plan without making the change: %s',
+    (offer, list, change) => {
+      for (const state of [list, run(list, 'enter').state]) {
+        expect(run(state).text).toMatch(new RegExp(`${offer} .* q quit`));
+        expect(run(state, offer[0]!).effects).toEqual([{ kind: 'plan', change }]);
+      }
+    },
+  );
 
   it('shows its command line and plan, and is made once, only by a y that follows the plan', () => {
     const planning = run(on('drives'), 'd').state;

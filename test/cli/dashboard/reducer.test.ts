@@ -139,7 +139,7 @@ describe('a heal in the dashboard', () => {
     ]);
   });
 
-  it('of a drive heals its set', () => {
+  it('covers the whole erasure set of the selected drive', () => {
     expect(press(dashboard(), 'h', 'y').effects).toEqual([
       { kind: 'heal', target: { label: 'pool 1 set 1', path: '', pool: 0, set: 0, objectsTotal: 7 } },
     ]);
@@ -190,7 +190,7 @@ describe('a heal in the dashboard', () => {
 });
 
 describe('a trace', () => {
-  it('runs while it is shown', () => {
+  it('of requests starts when its view is opened, and stops when the view is closed or replaced by the help', () => {
     expect(press(dashboard(), 't', 't').effects).toEqual([
       { kind: 'trace', isOn: true },
       { kind: 'trace', isOn: false },

@@ -101,18 +101,21 @@ it.each([
   [403, ['unknown']],
   [426, []],
   [501, []],
-])('doctor ignores a failed tier check only if the server lacks the call: %i', async (status, severities) => {
-  const url = await serve((message, response) => {
-    const { method, url: path = '', headers } = message;
-    if (path.includes('unavailable-tiers')) return void response.writeHead(status).end();
-    const forwarded = request(server.url, { method, path, headers, agent: false }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
-    );
-    message.pipe(forwarded.on('error', () => response.destroy()));
-  });
-  const findings = (await findingsOf({ url })).filter(({ check }) => check === 'tiers');
-  expect(findings.map(({ severity }) => severity)).toEqual(severities);
-});
+])(
+  'doctor reports the tier check as unknown if its request fails, and omits it only if the server does not implement that call: status %i',
+  async (status, severities) => {
+    const url = await serve((message, response) => {
+      const { method, url: path = '', headers } = message;
+      if (path.includes('unavailable-tiers')) return void response.writeHead(status).end();
+      const forwarded = request(server.url, { method, path, headers, agent: false }, (answer) =>
+        answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+      );
+      message.pipe(forwarded.on('error', () => response.destroy()));
+    });
+    const findings = (await findingsOf({ url })).filter(({ check }) => check === 'tiers');
+    expect(findings.map(({ severity }) => severity)).toEqual(severities);
+  },
+);
 
 it('the migration check lists the features of the other buckets if one bucket is deleted or unreadable', async () => {
   const admin = adminOf(server.url);

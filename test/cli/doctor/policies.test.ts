@@ -20,7 +20,7 @@ const allow = (Action: string, ...names: string[]): object => ({
 });
 const CORRECTED = '{"Effect":"Allow","Action":["s3:*"],"Resource":["arn:aws:s3:::shop/*","arn:aws:s3:::shop"]}';
 
-it('doctor names the policies that grant less than on MinIO, and its remedies restore their meaning with a setting or correct them', async () => {
+it('doctor names the policies that grant less on mts than on MinIO, and its remedies either correct them or set MTS_POLICY_EVALUATION=minio', async () => {
   const server = await AccessServer.start();
   const app = await server.addUser('app', allow('s3:*', 'shop/*'));
   await server.addUser('ordinary', allow('s3:*', 'shop', 'shop/*'), allow('s3:GetObject', 'docs/*'));

@@ -285,7 +285,7 @@ describe('a trace', () => {
   });
 });
 
-it('a log shows messages in a line and failures in a block', () => {
+it('admin logs prints a plain message on one line, and an error as a block with its API, variables and source', () => {
   expect(logText({ node: 'm1:9000', ConsoleMsg: 'formatted pool 1\n' }, paint)).toBe('m1:9000 formatted pool 1');
   expect(
     logText(

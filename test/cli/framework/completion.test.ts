@@ -20,7 +20,7 @@ describe('shell completion', () => {
     ['mts hea', ['head', 'heal']],
     ['mts heal --sc', ['--scan']],
     ['mts admin decom ', ['cancel', 'start', 'status']],
-  ])('of "%s" offers %j', (line, words) => {
+  ])('offers the commands, subcommands or flags that match the typed text: "%s" gives %j', (line, words) => {
     expect(at(line)).toEqual({ kind: 'words', words });
   });
 
@@ -55,7 +55,7 @@ describe('shell completion', () => {
     ['mts admin user disable prod ', 'user'],
     ['mts admin group add prod staff ada ', 'user'],
     ['mts admin policy attach prod readonly --user ', 'user'],
-  ])('of "%s" asks the server for each %s', (line, of) => {
+  ])('asks the server for names where an argument is a drive, node, job or user: "%s" needs a %s', (line, of) => {
     expect(at(line)).toEqual({ kind: 'name', of, alias: 'prod', begun: '' });
   });
 

@@ -128,7 +128,7 @@ describe('the default alias', () => {
     expect(declaring.map(({ id }) => id)).toEqual(REPORTS);
   });
 
-  it('is named on standard error by every report, which then only reads', async () => {
+  it('is named on standard error by every report command that uses it, and those commands send only read requests', async () => {
     for (const id of REPORTS.filter((each) => !NOT_RUN.includes(each))) {
       const { stdout, stderr } = await mts(wordsOf(id), { MC_HOST_only: host });
       expect.soft(stderr, id).toContain(`mts: Using \`only\` (${url}), the only alias.\n`);

@@ -48,7 +48,7 @@ test('the time left is unknown until everything is counted, and during an outage
   expect(meter.measure(10_000).stall).toBeUndefined();
 });
 
-test('an item that was counted ahead is not counted again when it is planned', async () => {
+test('the progress totals count a file once, even if both the advance listing and the transfer plan report it', async () => {
   const totals = new TransferTotals(true);
   totals.plan(1);
   totals.countAhead(() => Readable.from([{ sizeBytes: 10 }, { sizeBytes: 100 }]));

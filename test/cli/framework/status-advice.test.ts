@@ -208,10 +208,13 @@ describe('a decommissioned pool whose node is offline', () => {
 it.each([
   ['cluster status', 4],
   ['admin heal', 1],
-])("%s names the next step if the alias's own node is down", async (command, code) => {
-  let url = '';
-  await withServer([], ({ alias }) => Promise.resolve(void (url = alias.url)));
-  const result = await runMts([...command.split(' '), 'x'], { MC_HOST_x: url.replace('//', '//access:secretkey@') });
-  expect(result.stderr).toContain('connection refused. Start that node, or point an alias at another node');
-  expect(result.code).toBe(code);
-});
+])(
+  '%s advises starting the node or using another one if the node in the alias refuses the connection',
+  async (command, code) => {
+    let url = '';
+    await withServer([], ({ alias }) => Promise.resolve(void (url = alias.url)));
+    const result = await runMts([...command.split(' '), 'x'], { MC_HOST_x: url.replace('//', '//access:secretkey@') });
+    expect(result.stderr).toContain('connection refused. Start that node, or point an alias at another node');
+    expect(result.code).toBe(code);
+  },
+);

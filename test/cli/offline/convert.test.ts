@@ -223,7 +223,7 @@ describe('a key with many versions', () => {
     expect(await using('new{1...4}', snapshot)).toEqual(before);
   });
 
-  it('is converted except for a version that is damaged, and the next run finds the others', async () => {
+  it('is converted except for a damaged version, and a second run finds the other versions already present', async () => {
     const before = await fill(17);
     // Without a spare shard, nothing vouches for data that differs from its ETag.
     for (const drive of ['old1', 'old2']) rmSync(join(root, drive, 'bucket/key'), { recursive: true });

@@ -67,17 +67,21 @@ describe('format rebuild from the directories of real drives', () => {
     );
 
   for (const name of FIXTURES)
-    it(`${name}: two emptied drives are distinguished by the layout`, ofFixture(name), async () => {
-      const { drives } = unpack(name);
-      const lost = [drives.at(-1)!, drives[1]!];
-      const before = lost.map((drive) => readFileSync(formatFile(drive)).toString());
-      lost.forEach(emptyDrive);
-      // Fixtures of two pools have four drives in each.
-      const layout =
-        name === '2025-pools' ? [drives[0]!.replace(/1$/, '{1...4}'), drives[0]!.replace(/1$/, '{5...8}')] : drives;
-      await applyRebuild(confirmed(await prepare({ drives: lost, from: drives, layout })), NOW_MS);
-      expect(lost.map((drive) => readFileSync(formatFile(drive)).toString())).toEqual(before);
-    });
+    it(
+      `${name}: two emptied drives each get their own format.json back if the server's drive arguments are given`,
+      ofFixture(name),
+      async () => {
+        const { drives } = unpack(name);
+        const lost = [drives.at(-1)!, drives[1]!];
+        const before = lost.map((drive) => readFileSync(formatFile(drive)).toString());
+        lost.forEach(emptyDrive);
+        // Fixtures of two pools have four drives in each.
+        const layout =
+          name === '2025-pools' ? [drives[0]!.replace(/1$/, '{1...4}'), drives[0]!.replace(/1$/, '{5...8}')] : drives;
+        await applyRebuild(confirmed(await prepare({ drives: lost, from: drives, layout })), NOW_MS);
+        expect(lost.map((drive) => readFileSync(formatFile(drive)).toString())).toEqual(before);
+      },
+    );
 
   it('2025-pools: a drive of pool 2 is assigned to pool 2 if only peers of pool 2 respond', async () => {
     const { drives } = unpack('2025-pools');
@@ -268,7 +272,7 @@ describe('format rebuild refuses and writes nothing', () => {
       ({ drives }) => ({ drives: [drives[0]!, `${drives[0]!}/`], from: drives }),
       /directory was specified twice/,
     ],
-  ])('if it is given %s', async (_, arrange, message) => {
+  ])('if its drives, peers or layout are invalid or ambiguous: %s', async (_, arrange, message) => {
     const fixture = _.includes('objects') ? unpack('2025-xl4') : identities();
     const options = await arrange(fixture);
     const before = treeOf(join(fixture.drives[0]!, '..'));

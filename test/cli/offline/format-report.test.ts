@@ -68,7 +68,7 @@ describe('format inspect of real drives', () => {
     expect(turned.drives.find(({ path }) => path === fixture.drives[0])).toMatchObject({ set: 0, slot: 0 });
   });
 
-  it('detects an omitted drive, but not an omitted pool', async () => {
+  it('reports a drive as missing if it is left out of the arguments and other drives of its pool are given', async () => {
     const { drives } = unpack('2025-pools');
     const report = await inspectFormats(drives.slice(0, 7));
     expect(report.missing).toHaveLength(1);

@@ -81,7 +81,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     },
   );
 
-  it('finds the drives of a host by the layout', async () => {
+  it("takes the paths of a peer's drives from the given drive arguments (layout) if only the peer's host is named", async () => {
     await applyRebuild(
       confirmed(await prepare({ drives: [lost], from: [server.url], layout: fixture.drives, ssh: access() })),
       NOW_MS,

@@ -200,7 +200,7 @@ describe('drives with wrong names', () => {
     },
   );
 
-  it('an unidentifiable directory is reported when formats are written', async () => {
+  it('a directory that cannot be identified as a drive is reported and left unchanged when format.json files are restored', async () => {
     const into = join(root, 'stray');
     const { drives } = unpackFixture('2025-sets', into);
     const stray = join(into, 'empty');
@@ -210,7 +210,7 @@ describe('drives with wrong names', () => {
     rmSync(into, { recursive: true });
   });
 
-  it('two copies of one drive are both used', async () => {
+  it('two incomplete copies of one drive are both read, so that each supplies the objects that the other lacks', async () => {
     const into = join(root, 'copies');
     const fixture = unpackFixture('2025-sets', into);
     const [first, second, third] = fixture.drives as [string, string, string];

@@ -79,7 +79,7 @@ test.each([
   ['in UTF-16', Buffer.from(`\uFEFF${config}`, 'utf16le')],
   ['in UTF-16 without a mark', Buffer.from(config, 'utf16le')],
   ['in UTF-16, high byte first', bigEndian],
-])('an alias configuration file %s is read', (_, bytes) => {
+])('an alias configuration file is read whatever its Unicode encoding: %s', (_, bytes) => {
   writeFileSync(join(dir, 'config.json'), bytes);
   expect(new AliasConfig(dir).find('mine')).toMatchObject({ url: 'http://h:9000', secretKey: 'ä' });
 });

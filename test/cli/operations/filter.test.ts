@@ -39,12 +39,15 @@ test('matching a pattern with many stars does not hang', async () => {
   expect([rules.selects('a'.repeat(1000)), rules.selects(`${'a'.repeat(1000)}b`)]).toEqual([true, false]);
 });
 
-test.each(['utf8', 'utf16le'] as const)('a list from Windows in %s is read', async (encoding) => {
-  const bytes = Buffer.from('\uFEFFé\r\n./d\r\n./d/b\r\nmissing', encoding);
-  const names = await fromFile(bytes, (files) => readNames({ 'files-from': files }));
-  expect(['é', 'd/b', 'd/c'].map((name) => names.selects(name))).toEqual([true, true, false]);
-  expect(names.unmatched()).toEqual(['missing']);
-});
+test.each(['utf8', 'utf16le'] as const)(
+  'a --files-from list with a byte-order mark and CRLF line ends is read: %s',
+  async (encoding) => {
+    const bytes = Buffer.from('\uFEFFé\r\n./d\r\n./d/b\r\nmissing', encoding);
+    const names = await fromFile(bytes, (files) => readNames({ 'files-from': files }));
+    expect(['é', 'd/b', 'd/c'].map((name) => names.selects(name))).toEqual([true, true, false]);
+    expect(names.unmatched()).toEqual(['missing']);
+  },
+);
 
 test('names in a NUL-separated list are taken literally', async () => {
   const names = await fromFile('a\0 b\r\n\0#c', (files) => readNames({ 'files-from0': files }));

@@ -45,6 +45,9 @@ it.each([
   ['starts no move that the plan refuses', 'refused', 'ready'],
   ['resumes a move that had failed, but only once', 'failed failed', 'START moving failed'],
   ['does not undo a reversal', 'moving ready', 'moving ready'],
-])('cluster resize --start --wait %s', async (_, states, expected) => {
-  expect(await follow(states)).toBe(expected);
-});
+])(
+  'cluster resize --start --wait follows the resize through its states, and sends a start request only when one is needed: %s',
+  async (_, states, expected) => {
+    expect(await follow(states)).toBe(expected);
+  },
+);

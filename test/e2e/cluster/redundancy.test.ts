@@ -69,7 +69,7 @@ function hasShard(drive: string, key: string): boolean {
   );
 }
 
-it('a write has a spare shard when it is acknowledged, although a worker of another node was killed', async () => {
+it('an acknowledged write has more shards than a read needs, even if a worker of another node is killed during the upload', async () => {
   await using cluster = await TestCluster.start({
     nodes: 3,
     drivesPerNode: 2,
@@ -108,7 +108,7 @@ it('a write has a spare shard when it is acknowledged, although a worker of anot
   }
 });
 
-it('a node cannot be stopped while an upload that began without another node needs its drives', async () => {
+it('the maintenance health check does not allow stopping a node while a running upload, begun when another node was down, needs its drives', async () => {
   await using cluster = await TestCluster.start({ nodes: 3, drivesPerNode: 2, env: { MTS_REQUEST_WORKERS: '2' } });
   const [restarted, next, entry] = cluster.nodes as [TestNode, TestNode, TestNode];
   await entry.seesOthers();

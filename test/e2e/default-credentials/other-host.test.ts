@@ -15,51 +15,54 @@ describe.runIf(process.getuid?.() === 0)('with a second machine', () => {
   it.each([
     ['refuses unconfigured', UNSET],
     ['accepts configured', SET],
-  ])('the server %s default credentials from the other machine, over HTTP and SFTP', async (_, credentials) => {
-    using folder = temporaryFolder('other-host');
-    const hosts = new NamespaceHosts(1);
-    onTestFinished(() => hosts.close());
-    const address = hosts.address(254);
-    const [port, sftpPort] = [await reservePort(), await reservePort()];
-    const sftp = [`address=:${sftpPort}`, `ssh-private-key=${generateKey(String(folder), 'host')}`];
-    await using server = await ServerProcess.start(
-      [join(String(folder), 'drive')],
-      { MINIO_CI_CD: '1', ...credentials },
-      { port, host: '', flags: sftp.map((option) => `--sftp=${option}`) },
-    );
-    const run = ([program = '', ...words]: readonly string[], env = {}, input = '') =>
-      runClient(program, words, env, input);
-    const alias = { MC_HOST_s: `http://${KEY}:${KEY}@127.0.0.1:${port}`, HOME: String(folder) };
-    expect(await run([...MTS_COMMAND, 'mb', 's/files'], alias)).toMatchObject({ isOk: true });
-    expect(await run([...MTS_COMMAND, 'pipe', 's/files/key'], alias, 'content')).toMatchObject({ isOk: true });
+  ])(
+    'the default credentials work from the other machine, over HTTP and SFTP, only if they were configured explicitly: the server %s ones',
+    async (_, credentials) => {
+      using folder = temporaryFolder('other-host');
+      const hosts = new NamespaceHosts(1);
+      onTestFinished(() => hosts.close());
+      const address = hosts.address(254);
+      const [port, sftpPort] = [await reservePort(), await reservePort()];
+      const sftp = [`address=:${sftpPort}`, `ssh-private-key=${generateKey(String(folder), 'host')}`];
+      await using server = await ServerProcess.start(
+        [join(String(folder), 'drive')],
+        { MINIO_CI_CD: '1', ...credentials },
+        { port, host: '', flags: sftp.map((option) => `--sftp=${option}`) },
+      );
+      const run = ([program = '', ...words]: readonly string[], env = {}, input = '') =>
+        runClient(program, words, env, input);
+      const alias = { MC_HOST_s: `http://${KEY}:${KEY}@127.0.0.1:${port}`, HOME: String(folder) };
+      expect(await run([...MTS_COMMAND, 'mb', 's/files'], alias)).toMatchObject({ isOk: true });
+      expect(await run([...MTS_COMMAND, 'pipe', 's/files/key'], alias, 'content')).toMatchObject({ isOk: true });
 
-    // The other machine claims to call localhost, so only the address of the connection shows where it is.
-    const host = `127.0.0.1:${port}`;
-    for (const [name, call] of Object.entries(CALLS)) {
-      const { method, path, headers = {}, body }: ReturnType<typeof CALLS.s3> = call(host);
-      const { isOk, output } = await run([
-        ...hosts.on(1),
-        ...['curl', '-sS', '--fail-with-body', '-X', method, `http://${address}:${port}${path}`],
-        ...Object.entries({ host, ...headers }).flatMap(([header, value]) => ['-H', `${header}: ${value}`]),
-        ...(body === undefined ? [] : ['--data-binary', body]),
-      ]);
-      expect([isOk, output.includes(REFUSAL)], `${name}: ${output}`).toEqual([
-        credentials === SET,
-        credentials === UNSET,
-      ]);
-    }
+      // The other machine claims to call localhost, so only the address of the connection shows where it is.
+      const host = `127.0.0.1:${port}`;
+      for (const [name, call] of Object.entries(CALLS)) {
+        const { method, path, headers = {}, body }: ReturnType<typeof CALLS.s3> = call(host);
+        const { isOk, output } = await run([
+          ...hosts.on(1),
+          ...['curl', '-sS', '--fail-with-body', '-X', method, `http://${address}:${port}${path}`],
+          ...Object.entries({ host, ...headers }).flatMap(([header, value]) => ['-H', `${header}: ${value}`]),
+          ...(body === undefined ? [] : ['--data-binary', body]),
+        ]);
+        expect([isOk, output.includes(REFUSAL)], `${name}: ${output}`).toEqual([
+          credentials === SET,
+          credentials === UNSET,
+        ]);
+      }
 
-    const download = (target: string): string[] => [
-      'curl',
-      '-sSk',
-      '-u',
-      `${KEY}:${KEY}`,
-      `sftp://${target}:${sftpPort}/files/key`,
-    ];
-    expect(await run(download('127.0.0.1'))).toEqual({ isOk: true, output: 'content' });
-    expect((await run([...hosts.on(1), ...download(address)])).isOk).toBe(credentials === SET);
-    if (credentials === UNSET) await expect.poll(() => server.output).toContain(REFUSAL);
-  });
+      const download = (target: string): string[] => [
+        'curl',
+        '-sSk',
+        '-u',
+        `${KEY}:${KEY}`,
+        `sftp://${target}:${sftpPort}/files/key`,
+      ];
+      expect(await run(download('127.0.0.1'))).toEqual({ isOk: true, output: 'content' });
+      expect((await run([...hosts.on(1), ...download(address)])).isOk).toBe(credentials === SET);
+      if (credentials === UNSET) await expect.poll(() => server.output).toContain(REFUSAL);
+    },
+  );
 
   it('a cluster across machines starts only once the credentials are configured', async () => {
     await using cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2, network: 'namespaces', env: UNSET });

@@ -60,27 +60,30 @@ describe.each([
   it.each([
     ['unconfigured credentials work only for programs and pages on this machine', UNSET],
     ['configured credentials work everywhere, even if they are the default ones', SET],
-  ])('%s', async (_, credentials) => {
-    await using server = await startWith({ ...env, ...credentials });
-    let clientCount = 0;
-    const property = fc.asyncProperty(requests, async ({ call, host, page, proxy }) => {
-      const name = `${host.value}:${server.port}`;
-      const request = CALLS[call](name);
-      // The console refuses every page but its own, whatever the credentials.
-      const isConsole = call === 'console';
-      const headers: Record<string, string> = { ...request.headers, ...proxy.value, ...(!isConsole && page.value) };
-      // Refused logins are also delayed by client address, and a foreign client can never succeed to end that delay.
-      if ('x-real-ip' in headers) headers['x-real-ip'] = `198.18.${++clientCount >> 8}.${clientCount & 255}`;
-      const { status, text } = await send(server.port, name, { ...request, headers });
-      if (credentials === SET || (host.isLocal && proxy.isLocal && (isConsole || page.isLocal)))
-        return void expect(status, text).toBeLessThan(300);
-      expect(status, text).toBeOneOf([401, 403]);
-      expect(text).toContain(REFUSAL);
-      // A refused login delays the next attempts until one succeeds.
-      if (isConsole) await new Visitor(`http://127.0.0.1:${server.port}`).logIn(KEY, KEY);
-    });
-    await fc.assert(property, { numRuns: scaled(200, 5000) });
-  });
+  ])(
+    'the default root credentials are accepted from elsewhere only if they were configured explicitly: %s',
+    async (_, credentials) => {
+      await using server = await startWith({ ...env, ...credentials });
+      let clientCount = 0;
+      const property = fc.asyncProperty(requests, async ({ call, host, page, proxy }) => {
+        const name = `${host.value}:${server.port}`;
+        const request = CALLS[call](name);
+        // The console refuses every page but its own, whatever the credentials.
+        const isConsole = call === 'console';
+        const headers: Record<string, string> = { ...request.headers, ...proxy.value, ...(!isConsole && page.value) };
+        // Refused logins are also delayed by client address, and a foreign client can never succeed to end that delay.
+        if ('x-real-ip' in headers) headers['x-real-ip'] = `198.18.${++clientCount >> 8}.${clientCount & 255}`;
+        const { status, text } = await send(server.port, name, { ...request, headers });
+        if (credentials === SET || (host.isLocal && proxy.isLocal && (isConsole || page.isLocal)))
+          return void expect(status, text).toBeLessThan(300);
+        expect(status, text).toBeOneOf([401, 403]);
+        expect(text).toContain(REFUSAL);
+        // A refused login delays the next attempts until one succeeds.
+        if (isConsole) await new Visitor(`http://127.0.0.1:${server.port}`).logIn(KEY, KEY);
+      });
+      await fc.assert(property, { numRuns: scaled(200, 5000) });
+    },
+  );
 });
 
 it('other users work from everywhere while the root credentials are not configured', async () => {

@@ -5,7 +5,7 @@ import { defaultParity, storageClasses, systemParity, writeShape } from '../../.
 import { deleteQuorum, halfOf, majorityOf, readQuorum, writeQuorum } from '../../../src/engine/cluster/quorum.js';
 
 describe('parity', () => {
-  it('is by default what servers since 2021 use', () => {
+  it('defaults to 0 for one drive, 1 for up to 3, 2 for up to 5, 3 for up to 7, and 4 for larger sets', () => {
     expect([1, 2, 3, 4, 5, 6, 7, 8, 9, 16].map(defaultParity)).toEqual([0, 1, 1, 2, 2, 3, 3, 4, 4, 4]);
   });
   it('of system objects is half of the set', () => expect([1, 4, 5, 16].map(systemParity)).toEqual([0, 2, 2, 8]));

@@ -186,7 +186,7 @@ it.each<ContentEncoding>([{ isCompressed: true }, { ...sealed, isCompressed: tru
   },
 );
 
-it('more concurrent bodies than there are large blocks are encrypted in small ones', async () => {
+it('concurrent uploads fall back to small encryption buffers when the large ones run out, and are read back correctly', async () => {
   using _scribbler = scribbleOnFreeMemory();
   const source = randomBytes(2_000_000);
   const pieceSizes = new Set<number>();

@@ -322,7 +322,7 @@ describe('an orphaned data dir', () => {
     expect((await handle({ kind: 'check' })).ageMs).toBeLessThan(HOUR_MS);
   });
 
-  it('moves to the quarantine with its record and without its empty parents, and back', async () => {
+  it('is moved to the quarantine with a record, leaves no empty parent directories, and can be restored', async () => {
     create(`${DATA}/part.1`, `.minio.sys/${entry}/about.json`);
     expect(await handle(QUARANTINE)).not.toHaveProperty('obstacle');
     expect([readdirSync(at('bucket')), readdirSync(at(KEPT))]).toEqual([[], ['part.1']]);

@@ -41,7 +41,7 @@ describe('compression', () => {
     ).toEqual({ extensions: ['.a', '.b'], types: ['*'], includesEncrypted: true });
   });
 
-  it('applies to everything if the stored lists are empty', () => {
+  it('keeps stored lists of extensions and MIME types empty instead of using the defaults, unless a variable overrides one', () => {
     const stored = { enable: 'on', extensions: '', mime_types: '' };
     expect(rules({}, stored)).toMatchObject({ extensions: [], types: [] });
     expect(rules({ MINIO_COMPRESSION_EXTENSIONS: '.txt' }, stored)).toMatchObject({ extensions: ['.txt'], types: [] });

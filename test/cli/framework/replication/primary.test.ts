@@ -12,6 +12,6 @@ it.for([
   expect(promotionPlanText({ ...PLAN, needsForce: true, ...more })).toContain('is then disabled on every site');
 });
 
-it('the plan of a promotion that undoes nothing names only the new primary', () => {
+it('the preview of promoting a site to primary names only the new primary and its term if no change would be undone', () => {
   expect(promotionPlanText(PLAN)).toBe('Site paris becomes the primary, in term 2.');
 });

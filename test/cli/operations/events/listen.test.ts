@@ -8,7 +8,7 @@ describe('event records from servers', () => {
     ['100%', '100%'],
     ['a%2Fb+c', 'a/b c'],
     ['a%2Fb%zz', 'a%2Fb%zz'],
-  ])('name the key, whatever the server’s release: %j', (reported, key) => {
+  ])('give the right object key, whether or not the server has URL-encoded it: %j', (reported, key) => {
     const record = {
       eventName: 's3:ObjectCreated:Put',
       eventTime: '2026-01-02T03:04:05.678Z',

@@ -161,31 +161,34 @@ describe('contents are compared, not clocks', () => {
     expect((await mirror(folder('src'), remote(), { memoryDir: undefined })).copied).toHaveLength(1);
   });
 
-  it.each([10, MIB])('reads an object of %d bytes whose ETag is not its MD5', async (size) => {
-    const bytes = Buffer.alloc(size, 'x');
-    file('src/f', bytes);
-    await s3.put(bucket, 'f', bytes);
-    const etag = 'a'.repeat(32);
-    const encrypted = <T extends { headers: object }>(response: T): T => ({
-      ...response,
-      etag,
-      headers: { ...response.headers, 'x-amz-server-side-encryption': 'aws:kms' },
-    });
-    const kms = Object.assign(Object.create(s3) as S3, {
-      listObjects: async () => {
-        const page = await s3.listObjects(bucket);
-        return { ...page, entries: page.entries.map((entry) => ({ ...entry, etag })) };
-      },
-      plainUrl: s3.plainUrl.bind(s3),
-      encryptionStamp: s3.encryptionStamp.bind(s3),
-      head: async () => encrypted(await s3.head(bucket, 'f')),
-      get: async () => encrypted(await s3.get(bucket, 'f')),
-    });
-    const target = { ...remote(), s3: kms } as Location;
-    expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toEqual([]);
-    file('src/f', bytes.fill('y', size - 1));
-    expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toHaveLength(1);
-  });
+  it.each([10, MIB])(
+    'an SSE-KMS object of %d bytes, whose ETag is not its MD5, is downloaded to compare it with the file',
+    async (size) => {
+      const bytes = Buffer.alloc(size, 'x');
+      file('src/f', bytes);
+      await s3.put(bucket, 'f', bytes);
+      const etag = 'a'.repeat(32);
+      const encrypted = <T extends { headers: object }>(response: T): T => ({
+        ...response,
+        etag,
+        headers: { ...response.headers, 'x-amz-server-side-encryption': 'aws:kms' },
+      });
+      const kms = Object.assign(Object.create(s3) as S3, {
+        listObjects: async () => {
+          const page = await s3.listObjects(bucket);
+          return { ...page, entries: page.entries.map((entry) => ({ ...entry, etag })) };
+        },
+        plainUrl: s3.plainUrl.bind(s3),
+        encryptionStamp: s3.encryptionStamp.bind(s3),
+        head: async () => encrypted(await s3.head(bucket, 'f')),
+        get: async () => encrypted(await s3.get(bucket, 'f')),
+      });
+      const target = { ...remote(), s3: kms } as Location;
+      expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toEqual([]);
+      file('src/f', bytes.fill('y', size - 1));
+      expect((await mirror(folder('src'), target, { isDryRun: true })).copied).toHaveLength(1);
+    },
+  );
 
   it('diff detects different contents of the same size', async () => {
     file('a/same', '1');
@@ -437,7 +440,7 @@ describe('watching', () => {
     expect(report.copied).toHaveLength(1);
   });
 
-  it('completes files that were being written, but overwrites nothing else without --overwrite', async () => {
+  it('copies a file again if it was still being written during its first copy, but overwrites nothing else without --overwrite', async () => {
     for (const name of ['appended', 'edited', 'foreign']) file(`src/${name}`, 'begin');
     await s3.put(bucket, 'foreign', Buffer.from('other'));
     const [stop, report] = [new AbortController(), emptyReport()];

@@ -253,17 +253,20 @@ describe('a backup', () => {
   it.each([
     ['t', 'k'],
     ['x/b', 'x/k'],
-  ])('of %s in %s never replaces an earlier one', async (target, backup) => {
-    const scene = new Scene(`s/a=2 s/z ${target}/a=first ${backup}/other`);
-    await mirror(scene, `s ${target}`, { ...BOTH, backup });
-    scene.add('s/a=3');
-    await mirror(scene, `s ${target}`, { ...BOTH, backup });
-    rmSync(scene.path('s/a'));
-    await mirror(scene, `s ${target}`, { ...BOTH, backup });
-    expect(named(scene.state).filter((each) => each.startsWith(`${backup}/a`))).toEqual(
-      ['a.~=2', 'a.~=3', 'a=first'].map((each) => `${backup}/${each}`),
-    );
-  });
+  ])(
+    'gets a new name instead of replacing an earlier backup of the same file or object: target %s, backup directory %s',
+    async (target, backup) => {
+      const scene = new Scene(`s/a=2 s/z ${target}/a=first ${backup}/other`);
+      await mirror(scene, `s ${target}`, { ...BOTH, backup });
+      scene.add('s/a=3');
+      await mirror(scene, `s ${target}`, { ...BOTH, backup });
+      rmSync(scene.path('s/a'));
+      await mirror(scene, `s ${target}`, { ...BOTH, backup });
+      expect(named(scene.state).filter((each) => each.startsWith(`${backup}/a`))).toEqual(
+        ['a.~=2', 'a.~=3', 'a=first'].map((each) => `${backup}/${each}`),
+      );
+    },
+  );
 
   it('is not repeated by each retry of a copy that fails', async () => {
     const scene = new Scene('s/a=new x/b/a=old x/k/a=first');
@@ -440,7 +443,7 @@ describe('a copy with --preserve', () => {
     expect(scene.y.objects.get('b/a')![0]!.headers).toMatchObject(SSE);
   });
 
-  it('fails if the bucket has object lock and hides it from this user', async () => {
+  it("fails if the source bucket has object lock and the user may not read the object's legal hold", async () => {
     const scene = new Scene('x/b/a');
     Object.assign(scene.x, {
       versioningOf: () => Promise.resolve('Enabled'),

@@ -102,7 +102,7 @@ it('mirror does not treat the time that --update has stored as a difference', as
   expect(await mirror(scene, 'x/b y/b', options)).toBe('');
 });
 
-it('mirror leaves an entry that changes during the comparison to the next run', async () => {
+it('mirror neither updates nor reports an object that is deleted from the source while its metadata is compared', async () => {
   const scene = untagged('x/b/a y/b/a');
   vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(404, 'NoSuchKey'));
   expect(await mirror(scene, 'x/b y/b', UPDATING)).toBe('');
@@ -154,7 +154,7 @@ it.each([
 
 const ENCRYPTED = { headers: { 'x-amz-server-side-encryption': 'AES256' } };
 
-it('mirror fails with --update for an equal and newer copy that lacks its encryption', async () => {
+it('mirror --update reports a failure if the target object is newer and has the same content, but lacks the encryption of the source', async () => {
   const scene = untagged();
   scene.x.set('b/a', '1', ENCRYPTED);
   scene.y.set('b/a', '1', { modifiedAt: new Date(99_000) });
@@ -194,7 +194,7 @@ it('mirror does not trust its cache of equal pairs after a change of the SSE-C k
   expect([await readsWith('old'), await readsWith('old'), await readsWith('new')]).toEqual([1, 0, 1]);
 });
 
-it('mirror fails for an unencrypted copy of a version, which cannot be replaced', async () => {
+it('mirror reports that an unencrypted copy of an encrypted version must be removed and copied again', async () => {
   const scene = untagged();
   scene.x.set('b/a', '1', ENCRYPTED);
   scene.y.set('b/a', '1');

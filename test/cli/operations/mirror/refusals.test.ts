@@ -26,7 +26,7 @@ function failing(scene: Scene, call: 'lstat' | 'stat', name: string): void {
 }
 
 describe('a backup', () => {
-  it('that cannot examine its object leaves the object as it is', async () => {
+  it('fails if HEAD of the target object is denied, and mirror then does not overwrite that object', async () => {
     const scene = new Scene('s/a=22 x/b/a x/k/z');
     vi.spyOn(scene.x, 'head').mockRejectedValue(s3Error(403, 'Denied'));
     expect([await mirror(scene, 's x/b', { ...OVERWRITE, backup: 'x/k' }), scene.x.contents]).toEqual([
@@ -50,7 +50,7 @@ describe('a backup', () => {
     },
   );
 
-  it('takes the metadata file along', async () => {
+  it("of a file also moves the file's entry in .mts-metadata to the backup directory", async () => {
     const scene = new Scene('s/a t/a t/old t/.mts-metadata/old={"version":1,"headers":{},"tags":{"a":"b"}}');
     await mirror(scene, 's t', { ...BOTH, backup: 'k' });
     expect(scene.state).toMatch(/^k\/.mts-metadata\/old=.*"a":"b".* k\/old s\/a t\/a$/s);

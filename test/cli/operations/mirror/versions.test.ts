@@ -127,7 +127,7 @@ describe('mirror --versions', () => {
     expect([await run(), await diff()]).toEqual(['+a +a ?b 2/0/1', 'b:5 b:5']);
   });
 
-  it('ends at a failure that affects all keys, unless it skips errors', async () => {
+  it('stops at a failure that affects all keys, such as a full target, unless --skip-errors is given', async () => {
     await buckets('a=1 b=1');
     vi.spyOn(s3, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
     expect([await run(), await run({ isSkippingErrors: true })]).toEqual(['(XMinioStorageFull) 0/0/0', '?a ?b 0/0/2']);
@@ -292,15 +292,18 @@ describe('mirror --versions', () => {
   it.each([
     [403, /the server refuses it/],
     [409, /^!a\(Refused\)/],
-  ])('fails if the target answers a new lock with %i', async (status, expected) => {
-    await buckets('a=1');
-    await run();
-    const { updateVersion } = await (await import('../../../../src/shared/client/index.js')).loadVersionUpdate();
-    const version = { s3, bucket: bucketOf('from'), key: 'a', versionId: undefined, signal: context().signal };
-    await updateVersion(version, { lock: { legalHold: 'ON' } });
-    refuseLocks('PUT', s3Error(status, 'Refused'));
-    expect(await run(OVERWRITE, 'from into', runMirror)).toMatch(expected);
-  });
+  ])(
+    'reports a failure if the target refuses a legal hold that was added to an already copied version: status %i',
+    async (status, expected) => {
+      await buckets('a=1');
+      await run();
+      const { updateVersion } = await (await import('../../../../src/shared/client/index.js')).loadVersionUpdate();
+      const version = { s3, bucket: bucketOf('from'), key: 'a', versionId: undefined, signal: context().signal };
+      await updateVersion(version, { lock: { legalHold: 'ON' } });
+      refuseLocks('PUT', s3Error(status, 'Refused'));
+      expect(await run(OVERWRITE, 'from into', runMirror)).toMatch(expected);
+    },
+  );
 
   it('fails if the copy of an encrypted version is not encrypted', async () => {
     await buckets('a=1');
@@ -314,7 +317,7 @@ describe('mirror --versions', () => {
     expect(await run(OVERWRITE)).toMatch(/0\/0\/1$/);
   });
 
-  it('sends no delete marker if it cannot check for one', async () => {
+  it('does not copy a delete marker, and reports a failure, if the HEAD request that looks for the marker fails', async () => {
     await buckets('a=1 a-');
     const head = s3.head.bind(s3);
     const [marker] = (await s3.listVersions(bucketOf('from'))).entries;

@@ -96,7 +96,7 @@ describe('a watch of a server', () => {
     expect([first, await after(30_000)]).toEqual(['+y/b/a -y/b/z', '*']);
   });
 
-  it('reports a conflict again if it has been resolved in between', async () => {
+  it('reports differing content in the target again only if the two sides were equal in between', async () => {
     const scene = new Scene('x/b/a y/b/a=2');
     const { after } = await watch(scene, 'x/b y/b');
     const events: string[] = [];
@@ -140,7 +140,7 @@ describe('a watch of a server', () => {
     expect(list.mock.calls.length).toBeLessThan(10);
   });
 
-  it('compares a slow source less often', async () => {
+  it('waits longer between complete comparisons if listing the source is slow', async () => {
     const scene = new Scene('x/b/a y/b/a');
     const { listObjects } = scene.x;
     vi.spyOn(scene.x, 'listObjects').mockImplementationOnce(
@@ -150,7 +150,7 @@ describe('a watch of a server', () => {
     expect([await after(59_999), await after(1)]).toEqual(['', '*']);
   });
 
-  it('reports a name that the target cannot have once, without a retry', async () => {
+  it('reports a key that cannot be a file name in the target only once, and does not retry it early', async () => {
     const { first, after } = await watch(new Scene('x/b/a//b'), 'x/b t');
     expect([first, await after(29_999), await after(1)]).toEqual([
       expect.stringContaining('empty path element'),
@@ -178,7 +178,7 @@ describe('a watch of a server', () => {
     expect([await change('b/c'), scene.y.contents]).toEqual(['', ['b/a=1', 'b/c=1']]);
   });
 
-  it('retries soon after failures', async () => {
+  it('repeats the comparison within seconds after a failed copy or listing, instead of waiting for the regular interval', async () => {
     const scene = new Scene('x/b/a');
     const get = vi.spyOn(scene.x, 'get').mockRejectedValue(s3Error(403, 'Denied'));
     const { first, after } = await watch(scene, 'x/b y/b');

@@ -150,7 +150,7 @@ describe('the owner of a file', () => {
     ]);
   });
 
-  it('is named if the system knows it', () => {
+  it('is stored with its user and group names only if the system has names for the IDs', () => {
     const namesOf = (id: bigint): string[] => {
       const stats = { ...statSync('/', { bigint: true }), uid: id, gid: id };
       return [...parseFileAttributes(`${fileAttributes(stats)}/:name/name`)].flatMap(([key, value]) =>
@@ -362,7 +362,7 @@ describe('a reader of a range', () => {
     expect(await reader.segments()).toMatchObject([{ hex: await digestOfBytes('crc32', Buffer.from('abcd')) }]);
   });
 
-  it('runs its verification once, has no digest before the end, and does not use the fast path with a rate limit', async () => {
+  it('runs its end-of-data check once, refuses to give a digest before the end, and does not take the fast path if a rate limit is set', async () => {
     const beforeEnd = vi.fn(() => Promise.resolve());
     const { reader } = readerOf(twoChunks, { beforeEnd, limit: parseRateLimit('1GiB/s', '') });
     await expect(reader.md5()).rejects.toThrow('before it had received all');
@@ -458,7 +458,7 @@ describe('a stored digest', () => {
 describe('the target of a transfer (sink)', () => {
   const partsOf = (...sizes: number[]) => sizes.map((size) => ({ number: 1, first: 0, last: size * MIB - 1 }));
 
-  it("keeps a source's parts only if their sizes suit it", () => {
+  it('reuses the part boundaries of a multipart source only if the part sizes are valid for an object or a file target', () => {
     const scene = new Scene();
     const [object, file] = [
       new ObjectSink(scene.x.at('b/k'), { headers: {} }, scene.context()),
@@ -494,7 +494,7 @@ describe('the target of a transfer (sink)', () => {
     },
   );
 
-  it('takes a stream of unknown size', async () => {
+  it('stores a stream of unknown size completely, as an object or as a file', async () => {
     const scene = new Scene();
 
     const context = scene.context({ partSizeBytes: 2 });
@@ -578,7 +578,7 @@ it('a transfer reuses the memory of a block that was dropped, and of a file that
   expect(memory.size).toBe(1);
 });
 
-it('a comparison checks that neither source has changed, using the digests of the equal ranges', async () => {
+it('a comparison of two files or objects passes the digests of the equal ranges to both, so that each can verify that it has not changed', async () => {
   const sourceOf = () => ({ open: () => Readable.from([Buffer.from('a')]), confirm: vi.fn() });
   const [a, b] = [sourceOf(), sourceOf()];
   const segments = await commonSegments(a as unknown as Source, b as unknown as Source, [{ first: 0, last: 0 }]);

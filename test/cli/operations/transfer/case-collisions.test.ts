@@ -12,7 +12,7 @@ function directoryWith(...names: readonly string[]): (name: string) => string {
   return (name) => join(directory, name);
 }
 
-it('a download refuses a second spelling on a case-insensitive volume until the first file is gone', () => {
+it('on a case-insensitive volume, a download refuses a name that differs only in letter case from an earlier download, until that file is gone', () => {
   const at = directoryWith('one', 'ONE', 'two', 'TWO');
   refuseCaseCollision(at('one'), at('Readme'));
   refuseCaseCollision(at('one'), at('Readme'));
@@ -21,7 +21,7 @@ it('a download refuses a second spelling on a case-insensitive volume until the 
   expect(() => refuseCaseCollision(at('two'), at('README'))).not.toThrow();
 });
 
-it('a download allows both spellings on a case-sensitive volume', () => {
+it('on a case-sensitive volume, a download allows two names that differ only in letter case', () => {
   const at = directoryWith('one', 'two');
   refuseCaseCollision(at('one'), at('Readme'));
   expect(() => refuseCaseCollision(at('two'), at('README'))).not.toThrow();

@@ -113,7 +113,7 @@ describe('a download', () => {
     },
   );
 
-  it('of a range stops reading a whole object at the end of that range', async () => {
+  it('of a range stops reading at the end of that range if the server sends the whole object', async () => {
     const scene = new Scene('x/b/k=12345');
     alterGets(scene.x, () => ({ ...bodyOf('12', '34', new Error('read on')), firstByte: 0, bodyBytes: 5 }));
     const source = await ObjectSource.current(scene.x.at('b/k'), 'HEAD', scene.context());
@@ -173,7 +173,7 @@ describe('a download', () => {
     expect([await run(scene, 'x/b/k', 'g', {}, RANGES), stateOf(scene)]).toEqual(['copied', 'g=LARGE x/b/k=LARGE']);
   });
 
-  it('of a chosen version names that in each request and in errors', async () => {
+  it('of a chosen version fetches that version instead of the current one, and its errors name the version ID', async () => {
     const scene = new Scene();
     scene.x.isVersioned = true;
     scene.add('x/b/k=old x/b/k=new');

@@ -97,7 +97,7 @@ it('a file that states a size of 0 but has content is refused, not taken as empt
 describe('temporary files', () => {
   const OLD = 'a'.repeat(2 * MIB);
 
-  it('are restored if another process removes them', async () => {
+  it('that another process removes during a download do not prevent the download from completing', async () => {
     await receive(
       OLD,
       'copy',
@@ -208,7 +208,7 @@ describe('a file that changes while it is read', () => {
     expect(read('source')).not.toBe(read('copy'));
   });
 
-  it('is skipped if it is then no longer of the selected age', async () => {
+  it('is skipped if its new modification time no longer passes the age filter', async () => {
     const choices = { isMove: true, planned: { modifiedMs: 1, ages: { beforeMs: 5000 } } };
     expect([await receive(OLD, 'copy', choices), readdirSync(root)]).toEqual([undefined, ['source']]);
   });

@@ -45,7 +45,7 @@ describe.each(['12', 'LARGE'])('a file or object with the content %s', (name) =>
 });
 
 describe('a move', () => {
-  it('accepts an equal target as its own earlier copy, whose response was lost', async () => {
+  it('with --no-overwrite removes the source if the existing target has the same content, and skips it if the content differs', async () => {
     const scene = new Scene('f=12 g=13 x/b/k=12');
     const move = (from: string): Promise<string> => run(scene, from, 'x/b/k', { ...MOVE, keepsExisting: true });
     expect([await move('g'), await move('f'), scene.state]).toEqual(['skipped', 'copied', 'g=13 x/b/k=12']);
@@ -343,7 +343,7 @@ it('cat prints a growing file only up to its original size, and verifies a range
   );
 });
 
-it('a copy does not start a stream again once it has output', async () => {
+it('a copy to an output stream fails, instead of starting again, if the response breaks off after bytes were written', async () => {
   const scene = new Scene(`x/b/k=${LARGE}`);
   const get = alterGets(scene.x, () => bodyOf('a'));
   await expect(copyToStream(scene.at('x/b/k'), {}, () => Promise.resolve(), scene.context())).rejects.toThrow(

@@ -124,7 +124,7 @@ describe('rm', () => {
     },
   );
 
-  it.each(['x/b/a', 'f'])('reports the size of %s', async (name) => {
+  it.each(['x/b/a', 'f'])('reports the size of the object or file that it removes: %s', async (name) => {
     const scene = new Scene(`${name}=123`);
     const results = removeLocation(scene.at(name), { signal } as RemovalOptions);
     expect(await scene.list(results, ({ sizeBytes }) => String(sizeBytes))).toBe('3');
@@ -442,7 +442,7 @@ describe('a run of cp or mv', () => {
     for (const sources of ['x/b/', 'g/ h/']) expect((await run(scene, sources, 'y/none')).names).toBeUndefined();
   });
 
-  it('starts no copy whose target is kept, and counts one whose target appears as skipped', async () => {
+  it('with --no-overwrite starts no copy for an existing target, and counts a target that appears just before its copy as skipped', async () => {
     const scene = new Scene('d/a d/b g/a=2');
     const prepare = (): Promise<void> => Promise.resolve(scene.add('g/b=2'));
     expect(await run(scene, 'd/', 'g', { keepsExisting: true, prepare })).toMatchObject({
@@ -506,7 +506,7 @@ describe('a run of cp or mv', () => {
     },
   );
 
-  it('with --dry-run remembers the removals and the buckets that it has simulated', async () => {
+  it('with --dry-run checks later steps as if its simulated removals and bucket creations had happened', async () => {
     const [scene, dryRun] = [new Scene('d/a'), new DryRun(signal)];
     expect(() => dryRun.remove(scene.at('d/'))).toThrow('not empty');
     for (const name of ['d/a', 'd/']) dryRun.remove(scene.at(name));
@@ -597,7 +597,7 @@ it('a copy takes the size and number of parts from the environment, if they are 
   ]);
 });
 
-it('a copy shows a large file while it is copied, and counts the size that it has by then', async () => {
+it('the progress display lists a large file while it is copied, and the totals use its new size if it changes meanwhile', async () => {
   const scene = new Scene(`f=${'a'.repeat(2 ** 20)}`);
   const totals = new TransferTotals(true);
   const files: { movedBytes: number }[] = [];

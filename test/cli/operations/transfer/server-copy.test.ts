@@ -13,17 +13,20 @@ const copied = answer(200, '<CopyObjectResult><ETag>"copy"</ETag></CopyObjectRes
 test.each([
   ['is repeated if the source is unchanged', [refused, head('a-2'), copied, head('a-2')], 'copy'],
   ['fails if the source changes meanwhile', [refused, head('a-2'), copied, head('b')], 'SourceChanged'],
-])('a server-side copy whose If-Match condition is refused %s', async (_title, replies, expected) => {
-  using config = temporaryFolder('server-copy');
-  await withServer(replies, async (s3, asked) => {
-    const context = contextIn(String(config));
-    const state = { etag: 'a-2', sizeBytes: 1, modifiedMs: 0 };
-    const source = new ObjectSource({ s3, bucket: 'files', key: 'source' }, state, context);
-    const sink = new ServerCopy(source, { s3, bucket: 'files', key: 'target' }, { metadata: {} }, context);
-    expect(await sink.copy(() => {}).catch((error: Error) => error.name)).toBe(expected);
-    expect(asked).toHaveLength(replies.length);
-  });
-});
+])(
+  'a server-side copy whose If-Match condition is refused checks the source with HEAD, and %s',
+  async (_title, replies, expected) => {
+    using config = temporaryFolder('server-copy');
+    await withServer(replies, async (s3, asked) => {
+      const context = contextIn(String(config));
+      const state = { etag: 'a-2', sizeBytes: 1, modifiedMs: 0 };
+      const source = new ObjectSource({ s3, bucket: 'files', key: 'source' }, state, context);
+      const sink = new ServerCopy(source, { s3, bucket: 'files', key: 'target' }, { metadata: {} }, context);
+      expect(await sink.copy(() => {}).catch((error: Error) => error.name)).toBe(expected);
+      expect(asked).toHaveLength(replies.length);
+    });
+  },
+);
 
 test('a copy above 5 GiB starts its multipart upload with the encryption of the source', async () => {
   using config = temporaryFolder('server-copy');

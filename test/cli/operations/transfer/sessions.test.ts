@@ -29,7 +29,7 @@ describe('a transfer session', () => {
     return resumable === undefined ? obsolete.map(({ handle }) => handle) : [...resumable.parts.values()];
   };
 
-  it('is resumed once, with its finished parts', () => {
+  it('of a process that has ended is resumed with its finished parts, by only one later run', () => {
     setOwner(ENDED_PID);
     expect([takeOver('one'), takeOver('one')]).toEqual([[part], []]);
   });
@@ -51,7 +51,7 @@ describe('a transfer session', () => {
     expect([takeOver('one'), readdirSync(folder)]).toEqual([[], []]);
   });
 
-  it('is left to a running process, until it has been idle for long', () => {
+  it('that a running process owns is not taken over until it has been idle for a long time', () => {
     setOwner(process.ppid);
     expect([takeOver('one'), takeOver('two')]).toEqual([[], []]);
     utimesSync(onlyFile(), 1, 1);

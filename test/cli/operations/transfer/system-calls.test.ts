@@ -302,7 +302,7 @@ it.each([
   },
 );
 
-it('a transfer does not publish a second spelling on a case-insensitive volume', async () => {
+it('on a case-insensitive volume, a download is not renamed to a name that differs only in letter case from one just written', async () => {
   const scene = new Scene('one ONE two TWO');
   const publishAs = (from: string, to: string): Promise<void> => publish(scene.path(from), scene.path(to));
   await publishAs('one', 'Name');
@@ -344,7 +344,7 @@ it('cat prints all of standard input even with --tail', async () => {
   expect(chunks).toEqual(['piped']);
 });
 
-it('a transfer opens a pipe once, closes it, and does not start again after output', async () => {
+it('a transfer to a named pipe opens and closes it once, and fails instead of starting again if the source changes after bytes were written', async () => {
   const scene = new Scene(`f=${'a'.repeat(MIB)}`);
   scene.pipe('pipe');
   const [events, open] = [[] as string[], vi.spyOn(StreamSink, 'open')];
@@ -359,7 +359,7 @@ it('a transfer opens a pipe once, closes it, and does not start again after outp
   expect([events[0], events.filter((event) => event !== 'write')]).toEqual(['open', ['open', 'close']]);
 });
 
-it('a transfer refuses to replace a file that an earlier run saved under another spelling', async () => {
+it('a download refuses to replace an existing file whose name differs only in letter case', async () => {
   // As on a case-insensitive volume, each spelling is found and one is listed.
   const scene = new Scene('Report report REPORT');
   await new TargetTree(scene.root).prepare('report');

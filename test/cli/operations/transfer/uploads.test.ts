@@ -130,7 +130,7 @@ describe('an upload', () => {
     },
   );
 
-  it('checks the size of buffered parts if the ETag is of no use', async () => {
+  it('in buffered parts succeeds although the server returns an ETag that cannot be verified', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
     const { completeUpload } = scene.y;
     vi.spyOn(scene.y, 'completeUpload').mockImplementation(async (...call) => ({
@@ -164,7 +164,7 @@ describe('an upload', () => {
     expect(scene.x.contents[0]?.slice(0, 6)).toBe(`b/k=${other.slice(0, 2)}`);
   });
 
-  it('reports a failed part of a stream that has become idle, and closes that', async () => {
+  it('of a stream reports a failed part without waiting for more input, and closes the stream', async () => {
     const [scene, input] = [new Scene(), new PassThrough()];
     const context = scene.context({ partSizeBytes: 2 });
     failPart(scene, 1, s3Error(403, 'Denied'));

@@ -118,7 +118,7 @@ describe('drives with a format', () => {
     }
   });
 
-  it('emptied drives get their slots by name if the release formatted drives in name order', () => {
+  it('emptied drives get their slots from the alphabetical order of their paths if all the formatted drives are in that order, as old MinIO releases left them', () => {
     const twelve: PoolFormat = { ...format(1, 12), algorithm: 'CRCMOD' };
     const byName = Array.from({ length: 12 }, (_, index) => `/d${index + 1}`).sort();
     const order = Array.from({ length: 12 }, (_, index) => byName.indexOf(`/d${index + 1}`));
@@ -289,7 +289,7 @@ describe('a directory that looks like an unmounted mount point', () => {
     expect(toFormat(second(member(pool, 4), member(pool, 5), unformatted, unformatted))).toEqual([6, 7]);
   });
 
-  it('is not suspected in an erasure set that an interrupted first formatting did not reach', () => {
+  it('is not assumed for the blank drives of an erasure set that an interrupted first formatting did not reach, so they are formatted', () => {
     const first = [0, 1, 2, 3].map((index) => member(pool, index, { isEmpty: true }));
     expect(toFormat([...first, unformatted, unformatted, unformatted, unformatted])).toEqual([4, 5, 6, 7]);
   });

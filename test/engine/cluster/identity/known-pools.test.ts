@@ -50,7 +50,7 @@ describe('startup is refused if the given pools do not match the stored pool lis
       /1 of the pools previously specified as "a" and "b"/,
     ],
     ['with a pool and its copy', [pool('a'), pool('copy', 'a')], /"a" and "copy" are the same pool/],
-  ])('%s', (_, given, words) => {
+  ])('if a known pool is missing, replaced or given twice: %s', (_, given, words) => {
     expect(() => checkPools(given, [both])).toThrow(words);
   });
 
@@ -67,7 +67,7 @@ describe('the check of the given pools against the stored pool list allows a sta
     ['without a pool that MinIO has emptied', [pool('a')], decommissioned(both, 'b')],
     ['with drives that know of no pools', [pool('a'), empty('b')], undefined],
     ['on new drives', [empty('a'), empty('b')], undefined],
-  ])('%s', (_, given, known) => {
+  ])('if no pool that holds data is missing: %s', (_, given, known) => {
     expect(() => checkPools(given, known === undefined ? [] : [known])).not.toThrow();
   });
 

@@ -214,7 +214,7 @@ describe('a lock whose holder is partitioned', () => {
     await (await locked('a')).check();
   });
 
-  it('stays lost if a paused holder renews it before any check', async () => {
+  it('is reported as lost after its holder was paused beyond the lease, even if the holder renews it before checking it', async () => {
     await started();
     const first = await locked('a');
     net.node('a').jumpMs = 30_000;
@@ -302,7 +302,7 @@ describe('nodes that start together while one is offline', () => {
     }
   });
 
-  it('refuse a lock in time if too few are online', async () => {
+  it('refuse a lock with a quorum error within nine seconds if only one of three is online', async () => {
     net = new LockNet(THREE, systemRandom);
     for (const name of ['b', 'c']) net.node(name).kill();
     const wished = attemptLock('a');

@@ -103,7 +103,7 @@ describe('nodes on new drives', () => {
 });
 
 describe('a node on formatted drives', () => {
-  it('waits for half of them, then starts', async () => {
+  it('waits until at least half of the drives are online, logs which are offline, and then starts', async () => {
     await formatted();
     down = new Set(['127.0.0.2', '127.0.0.3']);
     const one = await start('127.0.0.1', (round) => round === 10 && down.delete('127.0.0.2'));

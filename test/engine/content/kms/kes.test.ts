@@ -119,7 +119,7 @@ it('the KES client fails over between servers, and fails immediately while all a
   await kms.close();
 });
 
-it('a lack of file descriptors changes the status of no server', async () => {
+it('running out of local file descriptors does not change whether a KES server is reported as online or offline', async () => {
   const [kms, unused] = [await client({ MINIO_KMS_KES_ENDPOINT: `${kes.url},${other.url}` }), await client()];
   await other.stop();
   onTestFinished(async () => void (await other.start()));
@@ -228,7 +228,7 @@ it.each<[Changes, RegExp]>([
   await expect(client(changes)).rejects.toThrow(why);
 });
 
-it('a range expands to several servers', () => {
+it('a range such as kes{1...3} in MINIO_KMS_KES_ENDPOINT expands to several servers', () => {
   const { kes: settings } = kmsSettings(
     {
       MINIO_KMS_KES_ENDPOINT: 'https://kes{1...3}:7373,https://spare:7373',

@@ -112,7 +112,7 @@ describe('LocalDrive', () => {
   });
 
   describe('identity', () => {
-    it('accepts calls while its ID matches', async () => {
+    it('is online and accepts writes while its format.json has the expected drive ID', async () => {
       await change(drive, 'bucket', 'key', putOf({}, 'x'));
       expect(drive.id).toBe(ID);
       expect(drive.state).toBe('online');
@@ -235,7 +235,7 @@ describe('LocalDrive', () => {
       expect(await readPart(drive, 'bucket', 'key', dataDir, target.length, 0, 2)).toBe(`${otherId} 2`);
     });
 
-    it('does not exist until its directory does', async () => {
+    it('fails calls with drive-not-found until its directory is created', async () => {
       const late = new LocalDrive(join(base, 'late'));
       await refusal(late.listVolumes(), 'drive-not-found');
       await refusal(late.makeVolume('bucket'), 'drive-not-found');

@@ -19,7 +19,7 @@ const noteKeys = (notes: MissedChangeLog, count: number): void => {
   for (let i = 0; i < count; i++) notes.add([1], { volume: 'bucket', path: `key-${i}` });
 };
 
-it('too many journal entries collapse into one for the entire drive, also across a restart', async () => {
+it('if the journal of the writes that a drive missed exceeds its limit, it marks the entire drive for healing instead, also across a restart', async () => {
   noteKeys(open(), 2);
   expect(open().list(10)).toMatchObject([{ slot: 1, isAll: false, count: 2 }]);
   const notes = open();

@@ -37,7 +37,7 @@ afterEach(async () => {
 });
 
 describe('when two servers change one object', () => {
-  it('only the change that superseded the others becomes visible', async () => {
+  it('a change that a later one has superseded cannot be committed, so only the later one becomes visible', async () => {
     await drive.stage('slow', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'slow'));
     await change(drive, 'bucket', 'key', putOf({ modTimeNs: 2n }, 'quick'));
     await drive.stage('next', 'bucket', 'key', putOf({ modTimeNs: 3n }, 'next'));
