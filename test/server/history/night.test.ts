@@ -41,7 +41,8 @@ function linesOf(event: HistoryEvent): string[] {
     case 'node':
       return [`${event.node} ${event.action}`];
     case 'job':
-      return [`${event.jobKind} of ${event.drive} ${event.state}`];
+      // The server decides whether a drive that was away needs a rebuild.
+      return event.jobKind === 'heal' ? [] : [event.description];
     case 'problem':
       if (event.check !== 'clock' && (event.severity === 'warning' || ['space', 'inodes'].includes(event.check)))
         return [];
