@@ -78,7 +78,7 @@ it.each([
   { name: 'a part with a large index', metaBytes: 3000, isReplacement: false },
   { name: 'the replacement of a part', metaBytes: 90, isReplacement: true },
 ])(
-  'a drive keeps $name once it is acknowledged, and never exposes half of it',
+  'after a power failure at any file call, a drive keeps an acknowledged part and never exposes half of one: $name',
   async ({ metaBytes, isReplacement }) => {
     const uploads = [1, 2].map((seed) => ({ data: content(2000, seed), meta: content(metaBytes, 10 + seed) }));
     for (let seed = 1; seed <= scaled(12, 200); seed++) {

@@ -30,42 +30,45 @@ const OUTAGES: readonly { name: string; keepsQuorum: boolean; begin: (cluster: C
   },
 ];
 
-it.each(OUTAGES)('a request gets its response within 10 s when $name', async ({ keepsQuorum, begin }) => {
-  const world = new World(1);
-  const cluster = new Cluster(world, { nodes: 4, drivesPerNode: 1 });
-  const history = new History();
-  const clients = new Clients(cluster, history, [BUCKET]);
-  const durationsMs: Record<string, number> = {};
-  const duringOutage = async (): Promise<void> => {
-    const node = cluster.process(cluster.names[0]!)!;
-    await clients.ask(node, (store) => store.makeBucket(BUCKET.name, {}));
-    for (const key of ['read', 'deleted']) await clients.put(node, BUCKET, key);
-    await clients.sleep(1000);
-    begin(cluster);
-    const startMs = world.nowMs;
-    const send = (): Promise<unknown> =>
-      Promise.all(
-        Object.entries({
-          put: clients.put(node, BUCKET, 'written'),
-          get: clients.get(node, BUCKET, 'read'),
-          remove: clients.remove(node, BUCKET, 'deleted'),
-          list: clients.list(node, BUCKET, ['read', 'deleted', 'written']),
-          listBuckets: clients.ask(node, (store) => store.listBuckets()),
-        }).map(([name, request]) => request.then(() => (durationsMs[name] = world.nowMs - startMs))),
-      );
-    await (keepsQuorum ? clients.withoutFailures('with a quorum', send) : send());
-  };
-  const leave = installGlobals(world, cluster.files);
-  try {
-    for (const name of cluster.names) cluster.start(name);
-    await world.run(() => cluster.serving.length === cluster.names.length, 120_000);
-    let hasEnded = false;
-    const requests = duringOutage().finally(() => (hasEnded = true));
-    expect(await world.run(() => hasEnded, world.nowMs + 120_000)).toBe(true);
-    await requests;
-  } finally {
-    leave();
-  }
-  expect([...clients.violations, ...history.contradictions()]).toEqual([]);
-  expect(Object.entries(durationsMs).filter(([, ms]) => ms > RESPONSE_MS_MAX)).toEqual([]);
-});
+it.each(OUTAGES)(
+  'every request gets a response within 10 s during an outage of drives or nodes: $name',
+  async ({ keepsQuorum, begin }) => {
+    const world = new World(1);
+    const cluster = new Cluster(world, { nodes: 4, drivesPerNode: 1 });
+    const history = new History();
+    const clients = new Clients(cluster, history, [BUCKET]);
+    const durationsMs: Record<string, number> = {};
+    const duringOutage = async (): Promise<void> => {
+      const node = cluster.process(cluster.names[0]!)!;
+      await clients.ask(node, (store) => store.makeBucket(BUCKET.name, {}));
+      for (const key of ['read', 'deleted']) await clients.put(node, BUCKET, key);
+      await clients.sleep(1000);
+      begin(cluster);
+      const startMs = world.nowMs;
+      const send = (): Promise<unknown> =>
+        Promise.all(
+          Object.entries({
+            put: clients.put(node, BUCKET, 'written'),
+            get: clients.get(node, BUCKET, 'read'),
+            remove: clients.remove(node, BUCKET, 'deleted'),
+            list: clients.list(node, BUCKET, ['read', 'deleted', 'written']),
+            listBuckets: clients.ask(node, (store) => store.listBuckets()),
+          }).map(([name, request]) => request.then(() => (durationsMs[name] = world.nowMs - startMs))),
+        );
+      await (keepsQuorum ? clients.withoutFailures('with a quorum', send) : send());
+    };
+    const leave = installGlobals(world, cluster.files);
+    try {
+      for (const name of cluster.names) cluster.start(name);
+      await world.run(() => cluster.serving.length === cluster.names.length, 120_000);
+      let hasEnded = false;
+      const requests = duringOutage().finally(() => (hasEnded = true));
+      expect(await world.run(() => hasEnded, world.nowMs + 120_000)).toBe(true);
+      await requests;
+    } finally {
+      leave();
+    }
+    expect([...clients.violations, ...history.contradictions()]).toEqual([]);
+    expect(Object.entries(durationsMs).filter(([, ms]) => ms > RESPONSE_MS_MAX)).toEqual([]);
+  },
+);

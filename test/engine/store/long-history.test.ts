@@ -54,7 +54,7 @@ async function heal({ context }: TestSet): Promise<string[]> {
   return items.map(({ outcome }) => outcome);
 }
 
-it('a read gets little more than its own version from each drive', async () => {
+it('a read of a key with 20 versions gets little more than the requested version from each drive, not the whole xl.meta', async () => {
   await using testSet = await TestSet.begin(4);
   const ids = await writeHistory(testSet, 20);
   const spies = testSet.drives.map((drive) => vi.spyOn(drive, 'readXlMeta'));
@@ -157,7 +157,7 @@ it('a key with 100,000 versions takes no further one, but can be read and delete
   expect([versionCountOf(metaOn(testSet, 0)), leftovers(testSet)]).toEqual([100_001, []]);
 });
 
-it('256 MiB of xl.meta refuse a new version from a client, but neither an overwrite nor a heal', () => {
+it('a key whose xl.meta has reached 256 MiB refuses a new version from a client, but accepts an overwrite or a heal', () => {
   const file = new Uint8Array(256 * 2 ** 20);
   file.set(xlMetaOf([objectEntry(1)]));
   const added = { kind: 'put', entry: objectEntry(2), isLimited: true } as const;

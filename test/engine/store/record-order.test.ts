@@ -75,7 +75,7 @@ describe('the metadata record that is chosen when drives disagree', () => {
     ['a change by another server after a revision', first, byOther],
     ['a change by another server after a revision that was missed', original, byOther],
     ['a revision after a change by another server', byOther, numbered(tagged(byOther, 'a'), 2, byOther, original)],
-  ])('is %s, however many drives have the earlier record', (_, earlier, later) => {
+  ])('is the later one, however many drives have the earlier one: %s', (_, earlier, later) => {
     for (const [stale, current] of [
       [2, 2],
       [2, 1],

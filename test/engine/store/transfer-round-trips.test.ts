@@ -19,7 +19,7 @@ const expectAtMost = (count: number, request: () => Promise<unknown>): Promise<v
   expect.poll(() => countRoundTrips(request, DELAY_MS)).toBeLessThanOrEqual(count);
 
 it.runIf(process.platform === 'linux')(
-  '30 MiB take few round trips, also beside 40 paused downloads',
+  'transferring a 30 MiB object in a cluster takes only a few round trips between nodes, also beside 40 paused downloads',
   { retry: 1 },
   async () => {
     await using cluster = await startInProcessCluster();

@@ -134,7 +134,7 @@ it('the metrics endpoint counts the requests in flight of a bucket, and those th
   expect(await (await frozen)?.text()).toBe('ab');
 });
 
-it('v3 serves the groups below a path, and lists them', async () => {
+it('the v3 metrics endpoint serves only the metrics below the requested path, and describes them with ?list', async () => {
   expect(await values(`${V3}/cluster/health`, 'minio_cluster_health_drives_online_count')).toEqual([2]);
   expect(await values(`${V3}/system`, 'minio_system_drive_health')).toEqual([1, 1]);
   expect(await values(`${V3}/system`, 'minio_cluster_health_drives_count')).toEqual([]);

@@ -20,7 +20,7 @@ const sampleAt = (uptimeSeconds: number, cpu: string, disk: string, receivedByte
   },
 });
 
-it('computes rates since the previous sample, with their mean and maximum', () => {
+it('the resource meter computes CPU, network and disk rates since the previous sample, with their mean and maximum', () => {
   const meter = new ResourceMeter();
   const first = meter.add(sampleAt(100, '10 0 0 90 0 0 0 0', '0 0 0 0 0 0 0 0 0 0 0', 100), [SDB1]);
   expect(meter.add(sampleAt(105, '99 0 0 90 0 0 0 0', '0 0 0 0 0 0 0 0 0 0 0', 999), [SDB1])).toBe(first);

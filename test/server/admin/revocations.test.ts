@@ -118,14 +118,17 @@ it.each<[string, (cluster: Cluster) => void, boolean]>([
     ({ there }) => there.writes.add(Array<string>(5000).fill('sts/x/identity.json')),
     true,
   ],
-])('a revocation removes all credentials of a deleted user even if another node %s', async (_, disturb, reloads) => {
-  const cluster = await openCluster();
-  await grantEverywhere(cluster);
-  disturb(cluster);
-  await cluster.here.removeAlice();
-  expect(remainsOfAlice(cluster)).toEqual([]);
-  expect(cluster.here.reloadAll.mock.calls.length > 0).toBe(reloads);
-});
+])(
+  'removing a user removes all their credentials even if another node cannot list its recent writes: that node %s',
+  async (_, disturb, reloads) => {
+    const cluster = await openCluster();
+    await grantEverywhere(cluster);
+    disturb(cluster);
+    await cluster.here.removeAlice();
+    expect(remainsOfAlice(cluster)).toEqual([]);
+    expect(cluster.here.reloadAll.mock.calls.length > 0).toBe(reloads);
+  },
+);
 
 it('a revocation removes a user whose creation this node has missed', async () => {
   const cluster = await openCluster();

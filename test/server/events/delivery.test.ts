@@ -47,18 +47,21 @@ async function start(failureOf: (record: string) => Error | undefined, limit = 1
   return { delivery, seen, add };
 }
 
-it.each(['outage', 'ambiguous'] as const)('backs off and loses nothing while all events fail (%s)', async (kind) => {
-  let failure: Error | undefined;
-  const { delivery, seen, add } = await start(() => failure);
-  await add(['first:1'], 100);
-  failure = FAILURES[kind];
-  await add(records(200, 'k'), 5 * MINUTE);
-  expect(delivery.state).toMatchObject({ fault: failure.message, waiting: 200, deadLetters: 0 });
-  expect(seen.attempts).toBeLessThan(2000);
-  failure = undefined;
-  await add([], MINUTE);
-  expect(delivery.state).toMatchObject({ fault: undefined, waiting: 0, sent: 201, deadLetters: 0 });
-});
+it.each(['outage', 'ambiguous'] as const)(
+  'event delivery retries less often and loses no event while the target fails for all events (%s)',
+  async (kind) => {
+    let failure: Error | undefined;
+    const { delivery, seen, add } = await start(() => failure);
+    await add(['first:1'], 100);
+    failure = FAILURES[kind];
+    await add(records(200, 'k'), 5 * MINUTE);
+    expect(delivery.state).toMatchObject({ fault: failure.message, waiting: 200, deadLetters: 0 });
+    expect(seen.attempts).toBeLessThan(2000);
+    failure = undefined;
+    await add([], MINUTE);
+    expect(delivery.state).toMatchObject({ fault: undefined, waiting: 0, sent: 201, deadLetters: 0 });
+  },
+);
 
 it.each(Object.entries(FAILURES))(
   'events that keep failing do not delay the events of other objects (%s)',

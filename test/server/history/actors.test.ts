@@ -63,20 +63,20 @@ async function bucketWith(Bucket: string, keys: readonly string[]): Promise<void
   for (const Key of keys) await s3().send(new sdk.PutObjectCommand({ Bucket, Key, Body: 'x' }));
 }
 
-it('needs the permission of admin logs, and refuses an unknown kind', async () => {
+it('reading the cluster history is refused without the permission of admin logs, and for an unknown kind of event', async () => {
   await expect(new Admin(own('ada')).history({})).rejects.toMatchObject({ code: 'AccessDenied' });
   await expect(events({ kinds: ['secrets' as 'job'] })).rejects.toThrow(/must list some of problem/);
 });
 
-it('lists only existing admin calls as unrecorded', () => {
+it('the list of admin calls that the cluster history does not record names only calls that exist', () => {
   expect([...UNRECORDED_CALLS].filter((name) => !ADMIN_CALLS.some((row) => row.name === name))).toEqual([]);
 });
 
-it('attributes the changes of the startup file to provisioning', async () => {
+it('the cluster history attributes a bucket that the provisioning file created at startup to the service "provisioning"', async () => {
   expect((await events({ bucket: 'docs' }))[0]).toMatchObject({ action: 'CreateBucket', service: 'provisioning' });
 });
 
-it('names the parent of an access key, and records neither refused changes nor secrets', async () => {
+it('the cluster history names both the access key and its parent user for a change, and records neither refused changes nor secrets', async () => {
   await new Identities(own('ada')).accessKeys.create({ accessKey: 'robot', secretKey: SECRET });
   await expect(new Identities(own('robot')).users.put('eve', SECRET, undefined)).rejects.toThrow();
   await s3('robot').send(new sdk.CreateBucketCommand({ Bucket: 'robots' }));
@@ -90,7 +90,7 @@ it('names the parent of an access key, and records neither refused changes nor s
   expect(JSON.stringify(all)).not.toMatch(new RegExp(`${SECRET}|"eve"`));
 });
 
-it('counts delete markers, versions and forced deletions', async () => {
+it('the cluster history counts deleted objects by user and prefix, including delete markers, deleted versions and forced deletions', async () => {
   const Bucket = 'versions';
   await bucketWith(Bucket, ['a/1', 'a/2', 'b/1', 'c/1', 'c/2']);
   await s3().send(new sdk.PutBucketVersioningCommand({ Bucket, VersioningConfiguration: { Status: 'Enabled' } }));
@@ -125,7 +125,7 @@ it('attributes expirations to lifecycle, and those of a batch job to the user wh
   ]);
 });
 
-it("records the rebuild of a replaced drive, and stores the day's sample", async () => {
+it('the cluster history records the rebuild of a replaced drive, and a daily sample of the used space', async () => {
   const { samples } = await until(async () => {
     const response = await new Admin(own('root')).history({});
     return response.samples.length > 0 && response;

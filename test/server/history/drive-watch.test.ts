@@ -46,7 +46,7 @@ function scene() {
   };
 }
 
-it('records an outage of a second with its cause, and leaves the drives of other nodes to them', async () => {
+it("a node records a one-second outage of its own drive in the cluster history, with the cause, but not the outage of another node's drive", async () => {
   const { own, other, pass, events } = scene();
   await pass(2);
   for (const disk of [own, other]) Object.assign(disk, { isOnline: false, remark: 'input/output error' });
@@ -59,7 +59,7 @@ it('records an outage of a second with its cause, and leaves the drives of other
   expect(events()[0]!.endMs! - events()[0]!.startMs).toBe(1000);
 });
 
-it('records a slow drive with its latency, and does not write while the latency varies', async () => {
+it('the cluster history records a slow drive once with its latency, and does not rewrite the entry while the latency varies', async () => {
   const { own, pass, events, history } = scene();
   for (own.latencyMs = 800; own.latencyMs < 805; own.latencyMs++) await pass(10);
   expect(history.entries()).toMatchObject([{ revision: 0 }]);
@@ -70,7 +70,7 @@ it('records a slow drive with its latency, and does not write while the latency 
   ]);
 });
 
-it('a nearly full drive stays one problem across a restart and an outage, until a start finds it solved', async () => {
+it('a nearly full drive stays one open entry in the cluster history across a restart and an outage, and the entry ends when a later start finds free space', async () => {
   const { own, pass, restart, events } = scene();
   own.usedBytes = 95e9;
   await pass(1);

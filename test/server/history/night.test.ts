@@ -157,7 +157,7 @@ class Night {
 }
 
 it.each(SEEDS)(
-  'names each event of a night once, from any node and from the drives alone (seed %i)',
+  'after a series of random faults and changes, the cluster history lists each event once, whether it is read from any node or from the drives (seed %i)',
   { tags: ['long'], timeout: 400_000 },
   async (seed) => {
     const random = new Random(String(seed));

@@ -56,7 +56,7 @@ const offline = (drive: string) => ({
   } as const,
 });
 
-it("a million deletions, a flapping drive and a flood of changes are summed, and leave last week's entries", async () => {
+it("the cluster history sums up a million deletions, a flapping drive and a flood of changes, so that they do not push out last week's entries", async () => {
   await using disks = await scene(1);
   const clock = new ManualClock();
   const history = historyOn(disks.drives, clock);
@@ -91,7 +91,7 @@ it("a million deletions, a flapping drive and a flood of changes are summed, and
   expect(disks.bytesOn(0)).toBeLessThan(Math.ceil((seconds * 1000) / DAY_MS) * 500_000);
 });
 
-it('floods on every day stay within the size, keep more than a month, and cost other kinds nothing', async () => {
+it('under a daily flood of admin changes, the cluster history stays within 6 MiB, keeps over 40 days of them, and drops no other kind of event', async () => {
   await using disks = await scene(1);
   const clock = new ManualClock();
   const history = historyOn(disks.drives, clock);
@@ -123,7 +123,7 @@ it('names the deleted folder although the user also deleted in many other folder
   ]);
 });
 
-it('a corrupt or torn line costs only its entry, and the next start restores it from the other copy', async () => {
+it('a corrupt or truncated line in a history file loses only that entry, and the next start restores it from another drive', async () => {
   await using disks = await scene(2);
   const first = historyOn(disks.drives);
   await first.open();
@@ -143,7 +143,7 @@ it('a corrupt or torn line costs only its entry, and the next start restores it 
   expect(await users()).toEqual(['a', 'b', 'c', 'd\nforged']);
 });
 
-it('a drive that hangs or is full keeps no entry from the others, and a replaced drive gets all', async () => {
+it('the cluster history is written to a healthy drive while others hang or are full, and is written again completely to an emptied drive', async () => {
   await using disks = await scene(4);
   const failing = (index: number, writeFile: () => Promise<void>): Drive => {
     const drive = disks.drives[index]!;
@@ -164,7 +164,7 @@ it('a drive that hangs or is full keeps no entry from the others, and a replaced
   expect(await countOnThird()).toBe(3);
 });
 
-it('reports an unclean end once, but not for a stop on a drive that was missing at the next start', async () => {
+it('the cluster history records a crash once as an unclean end, and does not mistake a clean stop that one drive missed for a crash', async () => {
   await using disks = await scene(2);
   const clock = new ManualClock();
   const run = async (drives: Drive[], how: 'stop' | 'crash', loses = false): Promise<void> => {
@@ -191,7 +191,7 @@ it('a read-only server writes nothing', async () => {
   expect(() => disks.bytesOn(0)).toThrow(/ENOENT/);
 });
 
-it("keeps the cluster's time while this node's clock is wrong, or has just been set", () => {
+it("the timestamps of the cluster history follow the other nodes' clocks while this node's clock is wrong or has just been changed", () => {
   const clock = new ManualClock();
   const peers = ['b', 'c', 'd'].map((node) => ({
     node,

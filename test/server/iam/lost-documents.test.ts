@@ -175,7 +175,7 @@ it('the server denies no user because of an attached policy that was deleted on 
   expect([lossOf('ann'), (await site.start()).lossOf('ann')]).toEqual([undefined, undefined]);
 });
 
-it('the server reads no record of an unrelated loss at a start with an offline drive, and finds one of release 0.5', async () => {
+it('a server that starts with an offline drive finds a lost policy attachment that release 0.5 recorded, without reading the records of unrelated losses', async () => {
   await using site = await deployment();
   const { context, faulty } = site.scene.testSet;
   await site.lose(ATTACHMENT);

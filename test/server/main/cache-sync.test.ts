@@ -148,7 +148,7 @@ it('a process holds requests after a suspension until the other nodes are reacha
   expect(await served).toEqual(drives.values);
 });
 
-it('a process holds requests briefly, and only at first, while a changed document cannot be read', async () => {
+it('while a changed system document cannot be read, a process delays requests for a short time, and then serves them without further delay', async () => {
   const { sync } = await startProcess(new Drives());
   await vi.advanceTimersByTimeAsync(100);
   const document = { isReadable: false, isLoaded: false };

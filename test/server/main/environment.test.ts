@@ -60,7 +60,7 @@ describe('the file that MINIO_CONFIG_ENV_FILE names', () => {
     ['blanks around the equals sign', 'MINIO_ROOT_USER = admin\n', 'line 1'],
     ['a quote that does not end', 'MINIO_ROOT_USER="admin # the boss\n', 'MINIO_ROOT_USER'],
     ['bytes that are no text', Buffer.from([0x4d, 0xe9, 0x3d]), 'UTF-8'],
-  ])('is refused with %s', async (_, content, words) => {
+  ])('is refused, with the cause, if it is malformed: %s', async (_, content, words) => {
     await expect(withFiles({ MINIO_CONFIG_ENV_FILE: file('bad', content) })).rejects.toThrow(words);
   });
 });

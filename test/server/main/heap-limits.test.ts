@@ -33,9 +33,13 @@ async function youngHeapMiB(how: 'limited' | 'free'): Promise<number> {
   return Number(stdout);
 }
 
-it('keeps the young heap of a serving process small', { tags: ['soak', 'long'] }, async () => {
-  const limited = await youngHeapMiB('limited');
-  const free = await youngHeapMiB('free');
-  expect(free).toBeGreaterThan(16);
-  expect(limited).toBeLessThanOrEqual(free / 2);
-});
+it(
+  'the heap limits keep the V8 young generation of a serving process at no more than half of its unrestricted size',
+  { tags: ['soak', 'long'] },
+  async () => {
+    const limited = await youngHeapMiB('limited');
+    const free = await youngHeapMiB('free');
+    expect(free).toBeGreaterThan(16);
+    expect(limited).toBeLessThanOrEqual(free / 2);
+  },
+);

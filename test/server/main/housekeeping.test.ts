@@ -8,7 +8,7 @@ const ABANDONED = [{ abandonedMs: 60_000, signal: expect.any(AbortSignal) as Abo
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('looks for abandoned writes (idle for a minute) every ten seconds, in any topology, one check at a time', async () => {
+it('the server looks for abandoned writes (idle for a minute) every ten seconds, never runs two checks at once, and continues after a failed one', async () => {
   let end = (): void => undefined;
   const slow = new Promise<void>((resolve) => (end = resolve));
   const recover = vi

@@ -132,7 +132,7 @@ it.each(Object.entries(WRITERS))(
   },
 );
 
-it('an import for an older client reports how many entries failed', async () => {
+it('the older import-iam call, which returns no report, says in its error how many entries failed after a lock was lost', async () => {
   const server = await AccessServer.start();
   const user = { secretKey: 'long-enough', status: 'enabled' };
   const policy = { Version: '2012-10-17', Statement: [{ Effect: 'Allow', Action: 's3:GetObject', Resource: '*' }] };

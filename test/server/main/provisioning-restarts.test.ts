@@ -104,11 +104,14 @@ it.each<[string, object, string[], object, object]>([
     { buckets: [{ name: 'web', cors: cors('b', 'a') }] },
     { buckets: [{ cors: cors('b', 'a') }] },
   ],
-])('a start with a changed provisioning file %s', async (_, first, commands, second, state) => {
-  using server = deployment();
-  await server.start(first, commands);
-  expect((await server.start(second)).state).toMatchObject(state);
-});
+])(
+  'a restart with an edited provisioning file applies the changes that are valid and safe: it %s',
+  async (_, first, commands, second, state) => {
+    using server = deployment();
+    await server.start(first, commands);
+    expect((await server.start(second)).state).toMatchObject(state);
+  },
+);
 
 it('logs the changes that the provisioning file makes, including the removal of a Deny', async () => {
   using server = deployment();

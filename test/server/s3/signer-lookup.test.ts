@@ -4,7 +4,7 @@ import { S3Error } from '../../../src/server/s3/errors.js';
 import { withSignerLookup } from '../../../src/server/s3/signature/signer.js';
 import { StorageError } from '../../../src/shared/base/index.js';
 
-it('looks up an access key that is not loaded yet, after waiting for the server to start', async () => {
+it('a signature check waits until the identities are loaded, and looks up an access key that is not cached instead of refusing it', async () => {
   const refusals = [
     new StorageError('not-initialized', 'The identities are loading'),
     new S3Error('InvalidAccessKeyId', undefined, { fields: { AWSAccessKeyId: 'anna' } }),

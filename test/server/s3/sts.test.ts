@@ -146,7 +146,7 @@ describe('a user of an OpenID provider', () => {
     expect(await rightsOf(await clientFor({ Action, WebIdentityToken: token, RoleArn }), 'eve')).toBe('reads');
   });
 
-  it('cannot add claims through a parameter', async () => {
+  it('gains no permission by sending a claim, such as preferred_username, as a query parameter', async () => {
     const { token } = await provider.signIn('bob', 'app');
     const client = await clientFor({ Action: 'AssumeRoleWithWebIdentity', WebIdentityToken: token });
     client.middlewareStack.add(

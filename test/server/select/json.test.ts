@@ -60,7 +60,7 @@ it.each(['31/01/2024', '45322'])(
   },
 );
 
-it('agrees with JSON.parse, wherever the chunks end', async () => {
+it('a query on JSON reads the same values as JSON.parse, however the input is split into chunks', async () => {
   // Fills the sample at the start of the object, which is read in one piece.
   const head = Buffer.from(`{"other":"${'x'.repeat(66_000)}",`);
   const property = fc.asyncProperty(

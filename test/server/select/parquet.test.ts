@@ -6,7 +6,7 @@ const input = { kind: 'parquet' } as const;
 const types = fixture('types.parquet');
 const groups = fixture('groups.parquet');
 
-it('converts every type without loss', async () => {
+it('a query on Parquet returns the values of every column type without losing precision', async () => {
   expect((await query('SELECT * FROM S3Object', types, { input, output: AS_JSON })).split('\n')).toEqual([
     '{"id":1234567890123456789,"unsigned":18446744073709551615,"ratio":7,"price":12345678901234567890.12,' +
       '"day":"2024-02-29","micros":"2023-11-14T22:13:20.123456Z","nanos":"2023-11-14T22:13:20.123456789Z",' +
@@ -36,7 +36,7 @@ it('a query on Parquet reads only the footer for a count, and follows a FROM pat
   expect(await query('SELECT i FROM S3Object[*].items[*] i LIMIT 4', groups, { input })).toBe('1\n2\n2\n3\n');
 });
 
-it('scans the row groups that start in a range', async () => {
+it('a query on Parquet with a ScanRange reads exactly the row groups that start in that range', async () => {
   const counts = [
     { start: 0, end: 4 },
     { start: 5, end: groups.length },

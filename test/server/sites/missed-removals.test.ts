@@ -71,7 +71,7 @@ class Group {
   }
 }
 
-it("a site waits for a slow MinIO site's member list after a start, and after an outage of the peer that exchanges the change", async () => {
+it("before it exchanges a change with a peer, a site waits for a slow third MinIO site's member list after a start and after an outage of that peer", async () => {
   const group = new Group();
   group.silenceThird();
   expect(await group.check()).toEqual([undefined, TIMEOUT_MS]);
@@ -91,7 +91,7 @@ it('a third site that runs MinIO and stops responding delays changes for one sec
   expect(group.requests).toBeLessThan(10);
 });
 
-it('queries an unresponsive MinIO site again for the first change after a pause, although an earlier request still hangs', async () => {
+it('a site asks an unresponsive MinIO site for its member list again at the first change after a pause, although an earlier request still hangs', async () => {
   const group = new Group();
   group.silenceThird();
   await group.check();
@@ -101,7 +101,7 @@ it('queries an unresponsive MinIO site again for the first change after a pause,
   expect(await group.check(5000)).toEqual([REMOVED, 500]);
 });
 
-it('queries a third mts site for its member list once, and waits at most a second', async () => {
+it('a site asks an unresponsive third mts site for its member list only once, and delays a change by at most a second', async () => {
   const group = new Group(true);
   group.silenceThird();
   expect(await group.check()).toEqual([undefined, 1000]);
@@ -109,7 +109,7 @@ it('queries a third mts site for its member list once, and waits at most a secon
   expect(group.requests).toBe(1);
 });
 
-it('learns from a returning MinIO site that this site was removed, and remembers that while MinIO is offline again', async () => {
+it('a site learns from a returning MinIO site that it was removed from site replication, and remembers that while MinIO is offline again', async () => {
   const group = new Group();
   group.list = undefined;
   expect(await group.check()).toEqual([undefined, 0]);
@@ -142,7 +142,7 @@ it("a site ignores a member list that is older than this site's join, and forget
   expect(await group.check()).toEqual([undefined, 0]);
 });
 
-it('still treats this site as removed after its own member list has changed', async () => {
+it('a site that has learned of its own removal from site replication still treats itself as removed after its own member list changes', async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS + 1);
   group.state = stateOf(sites, 'self', JOINED_MS + 2)!;
@@ -151,7 +151,7 @@ it('still treats this site as removed after its own member list has changed', as
   expect(await group.check()).toEqual([REMOVED, 0]);
 });
 
-it("trusts a removed site's member list only as evidence against the site that removed it", async () => {
+it('the member list of a site that was removed counts only as evidence against the site that removed it, not against other sites', async () => {
   const group = new Group();
   const removed = (): string[] => sites.flatMap((site) => group.removals.removalOf(group.state, site)?.site ?? []);
   group.list = { peers: [self, third], updatedAt: wireTime(0) };

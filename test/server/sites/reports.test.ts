@@ -7,7 +7,7 @@ import { Member, shortenTimers, skewClocks } from '../../support/models/sites/me
 import { WAIT } from '../../support/sites/site.js';
 
 it(
-  'measures the lag of a forwarded deletion from its arrival, and does not count versions that were only compared as sent',
+  'the replication lag of a forwarded deletion counts from its arrival at this site, and versions that were only compared do not count as replicated',
   { tags: ['soak', 'long'] },
   async () => {
     skewClocks();

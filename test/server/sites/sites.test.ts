@@ -185,7 +185,8 @@ describe('over outages', () => {
     await expectPermissions(b, user, ['list']);
   });
 
-  it('delivers revocations', () => revocationsSurviveOutage(a, b, true));
+  it('access revocations that were made while the peer was offline take effect there when it returns', () =>
+    revocationsSurviveOutage(a, b, true));
 
   it('shows and changes the sites with the commands', async () => {
     await expect

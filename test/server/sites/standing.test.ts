@@ -53,14 +53,14 @@ it('a primary that was only restarted reports no conflict, however far its follo
   expect(seeing(afterChanges(later, 'second', 500), 'a', 'b', copyOf(backup)).doubt).toBeUndefined();
 });
 
-it('a site adopts a later term, but reports a conflict if it led that term itself or if the term has the same number as its own', () => {
+it('a site follows the primary of a later term (promotion number), but reports a conflict if the peer names this site as that primary, or if both are primary in the same term', () => {
   const promoted = leading(copyOf(later), termOf(2, 'b'));
   expect(seeing(later, 'a', 'b', promoted)).toMatchObject({ term: { leader: 'b' }, doubt: undefined });
   expect(seeing(copyOf(later), 'b', 'a', promoted).doubt).toBe('restored');
   expect(seeing(leading(later, termOf(2, 'a')), 'a', 'b', promoted).doubt).toBe('two-primaries');
 });
 
-it('a promoted site claims only the changes that it has copied completely, and none after a forced takeover from MinIO', () => {
+it('a site that is promoted to primary counts only completely copied changes of the former primary as its own, and none after a forced takeover from MinIO', () => {
   const { runs } = leading(reaching(copyOf(backup), later.runs), termOf(2, 'b', { forced: 2 }));
   expect([backup, later].map((one) => contains(runs, one.runs.at(-1)))).toEqual([true, false]);
   const besideMinio = { ...later, term: termOf(1, 'a', { source: 'minio' }) };

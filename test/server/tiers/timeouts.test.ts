@@ -113,7 +113,7 @@ async function scan(): Promise<unknown[]> {
   return failed;
 }
 
-it('the scanner tries a stalled tier with one object, and leaves its other keys to the queue', async () => {
+it("after one transition to an unresponsive tier times out, the scanner queues that tier's other objects instead of waiting for each", async () => {
   isStalled = true;
   expect(await scan()).toEqual(['A1', 'A2', 'A3']);
   expect([...remote.values()]).toEqual(['B1']);
@@ -122,7 +122,7 @@ it('the scanner tries a stalled tier with one object, and leaves its other keys 
   expect(store.tiering.activity()?.queued).toBe(3);
 });
 
-it('a sweep tries a stalled tier with one object, and deletes the data of a deleted bucket from the other tiers', async () => {
+it("the cleanup of a deleted bucket's tiered data waits for only one object on an unresponsive tier, and still deletes the data on the other tiers", async () => {
   await scan();
   expect([...remote.values()]).toEqual(KEYS);
   isStalled = true;

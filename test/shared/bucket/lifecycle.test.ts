@@ -85,7 +85,7 @@ describe('a lifecycle rule', () => {
     [xml('Transition/Days', 1) + xml('NoncurrentVersionTransition', xml('NoncurrentDays', 1) + COLD), 'StorageClass'],
     [xml('Transition', DATE), 'StorageClass'],
     [xml('NoncurrentVersionTransition/NoncurrentDays', 1), 'StorageClass'],
-  ])('is refused with %s', (inner, message) => {
+  ])('is refused with the reason if its elements conflict, repeat or are incomplete: %s', (inner, message) => {
     expect(() => checkLifecycle(parseLifecycle(document(HEAD + inner)))).toThrow(message);
   });
 
@@ -102,7 +102,7 @@ describe('a lifecycle rule', () => {
     [xml('Expiration', DATE + xml('ExpiredObjectAllVersions', 'false')), xml('Expiration', DATE)],
     [xml('Expiration', DATE + xml('ExpiredObjectDeleteMarker', 'false')), xml('Expiration', DATE)],
     [xml('Expiration', xml('Days', 1) + xml('Date', '')), DAYS],
-  ])('is accepted with %s, and returned without unset fields', (inner, returned = inner) => {
+  ])('that is valid is accepted, and returned without its unset fields: %s', (inner, returned = inner) => {
     const parsed = parseLifecycle(document(HEAD + inner));
     checkLifecycle(parsed);
     expect(lifecycleDocument(parsed)).toContain(`${returned}</Rule>`);

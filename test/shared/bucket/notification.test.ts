@@ -52,7 +52,7 @@ describe('a notification configuration', () => {
     ['no ARN', rule(PUT, 'primary')],
     ['another region', rule(PUT, 'arn:minio:sqs:eu-west-1:primary:webhook')],
     ['a topic', `<TopicConfiguration>${PUT}<Topic>arn:aws:sns:a:b:c</Topic></TopicConfiguration>`],
-  ])('is refused with %s', (_, entries) => {
+  ])('is refused with a message if a rule has an invalid event, filter or target, or is repeated: %s', (_, entries) => {
     expect(() => parseNotification(document(entries), 'us-east-1')).toThrow(/[a-z]+ .*\.$/s);
   });
 

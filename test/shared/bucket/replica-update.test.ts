@@ -43,7 +43,7 @@ it.each([
   ['releases no legal hold', 'one', 'ON', 'OFF', 'ON'],
   ['does not apply to a null version, which may be a later write', 'null', 'OFF', 'ON', 'OFF'],
 ] as const)(
-  'a replicated change that a slow clock dates before the version itself %s',
+  'a replicated change that a slow clock dates before the version itself can set a legal hold but never release one: it %s',
   (_, versionId, before, legalHold, after) => {
     const metaUser = withLock(new Map(), { legalHold: before });
     const update = { metaUser: new Map(), tags: undefined, lock: { legalHold } };

@@ -81,14 +81,14 @@ test.each([
   },
 );
 
-test('a request that is refused with a checksum too fails', async () => {
+test('an upload that the server still refuses after the retry with Content-MD5 fails, without a third attempt', async () => {
   await withServer([refusal], async (s3, asked) => {
     await expect(s3.put('vault', 'a', data)).rejects.toMatchObject({ code: 'InvalidRequest' });
     expect(asked).toHaveLength(2);
   });
 });
 
-test('an upload whose rejection is lost with the connection probes before it resends the body', async () => {
+test("if the connection breaks before the server's demand for Content-MD5 arrives, an upload is retried with Expect: 100-continue, and its body is received once", async () => {
   const received: number[] = [];
   const server = createServer((request) => request.socket.destroy()).on('checkContinue', (request, response) => {
     if (!('content-md5' in request.headers))

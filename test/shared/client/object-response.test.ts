@@ -51,7 +51,7 @@ describe('a range', () => {
     ['not described', { range: { first: 2, last: 4 } }, partial('', '234')],
     ['of another length', { range: { first: 2, last: 4 } }, partial('2-4/10', DATA)],
     ['not requested', {}, partial('0-2/10', '012')],
-  ])('is refused if it is %s', async (_, options, reply) => {
+  ])('is refused if the response does not cover exactly the requested bytes: %s', async (_, options, reply) => {
     await withServer([reply], (s3) => expect(s3.get('bkt', 'k', options)).rejects.toThrow(/was answered with/));
   });
 });

@@ -247,7 +247,7 @@ test.each([
   },
 );
 
-test('a lost completion is recognized by the time of the first attempt', async () => {
+test('a retried CompleteMultipartUpload that gets NoSuchUpload succeeds if an object of the right size was written since the first attempt began', async () => {
   const minuteAgo = Date.now() - 60_000;
   const stored = answer(200, '', { 'content-length': '7', 'last-modified': new Date(minuteAgo).toUTCString() });
   await withServer([refusal(404, 'NoSuchUpload'), stored], async (s3) => {

@@ -45,9 +45,11 @@ describe('one call of `work`', () => {
     return streams.map((stream) => stream.bytes.length / kernel.windowSize);
   }
 
-  it('realigns streams whose chunks have the same size', () => expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
+  it('hashes three streams with chunks of equal size to the end of their chunks together', () =>
+    expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
   it('leaves no MD5 lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
-  it('hashes no more windows than requested', () => expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
+  it('hashes no more pieces of input (windows) than its limit allows, and leaves the rest for the next call', () =>
+    expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });
 
 describe('MD5 in SIMD lanes', () => {

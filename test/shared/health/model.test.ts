@@ -36,7 +36,7 @@ const reasons = (facts: ClusterFacts, node: string): string[] =>
   decideStop(facts, node).obstacles.map(({ reason }) => reason);
 
 describe('stopping a node', () => {
-  it('names what to wait for, and how long', () => {
+  it("is refused while another node's drives are being healed, with their names and the longest remaining time", () => {
     const facts = cluster([2, 2, 2], 3, {
       drives: { 'n2/d0': { isRebuilding: true, remainingMs: 9000 }, 'n2/d1': { missedWrites: 2, remainingMs: 500 } },
     });
@@ -57,7 +57,9 @@ describe('stopping a node', () => {
     ['drive n1/d0 is read-only', cluster([2, 2, 2], 3, { drives: { 'n1/d0': { refusesWrites: 'read-only' } } })],
     ['locks need 2 of the 2 nodes of pool 1, set 1', cluster([1, 3], 2)],
     ['pool 1, set 1 needs 3 of its 4 drives for writes, and only 0 are on other nodes', cluster([4], 2)],
-  ])('is refused if %s', (reason, facts) => expect(reasons(facts, 'n0')).toEqual([reason]));
+  ])('is refused with the reason if the other nodes could then lose a quorum: %s', (reason, facts) =>
+    expect(reasons(facts, 'n0')).toEqual([reason]),
+  );
 
   it('is allowed if running uploads keep a quorum, lack only its own drives, or are its own', () => {
     const skipping = (counts: number[], node: string, ...skippedDrives: string[]): ClusterFacts =>

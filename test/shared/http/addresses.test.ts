@@ -4,7 +4,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { expect, test } from 'vitest';
 import { addressOptions } from '../../../src/shared/http/index.js';
 
-test('the family that accepts connections is tried first, with enough time for a slow link', async () => {
+test('for a host with IPv4 and IPv6 addresses, the family that accepts connections is tried first, with enough time for a slow link', async () => {
   const server = createServer((socket) => socket.destroy()).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const found: LookupAddress[] = [

@@ -4,7 +4,7 @@ import { proxyFor } from '../../../src/shared/http/proxy.js';
 afterEach(() => vi.unstubAllEnvs());
 const server = new URL('https://s3.example.com');
 
-test('an empty variable does not hide the lowercase one', () => {
+test('https_proxy is used if HTTPS_PROXY is set but empty', () => {
   vi.stubEnv('HTTPS_PROXY', '');
   vi.stubEnv('https_proxy', 'proxy.example.com:3128');
   vi.stubEnv('NO_PROXY', '');

@@ -158,19 +158,22 @@ describe('a listener and bad clients', () => {
   it.each([
     { sentBytes: 8 * MIB, expected: /^HTTP\/1.1 200 /, name: 'does not time out a large body whose reader pauses' },
     { sentBytes: 6 * MIB, expected: /^$/, name: 'times out a large body whose sender stalls' },
-  ])('$name', async ({ sentBytes, expected }) => {
-    const read = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-      let at = 0;
-      for await (const { length } of new MessageReader(request, () => new Error('interrupted'))) {
-        await sleep(at < 2 * MIB && at + length >= 2 * MIB ? 2500 : 2);
-        at += length;
-      }
-      response.end();
-    };
-    const listener = await open((...exchange) => void read(...exchange).catch(() => {}), { uploadIdleMs: 1000 });
-    const head = `PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${8 * MIB}\r\n\r\n`;
-    expect(await (await raw(listener, head + 'x'.repeat(sentBytes))).answer).toMatch(expected);
-  });
+  ])(
+    'the upload idle timeout counts only the time spent waiting for the client: the listener $name',
+    async ({ sentBytes, expected }) => {
+      const read = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+        let at = 0;
+        for await (const { length } of new MessageReader(request, () => new Error('interrupted'))) {
+          await sleep(at < 2 * MIB && at + length >= 2 * MIB ? 2500 : 2);
+          at += length;
+        }
+        response.end();
+      };
+      const listener = await open((...exchange) => void read(...exchange).catch(() => {}), { uploadIdleMs: 1000 });
+      const head = `PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nContent-Length: ${8 * MIB}\r\n\r\n`;
+      expect(await (await raw(listener, head + 'x'.repeat(sentBytes))).answer).toMatch(expected);
+    },
+  );
 
   it('times out a download that the client does not read', async () => {
     let onClosed = (): void => {};

@@ -65,9 +65,12 @@ it.each([
   ['nested too deeply', JSON.parse(`${'{"a":'.repeat(1000)}1${'}'.repeat(1000)}`) as unknown],
   ['actions with wildcards', { Statement: many(1001, () => ALLOW) }],
   ['longer than', Buffer.alloc(2 * 1024 * 1024, ' ')],
-])('refuses a policy past a limit: %s', (message, input) => {
-  expect(() => validatePolicy(input)).toThrow(message);
-});
+])(
+  'policy validation refuses a policy that exceeds a limit of size, depth or wildcard actions: %s',
+  (message, input) => {
+    expect(() => validatePolicy(input)).toThrow(message);
+  },
+);
 
 const tenant = (index: number): string =>
   `warehouse/customer-exports/region-europe/tenant-${String(index).padStart(4, '0')}`;

@@ -156,7 +156,7 @@ describe('the caller who applies a file', () => {
     await expect(planOf(server, named('manage', READ), options)).rejects.toThrow('would lock out');
   });
 
-  it('is checked by its policies if the server cannot be asked', async () => {
+  it('is checked against their attached policies before any change if the server is MinIO, which cannot simulate requests', async () => {
     const server = { policies: { read: policyOf(statement('Allow', 'admin:CreateUser')) } };
     const options = { credentials: CALLERS.user, minio: {} };
     expect(await requestsOf(server, bob(), options)).toEqual(['users.put bob bob-secret enabled']);
@@ -179,7 +179,7 @@ describe('the caller who applies a file', () => {
     await check({ Principal: { AWS: ['other'] } });
   });
 
-  it('is not pruned', async () => {
+  it('cannot remove their own user with --prune', async () => {
     await expect(planOf(ADMIN, {}, { credentials: CALLERS.user, prunes: true })).rejects.toThrow(
       'ann would be removed',
     );

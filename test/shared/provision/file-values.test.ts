@@ -99,10 +99,13 @@ it.each<[string, RequestListener]>([
   ],
   ['the content of the URL is empty', (_, response) => response.end('\n')],
   ['the URL cannot be read (UND_ERR_SOCKET)', (request) => request.socket.destroy()],
-])('reading a provisioning file refuses a reference if %s', async (message, respond) => {
-  const server = createServer(respond);
-  onTestFinished(() => void server.close());
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  const secretKey = `$(url:http://127.0.0.1:${(server.address() as AddressInfo).port}/)`;
-  await expect(fileOf(user({ secretKey }))).rejects.toThrow(`secretKey: ${message}`);
-});
+])(
+  'a $(url:...) reference in a provisioning file is refused if its response is unusable: %s',
+  async (message, respond) => {
+    const server = createServer(respond);
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const secretKey = `$(url:http://127.0.0.1:${(server.address() as AddressInfo).port}/)`;
+    await expect(fileOf(user({ secretKey }))).rejects.toThrow(`secretKey: ${message}`);
+  },
+);

@@ -111,7 +111,7 @@ describe('a disabled user of a MinIO site', () => {
     expect(writes.at(-1)).toBe('users.put ann ann-secret enabled');
   });
 
-  it('shares one comparison with 200 others', async () => {
+  it('is compared with the peers in one request for 200 users, not in one request for each', async () => {
     const names = Array.from({ length: 200 }, (_, index) => `user-${index}`);
     const server = { users: Object.fromEntries(names.map((name) => [name, DISABLED.users.ann])) };
     const file = { users: names.map((accessKey) => ({ accessKey, status: 'disabled' })) };

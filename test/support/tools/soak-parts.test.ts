@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { partsOf, passedFiles } from './soak-parts.js';
 
-it('puts each file into one part of at most 20 files', () => {
+it('the soak suite is split by directory into parts of at most 20 test files, and each file is in exactly one part', () => {
   const many = Array.from({ length: 41 }, (_, index) => `test/engine/store/pools/${index}.test.ts`);
   const files = ['test/e2e/a.test.ts', 'test/e2e/cluster/b.test.ts', 'test/e2e/z.test.ts', ...many];
   const parts = partsOf(files);

@@ -18,7 +18,7 @@ it('the store does not look up a listed bucket on the drives until the listing i
   expect(onDrives).toHaveBeenLastCalledWith('listed');
 });
 
-it('the store looks up a bucket that was deleted during the listing', async () => {
+it('a bucket that was deleted while the buckets were being listed is looked up on the drives again, not assumed to exist', async () => {
   const { onDrives, checked } = open();
   await checked.checkAll(() => Promise.resolve([{ name: 'deleted' }]).finally(() => checked.invalidate('deleted')));
   await checked.check('deleted');

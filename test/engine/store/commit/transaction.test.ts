@@ -53,7 +53,7 @@ describe('a drive that misses a change is journaled on the others', () => {
   it.each<[string, (drive: ScriptedDrive) => unknown, string, number[], number]>([
     ['is offline', (drive) => (drive.state = 'offline'), 'settle', [3], 0],
     ['cannot stage it', (drive) => (drive.failures['stage'] = ['drive-full']), DROPPED, [], 1],
-  ])('if it %s', async (_, prepare, changes, unreachable, warnings) => {
+  ])('if that drive %s', async (_, prepare, changes, unreachable, warnings) => {
     const writer = new Writer();
     prepare(writer.last);
     expect(await writer.write()).toEqual({ committed: [0, 1, 2], missed: [3], unreachable, changed: true });
@@ -77,7 +77,7 @@ describe('a drive that misses a change is journaled on the others', () => {
     expect(await writer.changes()).toEqual([JOURNALED, JOURNALED, JOURNALED, '']);
   });
 
-  it('unless the change was a no-op on every drive', async () => {
+  it('unless the write changed nothing on any drive', async () => {
     const writer = new Writer();
     for (const drive of writer.drives) drive.stageResult = { changed: false };
     writer.last.state = 'offline';

@@ -132,7 +132,7 @@ it.each<[Partial<HealingTracker>, string, object]>([
   },
 );
 
-it('saves the tracker before it heals, and after each bucket', async () => {
+it('a rebuild saves its progress file (tracker) before it heals the first object, and again after each bucket', async () => {
   const queues: unknown[] = [];
   const heal = async (): Promise<HealItem[]> => (queues.push((await readTracker(drive))!.queuedBuckets.length), []);
   await rebuildOf({}, { heal }).run();
@@ -163,16 +163,19 @@ it("a drive's rebuild heals the uploads that a quorum has or may have, and keeps
 it.each([
   ['b', 'drive-full', 'full', 'ran out of space', 'a'],
   [BUCKET, 'file-access-denied', 'denied', '', ''],
-])('a rebuild stops and reports the drive if %s fails with %s', async (name, code, kind, reason, object) => {
-  const { heal, run, problems, log } = rebuildOf({ [name]: () => item('failed', code) });
-  expect(await run()).toMatch(/^false: document bucket( a b( c)?)?$/);
-  expect(problems.of(drive)).toMatchObject({
-    kind,
-    reason: expect.stringMatching(`^${reason && '.*'}${reason || '$'}`) as string,
-  });
-  expect([heal.record?.phase, await saved()]).toMatchObject(['interrupted', { isFinished: false, object }]);
-  expect([log.info.mock.calls.length, log.warn.mock.calls.length]).toEqual([1, 0]);
-});
+])(
+  'a rebuild stops and reports a problem of the drive if it is full or denies access: healing %s fails with %s',
+  async (name, code, kind, reason, object) => {
+    const { heal, run, problems, log } = rebuildOf({ [name]: () => item('failed', code) });
+    expect(await run()).toMatch(/^false: document bucket( a b( c)?)?$/);
+    expect(problems.of(drive)).toMatchObject({
+      kind,
+      reason: expect.stringMatching(`^${reason && '.*'}${reason || '$'}`) as string,
+    });
+    expect([heal.record?.phase, await saved()]).toMatchObject(['interrupted', { isFinished: false, object }]);
+    expect([log.info.mock.calls.length, log.warn.mock.calls.length]).toEqual([1, 0]);
+  },
+);
 
 it('a rebuild stops if the drive denies access to a bucket that was created meanwhile, but not if it denies one object', async () => {
   const denied = (): HealItem => item('failed', 'file-access-denied');
@@ -222,7 +225,7 @@ it.each([
   },
 );
 
-it('rebuilds a drive that does not report its capacity', async () => {
+it('a rebuild completes even if the drive fails to report its capacity', async () => {
   testSet.faulty[0]!.misbehave('info', { fail: 'drive-faulty' });
   expect(await rebuildOf().run()).toBe(WHOLE);
 });

@@ -156,7 +156,7 @@ describe('drives that MinIO replaced and healed, and that therefore lack the gen
     await expectAllHealed(testSet, store);
   });
 
-  it('finish their heals where most drives of the set are already marked for healing', async () => {
+  it('are all healed completely, even if most drives of the set are marked for healing at once', async () => {
     await using testSet = await TestSet.begin(4);
     await replaceDrives(testSet);
     const set = testSet.context.deployment.pools[0]!.sets[0]!;

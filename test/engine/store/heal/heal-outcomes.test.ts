@@ -58,7 +58,7 @@ it.each<[string, Damage[], string, number[]]>([
   },
 );
 
-it('an object heal checks all shards once a rebuild has met bitrot, and reports the first state of each drive', async () => {
+it("an object heal that finds bitrot in a source shard repairs that shard too, and reports each drive's state from before the heal", async () => {
   const files = damaged('parts', 'no folder');
   const results: string[] = [];
   for (const slot of [1, 2, 3]) {
@@ -103,7 +103,7 @@ it.each(['writePart', 'stage', 'commit'] as const)(
   },
 );
 
-it('an object heal fails if its sources cannot be read, and ends at the signal', async () => {
+it("an object heal fails if no drive's shard can be read, and rejects if its abort signal has fired", async () => {
   const files = damaged('parts', 'no folder');
   await expect(heal('parts', { signal: AbortSignal.abort() })).rejects.toMatchObject({ code: 'aborted' });
   for (const drive of testSet.faulty) drive.misbehave('readData', { fail: 'drive-faulty' });

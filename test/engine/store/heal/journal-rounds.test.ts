@@ -118,7 +118,7 @@ it('the heal journal heals more than one batch in a round, and reaches the entri
   expect(await round()).not.toContain('1:last');
 });
 
-it('the heal journal stops at the signal and at shutdown without a warning, and does not hide a bug', async () => {
+it('a round of the heal journal ends without a warning when it is aborted or shut down, but rethrows an unexpected error', async () => {
   const { heal, round, stop, queue, log } = journalOf(...keys(20));
   heal.mockRejectedValueOnce(new TypeError('bug'));
   await expect(round()).rejects.toThrow('bug');
@@ -163,7 +163,7 @@ it("the heal journal reports the longest journal on this server's drives, and th
   expect([estimates[0], estimates[11], estimates[12]]).toEqual(['undefined', 'number', 'undefined']);
 });
 
-it('the heal journal runs twenty quick rounds after it has healed a write', async () => {
+it('after it has healed a missed write, the heal journal is checked every 500 ms instead of every 5 s for twenty rounds', async () => {
   const { journal, miss, round } = journalOf();
   const pauses: number[] = [];
   for (let index = 0; index < 22; index++) {

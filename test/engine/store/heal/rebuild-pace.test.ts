@@ -37,12 +37,12 @@ async function stalledRebuild(
   return () => drive.counts.get(call) ?? 0;
 }
 
-it('rebuilds 64 small objects at once', async () => {
+it('a drive rebuild heals about 64 small objects concurrently', async () => {
   const calls = await stalledRebuild({ count: 70, size: 20_000, call: 'commit' });
   expect(await until(() => calls() >= 64 && calls())).toBeLessThan(70);
 });
 
-it('rebuilds 16 objects with part files at once', async () => {
+it('a drive rebuild heals exactly 16 objects with part files concurrently', async () => {
   const calls = await stalledRebuild({ count: 24, size: 300_000, call: 'closePart' });
   expect(await until(() => calls() >= 16 && calls())).toBe(16);
 });

@@ -8,7 +8,7 @@ afterEach(() => void vi.useRealTimers());
 it.each([
   ['waits for drives that report progress', true, 2],
   ['turns to other drives if they are silent', false, 4],
-])('a listing whose first key takes ten seconds %s', async (_, reportsProgress, walkCount) => {
+])('if the drives need ten seconds to find the first key, a listing %s', async (_, reportsProgress, walkCount) => {
   vi.useFakeTimers();
   const walk = vi.fn(async function* (): AsyncGenerator<WalkEntry[]> {
     for (let step = 0; step < 20; step++) {

@@ -85,7 +85,7 @@ it('a cached count of 0 lost versions is discarded once a listing shows a loss, 
   expect(await scene.losses.summary()).toEqual({ ...summary, count: 1 });
 });
 
-it('recounts the lost versions in the background after half a minute, but only if the list was empty', async () => {
+it('a background refresh reads the list of lost versions again once its cached count is over 30 seconds old, but only if that count is 0', async () => {
   await using scene = await lossScene();
   const walks = vi.spyOn(scene.testSet.faulty[0]!, 'walk');
   const readsAfter = async (ms: number): Promise<boolean> => {
@@ -141,7 +141,7 @@ it.each([true, false])(
   },
 );
 
-it('remembers an acknowledged loss for as long as a drive can still have files of that version', async () => {
+it('the record of an acknowledged loss is kept for as long as any drive may still have files of the lost version', async () => {
   await using scene = await lossScene();
   const { losses, testSet, store } = scene;
   await lose(scene, 'key');
@@ -226,7 +226,7 @@ it.each([
   },
 );
 
-it('omits a loss record that is itself lost, but fails if an offline drive may have that record', async () => {
+it('the list of lost versions skips an entry whose own record is damaged, but fails if an offline drive may have that record', async () => {
   await using scene = await lossScene();
   await lose(scene, 'a', 'b');
   const [lost, other] = await scene.listed();

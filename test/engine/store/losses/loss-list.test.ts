@@ -104,7 +104,7 @@ it('the store lists no version as lost that an unreachable drive could complete,
   expect([await listed(store), await heal(store)]).toEqual([[], 'ok']);
 });
 
-it('the store counts the parity of an open upload from an earlier setting until the upload ends', async () => {
+it('the lowest stored parity includes a multipart upload that began under an earlier parity setting, until that upload ends', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   const { healing } = store;
@@ -154,17 +154,20 @@ it('the store finishes the rebuild of most drives once the loss of the settings 
 it.each([
   ['fails the read of a policy that rebuilt drives have lost', [1, 2, 3], 'read-quorum'],
   ['lists a policy whose deletion by MinIO one drive missed, but reads it as deleted', [], 'object-not-found'],
-])('with the policy file left on only one drive, the store %s', async (_, rebuilt, code) => {
-  await using setup = await begin();
-  const { set, store, testSet } = setup;
-  const [objects, path] = [documentsOf(testSet.context), 'config/iam/policies/deny/policy.json'];
-  await objects.write(path, Buffer.from('{}'), SETUP);
-  await testSet.idle();
-  setup.remove(`.minio.sys/${path}`);
-  for (const isHealing of [true, false]) {
-    for (const slot of rebuilt) set.setHealing(set.drives[slot]!, isHealing);
-    await store.reported.healNow(set, '.minio.sys', path);
-  }
-  expect(await listed(store)).toEqual([path]);
-  await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code });
-});
+])(
+  'a policy file that is left on only one drive is listed as lost, and reads as deleted only if no drive was rebuilt: the store %s',
+  async (_, rebuilt, code) => {
+    await using setup = await begin();
+    const { set, store, testSet } = setup;
+    const [objects, path] = [documentsOf(testSet.context), 'config/iam/policies/deny/policy.json'];
+    await objects.write(path, Buffer.from('{}'), SETUP);
+    await testSet.idle();
+    setup.remove(`.minio.sys/${path}`);
+    for (const isHealing of [true, false]) {
+      for (const slot of rebuilt) set.setHealing(set.drives[slot]!, isHealing);
+      await store.reported.healNow(set, '.minio.sys', path);
+    }
+    expect(await listed(store)).toEqual([path]);
+    await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code });
+  },
+);

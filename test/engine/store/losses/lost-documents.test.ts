@@ -52,7 +52,7 @@ it('the store does not report a document that MinIO deleted as lost merely becau
   expect(await scene.losses.documents!.lossOf(PATH)).toBe('doubtful');
 });
 
-it('the store lists the documents again without waiting for a hung drive', async () => {
+it('refreshing the listing of system documents does not wait for a hung drive', async () => {
   await using scene = await lossScene();
   await write(scene);
   scene.testSet.faulty[0]!.misbehave('walk', { hang: true });

@@ -50,13 +50,16 @@ it.each<[string, (scene: LossScene) => void]>([
       scene.destroy('key');
     },
   ],
-])('the store lists the last copy of what MinIO wrote as lost if %s', async (_, damage) => {
-  await using scene = await lossScene();
-  await putAsMinio(scene, 300_000);
-  damage(scene);
-  await scene.heal();
-  expect(await counts(scene)).toEqual([1, 0]);
-});
+])(
+  'a version that MinIO wrote and only one drive has is listed as lost if the other drives do not look as they would after a deletion: %s',
+  async (_, damage) => {
+    await using scene = await lossScene();
+    await putAsMinio(scene, 300_000);
+    damage(scene);
+    await scene.heal();
+    expect(await counts(scene)).toEqual([1, 0]);
+  },
+);
 
 it.each([false, true])(
   'a loss record of release 0.5 for a version that MinIO probably deleted no longer counts as a loss, and its files are kept (quarantined: %s)',

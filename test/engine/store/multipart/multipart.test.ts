@@ -116,7 +116,7 @@ describe('a multipart upload', () => {
     await abortUpload(testSet.context, BUCKET, key, uploadId);
   });
 
-  it('is recognized by its ID as long as its object is the current version', async () => {
+  it('that was completed is still found by its upload ID, until its object is overwritten or deleted', async () => {
     const known = (upload: UploadInfo) => completedUpload(testSet.context, BUCKET, upload.key, upload.uploadId);
     const [upload, twin] = [await begin('again'), await begin('again')];
     const [part] = [await send(upload, 1, content(10)), await send(twin, 1, content(10))];

@@ -178,7 +178,7 @@ describe('completing an upload with a replaced part', () => {
     expect(upload.wrongFiles()).toEqual([]);
   });
 
-  it('lists a part while half of a wide set has its replacement', async () => {
+  it('ListParts returns the new part if it is called while only 8 of 16 drives have committed the replacement', async () => {
     await using testSet = await TestSet.begin(16);
     const upload = await Upload.begin(testSet);
     await upload.put(1, content(SIZE, 9));

@@ -122,14 +122,17 @@ it.each(MODES.flatMap((mode) => Object.entries(WRITES).map(([name, write]) => ({
 it.each([
   ['its pool has space', 5 * GIB, 50 * GIB],
   ['the other pool is full too', 0, 0],
-])('a write of a key that a full pool holds keeps the key in its pool if %s', async (_, own, other) => {
-  await using pools = await begin();
-  [pools.space[0]!.freeBytes, pools.space[1]!.freeBytes] = [own, other];
-  await put(pools.store, 'key', NEW);
-  expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([true, false]);
-});
+])(
+  'an overwrite stays in the pool of its key unless that pool is full and another has space: %s',
+  async (_, own, other) => {
+    await using pools = await begin();
+    [pools.space[0]!.freeBytes, pools.space[1]!.freeBytes] = [own, other];
+    await put(pools.store, 'key', NEW);
+    expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([true, false]);
+  },
+);
 
-it('a write of a key that a full pool holds keeps a replica that is older than the latest version in the pool of its key', async () => {
+it("a replica that is older than the key's latest version is stored in the key's pool, although that pool is full", async () => {
   await using pools = await begin('enabled');
   await put(pools.store, 'key', NEW, { origin: { versionId: randomUUID(), modTimeNs: 10n ** 18n } });
   expect(pools.has(1, 'key')).toBe(false);
@@ -165,7 +168,7 @@ it('the store does not complete an upload while the pool with the latest version
   expect(await read(store, 'key')).toEqual(NEW);
 });
 
-it('the store does not expose an older version when the superseded ones are deleted', async () => {
+it('deleting noncurrent versions in a full pool does not make an older one look current while the pool with the latest version is offline', async () => {
   await using pools = await begin('enabled');
   const { store } = pools;
   await store.delete(BUCKET, 'key', {});

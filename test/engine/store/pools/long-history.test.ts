@@ -63,7 +63,7 @@ it('moving a key between pools takes as many transactions and reads for 40 versi
   expect(counts).toEqual([expected, expected]);
 });
 
-it("a move of a key's history moves the free versions of a key together", async () => {
+it('moving a key between pools moves all its free versions (records of tiered data to delete) in one transaction', async () => {
   await using pools = await begin(['tiered', 'tiered', 'tiered', 1]);
   const own = pools.only(0);
   for (const { header } of (await own.keyVersions(BUCKET, 'key')).slice(1))

@@ -96,15 +96,18 @@ it.each([
       [1, 'emptying'],
     ],
   ],
-])('while no copy of the pool list is readable, the store %s', async (_, isAdded, states) => {
-  await using pools = await begin();
-  Object.assign(pools.deployment.pools[1]!, { isAdded });
-  await pools.record(FAILED);
-  for (const drive of pools.faulty.flat()) drive.misbehave('readXlMeta', { fail: 'drive-timeout' });
-  await pools.store.pools.refresh();
-  expect([...(await pools.store.pools.leaving())]).toEqual(states);
-  await expect((await pools.moves()).cancelDecommission(0)).rejects.toMatchObject({ code: 'read-quorum' });
-});
+])(
+  'while no copy of the pool list is readable, a pool that was being emptied stays closed and its decommission cannot be canceled: the store %s',
+  async (_, isAdded, states) => {
+    await using pools = await begin();
+    Object.assign(pools.deployment.pools[1]!, { isAdded });
+    await pools.record(FAILED);
+    for (const drive of pools.faulty.flat()) drive.misbehave('readXlMeta', { fail: 'drive-timeout' });
+    await pools.store.pools.refresh();
+    expect([...(await pools.store.pools.leaving())]).toEqual(states);
+    await expect((await pools.moves()).cancelDecommission(0)).rejects.toMatchObject({ code: 'read-quorum' });
+  },
+);
 
 it.each([
   ['an intact copy', 1, DATA],

@@ -39,7 +39,7 @@ async function begin() {
 }
 
 describe('a resize plan', () => {
-  it('counts what would move', async () => {
+  it('reports how many objects, versions, open uploads and bytes the resize would move', async () => {
     await using pools = await begin();
     await pools.store.createUpload(BUCKET, 'open', { metaUser: new Map() });
     const { move, ...plan } = await pools.plan();

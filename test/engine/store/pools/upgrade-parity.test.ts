@@ -63,7 +63,7 @@ async function keysWithLowParity(store: Store): Promise<string[]> {
 const filesOf = (path: string, pattern: RegExp): string[] =>
   readdirSync(path, { recursive: true, encoding: 'utf8' }).filter((name) => pattern.test(name));
 
-it('rewrites every kind of version in the scope, which then survives the loss of three drives', async () => {
+it('a parity upgrade rewrites every kind of version in its scope, and the versions then survive the loss of three drives', async () => {
   const { drives, store } = await begin(async (store) => {
     for (const size of [0, 100, 70_000, LARGE.length])
       await put(store, 'a/versions', content(size), { lock: { legalHold: 'ON' }, metaUser: new Map([['a', 'b']]) });

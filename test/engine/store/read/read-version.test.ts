@@ -131,10 +131,13 @@ describe('a lookup queries', () => {
       undefined,
     ],
     ['no drive has the object', [ABSENT], undefined, undefined],
-  ])('all drives if %s, and reports those that need healing', async (_, holdings, found, damaged) => {
-    const lookup = new Lookup(...holdings);
-    expect([await lookup.find(), lookup.reads, lookup.damaged]).toEqual([found, '1111', damaged]);
-  });
+  ])(
+    'all drives if the first ones that it asks do not settle the result, and reports those that need healing: %s',
+    async (_, holdings, found, damaged) => {
+      const lookup = new Lookup(...holdings);
+      expect([await lookup.find(), lookup.reads, lookup.damaged]).toEqual([found, '1111', damaged]);
+    },
+  );
 
   it('a local drive in place of each remote one, if it needs data that is not inline', async () => {
     const readsFor = async (holding: Holding, inline: boolean, remote: number[]): Promise<string> => {
@@ -190,7 +193,7 @@ describe('a drive that does not respond', () => {
   it.each<[string, Holding[], Partial<VersionQuery>, string]>([
     ['it can complete a quorum', [ABSENT, ABSENT, one], {}, '1 on 2'],
     ['a change needs it for a write quorum', [ABSENT, one], { isForChange: true }, '1 on 3'],
-  ])('is waited for if %s', async (_, holdings, more, found) => {
+  ])('is waited for if a quorum depends on it: %s', async (_, holdings, more, found) => {
     const lookup = new Lookup(...holdings);
     const resume = lookup.drives[3]!.pause('readXlMeta');
     const finding = lookup.find(more);

@@ -34,19 +34,22 @@ it.each([
 it.each([
   { name: 'no read while all disks are equally busy', readMs: [60, 60, 60, 60], hedges: 0 },
   { name: 'only the reads of a hung disk while the others are busy', readMs: [HUNG_MS, 60, 60, 60], hedges: 16 },
-])('with a queue on each disk, hedging duplicates $name', async ({ readMs, hedges }) => {
-  const disks = readMs.map((ms) => ({ drive: {} as Drive, disk: { ms, queuedUntilMs: 0 } }));
-  const read = vi.fn(({ disk }: (typeof disks)[number]) => {
-    disk.queuedUntilMs = Math.max(disk.queuedUntilMs, performance.now()) + disk.ms;
-    return new Promise((done) => setTimeout(done, disk.queuedUntilMs - performance.now()));
-  });
-  const startMs = performance.now();
-  const races = Array.from({ length: 32 }, (_, first) => {
-    const participants = disks.map((_, at) => ({ ...disks[(first + at) % 4]!, isSlow: false, failure: undefined }));
-    return raceShards(2, participants, read, new Latency(), true);
-  });
-  const elapsedMs = Promise.all(races).then(() => performance.now() - startMs);
-  await vi.runAllTimersAsync();
-  expect(read.mock.calls.length - 2 * races.length).toBe(hedges);
-  expect(await elapsedMs).toBeLessThan(3000);
-});
+])(
+  'when every disk has a queue of reads, extra (hedged) shard reads are sent only for a hung disk: hedging duplicates $name',
+  async ({ readMs, hedges }) => {
+    const disks = readMs.map((ms) => ({ drive: {} as Drive, disk: { ms, queuedUntilMs: 0 } }));
+    const read = vi.fn(({ disk }: (typeof disks)[number]) => {
+      disk.queuedUntilMs = Math.max(disk.queuedUntilMs, performance.now()) + disk.ms;
+      return new Promise((done) => setTimeout(done, disk.queuedUntilMs - performance.now()));
+    });
+    const startMs = performance.now();
+    const races = Array.from({ length: 32 }, (_, first) => {
+      const participants = disks.map((_, at) => ({ ...disks[(first + at) % 4]!, isSlow: false, failure: undefined }));
+      return raceShards(2, participants, read, new Latency(), true);
+    });
+    const elapsedMs = Promise.all(races).then(() => performance.now() - startMs);
+    await vi.runAllTimersAsync();
+    expect(read.mock.calls.length - 2 * races.length).toBe(hedges);
+    expect(await elapsedMs).toBeLessThan(3000);
+  },
+);

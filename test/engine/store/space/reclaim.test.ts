@@ -90,7 +90,7 @@ it('a reclaim of space keeps orphaned data on all drives while one copy is recen
   expect(scene.kept()).toEqual(['orphan']);
 });
 
-it('a reclaim of space takes the age at the start of the run, however long the run takes', async () => {
+it('a reclaim of space measures the age of files at the start of its run, so recent files are kept however long the run takes', async () => {
   await using scene = await begin();
   const drive = scene.testSet.faulty[0]!;
   const listDir = drive.listDir.bind(drive);
@@ -181,16 +181,19 @@ it.each<[string, (scene: Scene) => unknown]>([
       age(scene.on(ORPHAN));
     },
   ],
-])('a reclaim of space keeps an orphan on all drives if %s', async (reason, disturb) => {
-  await using scene = await begin();
-  await disturb(scene);
-  expect(await scene.reclaim()).toMatchObject({
-    orphaned: { inodes: 0 },
-    orphans: { count: 0 },
-    kept: { count: 1, examples: [{ path: ORPHAN, reason: expect.stringContaining(reason) as string }] },
-  });
-  expect(scene.kept()).toEqual(['orphan']);
-});
+])(
+  'a reclaim of space keeps orphaned data on all drives, and gives the reason, if it cannot safely be quarantined: %s',
+  async (reason, disturb) => {
+    await using scene = await begin();
+    await disturb(scene);
+    expect(await scene.reclaim()).toMatchObject({
+      orphaned: { inodes: 0 },
+      orphans: { count: 0 },
+      kept: { count: 1, examples: [{ path: ORPHAN, reason: expect.stringContaining(reason) as string }] },
+    });
+    expect(scene.kept()).toEqual(['orphan']);
+  },
+);
 
 it('a reclaim of space does not restore an orphan over a directory that exists again, and keeps its entry', async () => {
   await using scene = await begin();

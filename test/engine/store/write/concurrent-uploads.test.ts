@@ -90,7 +90,7 @@ it('an upload completes while a hundred others have stalled within a block', asy
   expect(slabs.peak).toBeLessThanOrEqual(SLABS_MAX);
 });
 
-it('hung drives of one set neither block the uploads to another nor collect more blocks', async () => {
+it('uploads to an erasure set whose drives hang hold a limited number of buffers, and do not block uploads to another set', async () => {
   await using hung = await TestSet.begin(4);
   await using healthy = await TestSet.begin(4);
   using slabs = watchSlabs();
@@ -119,7 +119,7 @@ it('an upload returns its slabs if the drives fail while its client pauses', asy
   await expect.poll(() => slabs.held).toBe(0);
 });
 
-it('an upload that breaks off closes its digest', async () => {
+it('an upload that breaks off releases its digest in the hashing thread', async () => {
   await using testSet = await TestSet.begin(4);
   using post = vi.spyOn(Worker.prototype, 'postMessage');
   const uploaded = upload(testSet.context, { id: 0, size: 3 * MIB }, (chunk) =>

@@ -99,7 +99,7 @@ async function openHomes(): Promise<AccessServer> {
 const decisions = async (isAllowed: (key: string) => Promise<unknown>): Promise<unknown> =>
   Object.fromEntries(await Promise.all(Object.keys(EXPECTED).map(async (key) => [key, await isAllowed(key)])));
 
-it('policies, listings, links and the simulator agree on every spelling', async () => {
+it('policy attachments, admin listings and the policy simulator treat all spellings of an LDAP name or DN as the same identity', async () => {
   const server = await openHomes();
   const admin = async (...call: Parameters<AccessServer['admin']>): Promise<Record<string, unknown>> => {
     const response = await server.admin(...call);
@@ -152,7 +152,7 @@ it('policies, listings, links and the simulator agree on every spelling', async 
   expect(await admin('GET', 'list-users')).toEqual({});
 });
 
-it('credentials that were stored with a typed name get the canonical one after a start', async () => {
+it("LDAP credentials that were stored with the user name as typed at login use the directory's spelling of it after a restart", async () => {
   const server = await openHomes();
   // MinIO and mts 0.4 issue these claims.
   const claims = { ldapUser: SMITH, ldapActualUser: SMITH, ldapUsername: 'jsmith' };

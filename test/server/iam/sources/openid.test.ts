@@ -166,7 +166,7 @@ describe('a redirect from an OpenID provider', () => {
     ['with the code of another browser', { verifier: 'w'.repeat(43) }, '', 'did not issue a token'],
     ['with the token of another log-in', { nonce: 'another' }, '', 'a different login attempt'],
     ['from another provider', {}, 'https://other.example.org', 'a different OpenID provider'],
-  ])('is refused %s', async (_, changed, issuer, message) => {
+  ])('is refused if it does not belong to this login attempt: %s', async (_, changed, issuer, message) => {
     const source = sourceWith();
     const { code } = await comeBack(source);
     await expect(source.handleCallback(code, issuer, { ...visit, ...changed })).rejects.toThrow(message);

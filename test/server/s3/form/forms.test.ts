@@ -247,7 +247,9 @@ describe('a form is refused', () => {
       [{ key: 'no' }],
       'Extra input fields: x-amz-meta-a',
     ],
-  ])('for %s', (_what, fields, conditions, says) => refused(allowed(fields, conditions), denied(says)));
+  ])('if its fields do not satisfy the conditions of its policy: %s', (_what, fields, conditions, says) =>
+    refused(allowed(fields, conditions), denied(says)),
+  );
 
   it('when the policy has expired or is for another bucket', async () => {
     await refused(
@@ -275,7 +277,7 @@ describe('a form is refused', () => {
     ['an unknown condition', { expiration: '2026-05-04T13:00:00Z', conditions: [['ends-with', '$key', 'o']] }],
     ['half a range', { expiration: '2026-05-04T13:00:00Z', conditions: [['content-length-range', 0]] }],
     ['a negative range', { expiration: '2026-05-04T13:00:00Z', conditions: [['content-length-range', -1, 5]] }],
-  ])('for a policy with %s', (_what, document) =>
+  ])('if its policy document is malformed: %s', (_what, document) =>
     refused({ key: 'no', ...signed(document) }, { status: 400, code: 'InvalidPolicyDocument' }),
   );
 

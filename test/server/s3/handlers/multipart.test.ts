@@ -244,7 +244,7 @@ onEachStore((backend) => {
       ['an undeclared entity', document(part('&x;')), 'MalformedXML'],
       ['a thousand levels', '<a>'.repeat(1000) + '</a>'.repeat(1000), 'MalformedXML'],
       ['bytes that are no UTF-8', `<CompleteMultipartUpload>\xff`, 'MalformedXML'],
-    ])('with %s is refused', async (_, body, code) => {
+    ])('is refused with status 400 if its XML or its part list is invalid: %s', async (_, body, code) => {
       const answer = await request(api.port, {
         method: 'POST',
         target: `/photos/bad?uploadId=${UploadId}`,

@@ -639,10 +639,13 @@ onEachStore((backend) => {
       ['a long key', [{ Key: 'a'.repeat(129), Value: '1' }], 'InvalidTag'],
       ['a long value', [{ Key: 'a', Value: '1'.repeat(257) }], 'InvalidTag'],
       ['letters that MinIO does not read', [{ Key: 'a', Value: '50%' }], 'InvalidTag'],
-    ])('that are %s are refused', async (_, TagSet, code) => {
-      expect(
-        (await failureOf(s3.send(new PutObjectTaggingCommand({ Bucket, Key: 'tags', Tagging: { TagSet } })))).code,
-      ).toBe(code);
-    });
+    ])(
+      'are refused if there are too many, or one is repeated, too long or has a forbidden character: %s',
+      async (_, TagSet, code) => {
+        expect(
+          (await failureOf(s3.send(new PutObjectTaggingCommand({ Bucket, Key: 'tags', Tagging: { TagSet } })))).code,
+        ).toBe(code);
+      },
+    );
   });
 });

@@ -157,7 +157,7 @@ describe('a signature in the Authorization header', () => {
     ['another algorithm', (a) => a.replace('AWS4-HMAC-SHA256', 'AWS4-ECDSA-P256-SHA256'), 'InvalidRequest'],
     ['basic authentication', () => 'Basic dGVzdDp0ZXN0', 'InvalidRequest'],
     ['a version 2 header without a signature', () => 'AWS testkey', 'InvalidArgument'],
-  ])('is refused with %s', async (_, tamper, code) => {
+  ])('is refused if the header is malformed or uses an unsupported scheme: %s', async (_, tamper, code) => {
     const answer = await get({ tamper });
     expect(answer.code).toBe(code);
     expect(answer.status).toBeGreaterThanOrEqual(400);
@@ -198,7 +198,7 @@ describe('a signature in the Authorization header', () => {
     expect((await get({ target: '/photos/twice', method: 'HEAD' })).headers['x-amz-meta-tag']).toBe('a,b');
   });
 
-  it('with a session token is refused, since there are no sessions', async () => {
+  it('is refused with InvalidTokenId if it comes with a session token that does not belong to its access key', async () => {
     expect(await get({ headers: { 'x-amz-security-token': 'abc' } })).toMatchObject({
       status: 403,
       code: 'InvalidTokenId',

@@ -135,15 +135,18 @@ describe('a heal', () => {
     ['it has joined a dry run', [json({ Summary: 'running', Settings: { dryRun: true } })], 'other options'],
     ['it has joined the heal of one pool', [json({ Summary: 'running', Settings: { pool: 0 } })], 'other options'],
     ['no drive has the bucket', [status('finished', [absent])], 'the bucket `b` does not exist'],
-  ])('is not reported as finished if %s', async (_, replies, reason) => {
-    await withServer([started, ...replies], async (s3) => {
-      const settings = { recursive: true, dryRun: false, remove: false, scanMode: 1 } as const;
-      const { items } = await runHeal(new Admin(s3), 'b', settings, { force: false });
-      let step = await items.next();
-      while (step.done !== true) step = await items.next();
-      expect(step.value.detail).toContain(reason);
-    });
-  });
+  ])(
+    'is not reported as finished if it was stopped, lost or ran with other options, and the result says why: %s',
+    async (_, replies, reason) => {
+      await withServer([started, ...replies], async (s3) => {
+        const settings = { recursive: true, dryRun: false, remove: false, scanMode: 1 } as const;
+        const { items } = await runHeal(new Admin(s3), 'b', settings, { force: false });
+        let step = await items.next();
+        while (step.done !== true) step = await items.next();
+        expect(step.value.detail).toContain(reason);
+      });
+    },
+  );
 });
 
 describe('the feed of the dashboard', () => {

@@ -32,7 +32,7 @@ it('the client edits an access key whose policy it may not read only on mts, bec
   });
 });
 
-it('decrypts encrypted responses', async () => {
+it('the IAM client decrypts the encrypted list of users that the server returns', async () => {
   const users = { alice: { status: 'enabled', policyName: 'readwrite' } };
   await withServer([await sealed(users)], async (s3) => {
     expect(await new Identities(s3).users.list()).toEqual(users);
@@ -67,7 +67,7 @@ it("the IAM client lists only the caller's keys if listing those of others is de
   });
 });
 
-it('imports into servers that return no import report', async () => {
+it('the IAM client falls back from import-iam-v2 to import-iam, which returns no report, on an older server', async () => {
   const unknown = answer(426, '{"Code":"XMinioAdminVersionMismatch","Message":"not known"}');
   await withServer([unknown, answer(200)], async (s3, asked) => {
     expect(await new Identities(s3).import(writeZip([]))).toBeUndefined();

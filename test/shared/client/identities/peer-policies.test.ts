@@ -45,10 +45,13 @@ it.each<[string, Responses]>([
   ['the server has no peers', { status: { Enabled: false } }],
   ['the server has no site replication', { status: 501 }],
   ['the user is already enabled', { status: DIFFERENT, 'user-info': { status: 'enabled' } }],
-])('the client enables a user on MinIO without waiting for peer sites if %s', async (_, responses) => {
-  const { calls, ...rest } = await outcomeOf(enable, responses);
-  expect([rest, calls.at(-1)]).toEqual([{ error: '', notices: [] }, 'set-user-status']);
-});
+])(
+  'the client enables a user on MinIO without waiting if no peer site can have other policies for that user: %s',
+  async (_, responses) => {
+    const { calls, ...rest } = await outcomeOf(enable, responses);
+    expect([rest, calls.at(-1)]).toEqual([{ error: '', notices: [] }, 'set-user-status']);
+  },
+);
 
 it.each<[string, Responses, RegExp]>([
   ['the sites differ', { status: DIFFERENT }, /user app \(the sites differ\).*remove the user/],
@@ -56,12 +59,15 @@ it.each<[string, Responses, RegExp]>([
   ['only the peer has policies', { status: sites({ app: { a: NONE, b: OTHER } }) }, /differ\)/],
   ['a site is offline', { status: sites({ app: { a: OTHER, '': NONE } }) }, /site b does not respond/],
   ['the status fails', { status: 400 }, /former policies/],
-])('the client refuses to enable a user if %s', async (_, responses, expected) => {
-  const { error, notices, calls } = await outcomeOf(enable, responses);
-  expect(error).toMatch(expected);
-  expect(notices).toEqual([expect.stringContaining('Waiting')]);
-  expect(calls).not.toContain('set-user-status');
-});
+])(
+  'the client refuses to enable a user on MinIO if a peer site may have other policies for that user: %s',
+  async (_, responses, expected) => {
+    const { error, notices, calls } = await outcomeOf(enable, responses);
+    expect(error).toMatch(expected);
+    expect(notices).toEqual([expect.stringContaining('Waiting')]);
+    expect(calls).not.toContain('set-user-status');
+  },
+);
 
 it('the client does not ask an mts server about its peers', async () => {
   const { error, calls } = await outcomeOf(enable, { status: DIFFERENT }, 'mts');

@@ -187,7 +187,7 @@ it("the status takes the start of a node's outage from the history rather than f
   expect(flatScreenOf(withHistory(info, { problems }))).toMatch(/^(?!.*5 minutes).* is offline.* Began 3 hours ago/);
 });
 
-it('fits any three problems into 24 lines', () => {
+it('the output of cluster status fits into 24 lines with any three problems', () => {
   const faults: readonly Parameters<typeof infoOf>[] = [
     [[{}, {}, {}, expiring(-1)], []],
     [[{}, {}, { version: '0.6.0' }], []],

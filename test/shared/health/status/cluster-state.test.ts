@@ -92,7 +92,7 @@ describe('the state of a cluster', () => {
     });
   });
 
-  it('reports drive states that MinIO lacks', () => {
+  it('distinguishes read-only, full, foreign, slow and misplaced drives, and whether each can be read and written', () => {
     const state = stateOf({
       0: { mts: { readOnly: true } },
       1: { usedspace: 995, availspace: 5 },
@@ -152,7 +152,7 @@ describe('the state of a cluster', () => {
     expect(stateOf({ 2: { mts: { trouble: 'failing', remark: 'why' } } }).health).toBe('degraded');
   });
 
-  it('fills empty slots, and lists drives without a slot separately', () => {
+  it('shows a slot of an erasure set that no drive reports as offline, and lists drives without a slot separately', () => {
     const state = stateOf({ 4: { pool_index: -1, set_index: -1, disk_index: -1, state: 'unformatted' } });
     expect(state.sets[0]?.drives[4]).toMatchObject({
       state: 'offline',

@@ -67,7 +67,7 @@ it('the status says who took a drive offline and when, in both languages', () =>
   expect(textsOf(info, CHINESE_STATUS)).toEqual([expect.stringMatching(/ada 于 2 小时前将其下线.*drive online/)]);
 });
 
-it('the status advises no empty disk for a drive that was taken offline and is needed', () => {
+it('the status advises remounting the same disk, not an empty one, if a drive was taken offline and its data is needed', () => {
   const [text] = textsOf(serviceInfo([{}, { isDown: true }], [TAKEN_OFFLINE]));
   expect(text).toContain(`Mount the same disk, and bring it back with \`mts drive online prod ${FIRST}\``);
   expect(text).not.toMatch(/empty|replace/i);
@@ -81,19 +81,25 @@ it.each<[string, Partial<WireDrive>, RegExp]>([
   ['slow', { mts: { latency: 900e6 } }, /--scan deep prod`, then `mts drive offline/],
   ['faulty', { state: 'faulty' }, /Before you repair or replace the disk, run `mts drive offline/],
   ['dying', { mts: { record } }, /--scan deep prod`, then `mts drive offline.* drive online.* keep the old disk/],
-])('the remedy for a %s drive takes it offline, unless the server cannot', (_, drive, remedy) => {
-  const info = serviceInfo([], [drive, fast, fast]);
-  expect(textsOf(info)).toEqual([expect.stringMatching(remedy)]);
-  expect(textsOf(info)[0]).toContain(`\`mts drive offline prod ${FIRST}\``);
-  const older = info.servers!.map((server) => ({ ...server, mts: { journal: [] } }));
-  expect(textsOf({ ...info, servers: older }).join()).not.toContain('mts drive');
-});
+])(
+  'the advice for a failing drive includes mts drive offline, unless the server is too old for that command: a %s drive',
+  (_, drive, remedy) => {
+    const info = serviceInfo([], [drive, fast, fast]);
+    expect(textsOf(info)).toEqual([expect.stringMatching(remedy)]);
+    expect(textsOf(info)[0]).toContain(`\`mts drive offline prod ${FIRST}\``);
+    const older = info.servers!.map((server) => ({ ...server, mts: { journal: [] } }));
+    expect(textsOf({ ...info, servers: older }).join()).not.toContain('mts drive');
+  },
+);
 
 it.each([
   ['0.7.0', `run \`mts node cordon prod ${nodeName(1)}\`, install 0.8.0 there`],
   ['0.6.0', 'next: install 0.8.0 there'],
-])('the remedy for an upgrade from %s is: %s', (version, remedy) => {
-  const info = serviceInfo();
-  const servers = info.servers!.map((server, index) => ({ ...server, version: index === 0 ? '0.8.0' : version }));
-  expect(textsOf({ ...info, servers })).toEqual([expect.stringContaining(remedy)]);
-});
+])(
+  'the advice for a rolling upgrade includes mts node cordon only if the node\'s release has it: from %s, "%s"',
+  (version, remedy) => {
+    const info = serviceInfo();
+    const servers = info.servers!.map((server, index) => ({ ...server, version: index === 0 ? '0.8.0' : version }));
+    expect(textsOf({ ...info, servers })).toEqual([expect.stringContaining(remedy)]);
+  },
+);

@@ -71,7 +71,7 @@ it('the cleanup of a transaction changes nothing on a drive that was swapped in 
   expect(filesOf(root)).toEqual(before);
 });
 
-it('the cleanup of a transaction lets recovery remove the replaced data of a drive that was swapped in during its removal', async () => {
+it("if a drive is swapped for its copy while an overwrite's old data is being deleted, the copy keeps that data until recovery removes it", async () => {
   const { unlinkSync } = fs;
   const unlink = vi.spyOn(fs, 'unlinkSync').mockImplementation((path) => {
     unlinkSync(path);

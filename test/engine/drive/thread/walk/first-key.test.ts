@@ -46,7 +46,7 @@ describe('a listing of the top level of a deep tree', () => {
     expect(await top()).toEqual(['1/', '4/', '5/', '6/']);
   });
 
-  it('does not read every level of folders that have the same structure', async () => {
+  it('reads fewer than four directories for each folder if all folders have the same seven levels', async () => {
     for (let i = 10; i < 30; i++) put(`${i}/a/b/c/d/e/f/key${i}`);
     const reads = [onBuiltin(vi.spyOn(fs, 'readdirSync')), onBuiltin(vi.spyOn(fs, 'opendirSync'))];
     expect(await top()).toHaveLength(20);
