@@ -20,7 +20,7 @@ async function startResync(minio: Member, to: Member): Promise<void> {
   await minio.admin('PUT', 'site-replication/resync/op', { operation: 'start' }, Buffer.from(JSON.stringify(peer)));
 }
 
-it("sets tags again that MinIO reverted while it was replicating the version, but not tags that MinIO's clients changed", async () => {
+it("an mts site sends its tags again if MinIO reverted them while replicating the version, but does not overwrite tags that MinIO's clients changed", async () => {
   skewClocks();
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
@@ -91,7 +91,7 @@ it.each(['MinIO', 'mts'])(
   },
 );
 
-it("discards MinIO's late copies of a deleted null delete marker, and of the empty object that replaced it", async () => {
+it("an mts site refuses MinIO's late replicas of a deleted null delete marker, and of the empty object that replaced it", async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');

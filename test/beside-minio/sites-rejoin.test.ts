@@ -107,7 +107,7 @@ it.each(['removed site', 'copy of a site'])(
   },
 );
 
-it('mts sends nothing from a copy of the mts site to MinIO, also while the original is stopped', async () => {
+it("a server on a copy of an mts site's drives replicates nothing to MinIO, even while the original is stopped", async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await old.s3.createBucket('docs');
@@ -126,7 +126,7 @@ it('mts sends nothing from a copy of the mts site to MinIO, also while the origi
 });
 
 it(
-  'mts sends nothing to MinIO from drives that predate a rejoin, while the mts peer is offline',
+  'a site that is restored from a backup made before it left and rejoined replicates nothing to MinIO while its mts peer is offline',
   { tags: ['soak'] },
   async () => {
     await using a = await Member.start('a');

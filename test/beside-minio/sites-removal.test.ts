@@ -208,7 +208,7 @@ it('mts keeps refusing changes from a removed site after the site list is edited
   await expectUnchanged(old, near);
 });
 
-it('exchanges nothing with a MinIO site that has removed itself while the others were offline', async () => {
+it('mts sites replicate nothing to or from a MinIO site that removed itself from site replication while they were offline', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');

@@ -178,19 +178,22 @@ it('mts apply changes a user together with a bucket policy of more than half the
 it.each([
   ['has passed', -86_400_000],
   ['is too near for the server', 300_000],
-])('revokes an access key whose expiration %s, and applies the rest of the file', async (_, offsetMs) => {
-  const file = (expiration: unknown, ...policies: string[]): object => ({
-    users: [user('owner', ...policies)],
-    accessKeys: [{ accessKey: 'ending', secretKey: 'ending-secret', user: 'owner', expiration }],
-  });
-  // The second case creates the removed key again.
-  await applied('root', file('never', 'readwrite'), '--yes ');
-  expect(await statusOf('ending')).toBe(200);
-  const ended = file(new Date(Date.now() + offsetMs), 'readwrite', 'diagnostics');
-  await applied('root', ended, offsetMs > 0 ? '--yes ' : '');
-  expect(await statusOf('ending')).toBe(403);
-  expect((await applied('root', ended)).stdout).toContain('No changes');
-});
+])(
+  'mts apply revokes an access key whose declared expiration is too early to be stored, and applies the rest of the file: it %s',
+  async (_, offsetMs) => {
+    const file = (expiration: unknown, ...policies: string[]): object => ({
+      users: [user('owner', ...policies)],
+      accessKeys: [{ accessKey: 'ending', secretKey: 'ending-secret', user: 'owner', expiration }],
+    });
+    // The second case creates the removed key again.
+    await applied('root', file('never', 'readwrite'), '--yes ');
+    expect(await statusOf('ending')).toBe(200);
+    const ended = file(new Date(Date.now() + offsetMs), 'readwrite', 'diagnostics');
+    await applied('root', ended, offsetMs > 0 ? '--yes ' : '');
+    expect(await statusOf('ending')).toBe(403);
+    expect((await applied('root', ended)).stdout).toContain('No changes');
+  },
+);
 
 it('mts apply needs a confirmation to replace a secret key which its user has changed, and says so', async () => {
   const file = { users: [user('person', 'readwrite')] };
@@ -200,7 +203,7 @@ it('mts apply needs a confirmation to replace a secret key which its user has ch
   expect((await applied('root', file, '--yes ')).stderr).toMatch(/user person .* replaced/);
 });
 
-it('exports a file that a server with another root user accepts', async () => {
+it('mts export writes a file that mts apply accepts on a server with another root user', async () => {
   const [first, second] = [
     await startServer({ accessKey: 'first', secretKey: 'first-secret' }),
     await startServer({ accessKey: 'second', secretKey: 'second-secret' }),

@@ -53,7 +53,7 @@ it('sets, shows and removes CORS rules', async () => {
   expect((await run('cors', 'get', '--json', 'loc/site')).objects).toEqual([{ status: 'not found' }]);
 });
 
-it('tags only the named bucket or object', async () => {
+it('the tag commands change only the named bucket, object or directory, and not a sibling with a longer name', async () => {
   for (const key of ['live-1/a', 'live-1/b', 'live-10/a']) await root.put('site', key, Buffer.from('x'));
   expect(await run('tag', 'set', '-r', 'loc/site/live-1', 'kind=old&by=me%20too')).toMatchObject({ code: 0 });
   expect(await root.tagsOf('site', 'live-1/b')).toEqual({ kind: 'old', by: 'me too' });
@@ -88,7 +88,7 @@ it('the tag command names an object whose tags are refused, and tags the others'
   ]);
 });
 
-it('undoes the latest changes of objects', async () => {
+it('undo restores the previous version of the objects in the named directory, and not of a sibling with a longer name', async () => {
   await root.createBucket('kept');
   await root.setVersioning('kept', 'Enabled');
   for (const text of ['first', 'second']) await root.put('kept', 'logs/a', Buffer.from(text));

@@ -140,10 +140,13 @@ it('shows the events of the other nodes, names the one that could not be asked, 
   expect(stderr).toMatch(/Only the newest.*\n.*The entries of store3:9000 are missing: connection refused/);
 });
 
-it.each([426, 501])('says that a server that responds with %i has no history', async (status) => {
-  const { code, stderr } = await eventsOf(answer(status), 'srv');
-  expect([code, stderr]).toEqual([1, expect.stringContaining('`srv` has no history')]);
-});
+it.each([426, 501])(
+  'cluster events fails and says that the server has no history if the server does not implement the call: status %i',
+  async (status) => {
+    const { code, stderr } = await eventsOf(answer(status), 'srv');
+    expect([code, stderr]).toEqual([1, expect.stringContaining('`srv` has no history')]);
+  },
+);
 
 it.each([
   ['--since yesterday srv', 'Unable to parse --since'],

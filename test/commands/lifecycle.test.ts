@@ -21,7 +21,7 @@ const run = (...words: string[]): Promise<Ended> =>
     MC_HOST_loc: admin.server.url.replace('://', `://${admin.server.accessKey}:${admin.server.secretKey}@`),
   });
 
-it('expires objects, and lists those that expire next', async () => {
+it('the ilm commands add, list and remove an expiration rule, and list the objects that expire next', async () => {
   const added = await run('ilm', 'rule', 'add', '--json', 'loc/site', '--prefix', 'logs/', '--expire-days', '3');
   const { id } = added.objects[0] as { id: string };
   expect(id).toMatch(/^[0-9a-v]{20}$/);

@@ -155,7 +155,7 @@ it('the server recognizes a drive as its own if 16 of its keys hash to its erasu
   expect(await kindOf('CRCMOD', 16, 0)).toBe('unmatched');
 });
 
-it('rebuilds the format of a whole erasure set from its own drives, but not from drives with a bucket that the other sets lack', async () => {
+it('format rebuild restores a whole erasure set from its own drives, but refuses drives with a bucket that the other sets lack', async () => {
   const deploymentId = randomUUID();
   const sets = [1, 2].map(() => [1, 2, 3, 4].map(() => randomUUID()));
   const setIndex = setChooser('SIPMOD+PARITY', deploymentId, 2)('a');
@@ -175,7 +175,7 @@ it('rebuilds the format of a whole erasure set from its own drives, but not from
   await expect(prepare(request)).rejects.toThrow(FOREIGN);
 });
 
-it('formats a replacement with unreadable directories, unless one of them would become a bucket', async () => {
+it('the server formats a replacement drive that has unreadable directories such as lost+found, unless one of them has a valid bucket name', async () => {
   const usual = ['lost+found', '.zfs', '.snapshots', '.Trash-1000', 'System Volume Information', '$RECYCLE.BIN'];
   rmSync(at('d4'), { recursive: true });
   for (const name of [...usual, 'snapshots']) mkdirSync(at(`d4/${name}`), { recursive: true });

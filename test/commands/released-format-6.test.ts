@@ -195,7 +195,7 @@ it('restores the headers, metadata and tags of objects from their metadata files
   }
 });
 
-it('prunes a backup directory by the arrival of its files, not by their modification time', async () => {
+it("rm --older-than measures the age of a backup from when it entered the backup directory, not from the file's modification time", async () => {
   // The files are from 2001 and 2002. In a backup directory of 0.5, their age counts from the unpacking of the archive.
   expect(await runMts(['rm', '-r', '--force', '--older-than', '3650d', at('files')], {})).toMatchObject({ code: 0 });
   expect(existsSync(at('files/current/private/file'))).toBe(false);

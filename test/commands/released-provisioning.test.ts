@@ -43,7 +43,7 @@ it.each([
   ['first+', 'extra+'],
   ['extra+'],
 ])(
-  'never restores a secret key that release 0.5 removed or replaced, when started with %s and then with later files',
+  'a start with a provisioning file never restores a secret key that release 0.5 removed or replaced, for a sequence of files that begins with %s',
   async (...files) => {
     using folder = temporaryFolder('released');
     execFileSync('tar', ['xzf', ARCHIVE, '-C', String(folder)]);

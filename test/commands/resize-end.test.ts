@@ -118,7 +118,7 @@ it('the end of a resize changes no old directory that another server uses, or th
   expect([treeOf(at('old2')), existsSync(at('old2/empty'))]).toEqual([before, true]);
 });
 
-it("adopts no drive with another deployment's data, but adopts a drive that has lost only its format.json", async () => {
+it("the server does not format a drive that holds another deployment's data, but does format its own drive that has lost only its format.json", async () => {
   await create(at('other{1...4}'), 'payroll');
   await create(at('d{1...4}'), 'photos');
   const request = { drives: [at('d4')], from: [at('d{1...3}')], slots: ['1/1/4'] };

@@ -397,7 +397,7 @@ it('a recall that is resumed also brings back what was transitioned in between',
   expect(await classes('resumed')).toEqual(['STANDARD', 'STANDARD']);
 });
 
-it('transitions an object only once if the tier is its own bucket', async () => {
+it('a tier that points to the bucket itself gets each object once, and the tiered copy is not transitioned again', async () => {
   const { url: Endpoint, accessKey: AccessKey, secretKey: SecretKey } = hot.server;
   await s3.createBucket('loop');
   await addTier('LOOP', { Endpoint, AccessKey, SecretKey, Bucket: 'loop' });

@@ -83,7 +83,7 @@ it('prunes a local backup by the time of the backup, not by the modification tim
   expect(sh('find old -type f')).toBe('');
 });
 
-it('mts copies the other names of a list in which one is not UTF-8', async () => {
+it('cp --files-from0 fails for a name that is not UTF-8, and still copies the other names in the list', async () => {
   sh(String.raw`touch "s/$(printf 'b\377')"; cd s; find . -type f -print0 > ../list`);
   expect(await mts('cp -r --files-from0 list s/ t')).toMatchObject({
     code: 1,
@@ -183,7 +183,7 @@ it('mv --links fails instead of replacing the file x with the link x.rclonelink,
   expect(sh('cat t/x')).toBe('data');
 });
 
-it('mts stores the attributes of a private directory before its files', async () => {
+it('mirror -a stores the folder object of a directory with mode 700 before it uploads the files in it', async () => {
   sh('chmod 700 t/keep; head -c 10000000 /dev/zero > t/slow');
   const child = harness.spawn(['mirror', '-a', '--limit-upload', '100KiB', 't', 'loc/bkt/killed']);
   onTestFinished(() => void child.kill('SIGKILL'));
@@ -191,7 +191,7 @@ it('mts stores the attributes of a private directory before its files', async ()
   expect(await harness.keys()).toContain('killed/keep/');
 });
 
-it('mts keeps replaced metadata in the backup directory', async () => {
+it('mirror --backup-dir backs up an object whose metadata alone is replaced, with its old metadata', async () => {
   await harness.put('from/a', 'x');
   await harness.put('to/a', 'x', { 'content-type': 'text/html' });
   await mts('mirror -a --overwrite --backup-dir loc/bkt/kept loc/bkt/from loc/bkt/to');
@@ -210,7 +210,7 @@ it('rescue cp replaces a file that has the right size and time, but not the cont
   expect([sh('cat out/a'), sh('ls -i out/b')]).toEqual(['content', inode]);
 });
 
-it('encrypts a backup with the SSE-C key of its target, and compares with that key', async () => {
+it('mirror encrypts a backup with the SSE-C key of its target, and diff --download compares it using that key', async () => {
   sh(
     'mkdir certs; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -keyout certs/private.key -out certs/public.crt 2>&1',
   );

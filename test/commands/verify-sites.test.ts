@@ -172,7 +172,7 @@ it('the comparison of two deployments counts what it cannot read as a loss, and 
   await expect(losses(old, old)).rejects.toThrow(/same deployment ID/);
 });
 
-it('exits with 0 only if nothing would be lost', async () => {
+it('replicate verify exits with 0 only if switching off the first deployment would lose nothing', async () => {
   const env = { MC_HOST_old: hostOf(endpoints[0]!), MC_HOST_new: hostOf(endpoints[1]!) };
   await next.createBucket('later');
   expect(await runMts(['replicate', 'verify', 'old', 'new'], env)).toMatchObject({

@@ -95,7 +95,7 @@ it.each([
   expect(() => render(values)).toThrow(reason);
 });
 
-it("uses the claims, paths, host names and user of a release of MinIO's chart", () => {
+it("the chart uses the same volume claims, paths, host names and user ID as MinIO's chart, so that it can take over a release", () => {
   const { metadata, spec } = statefulSetOf(render({ name: 'minio', replicas: 4, drivesPerNode: 2, pools: 2 }));
   const { containers, securityContext } = spec.template.spec;
   expect([metadata.name, spec.serviceName, spec.replicas]).toEqual(['minio', 'minio-svc', 8]);
@@ -108,7 +108,7 @@ it("uses the claims, paths, host names and user of a release of MinIO's chart", 
   expect(securityContext).toMatchObject({ runAsUser: 1000, fsGroup: 1000 });
 });
 
-it('serves an existing claim as one node, without a disruption budget', () => {
+it('with persistence.existingClaim, the chart runs one node on that volume claim, without a disruption budget', () => {
   const resources = render({ persistence: { existingClaim: 'minio' } });
   const { volumeClaimTemplates, template } = statefulSetOf(resources).spec;
   expect(resources.map(({ kind }) => kind)).toEqual(['Service', 'Service', 'StatefulSet']);

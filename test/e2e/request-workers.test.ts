@@ -258,7 +258,7 @@ it('requests that arrive at request workers during startup get audit records', {
 });
 
 it(
-  'recovers from a shortage of file descriptors, and starts no worker from the files of another release',
+  'a server with request workers recovers from a shortage of file descriptors, and starts no new worker once its installed files have changed',
   { tags: ['soak'] },
   async () => {
     using folder = temporaryFolder('upgraded');

@@ -51,7 +51,7 @@ const spooledFiles = (): Buffer[] =>
     .map(({ parentPath, name }) => readFileSync(join(parentPath, name)));
 
 it(
-  'extracts a large archive, in which the last entry of each name wins, and removes the archive',
+  'the server extracts a large uploaded tar archive, keeps the last entry of each name, and leaves no temporary copy of the archive',
   { tags: ['soak'] },
   async () => {
     const sizeOf = (index: number): number => (index % 199 === 0 ? 12_000_000 : [100_000, 0, 3000][index % 3]!);

@@ -62,7 +62,7 @@ it.each(sampled<[string, string]>([['this Node.js', process.execPath]], [['Node.
   },
 );
 
-it('has a minio command, also without install scripts', async () => {
+it('the npm package provides a minio executable, which also runs by its path if install scripts were skipped', async () => {
   const [linked = '', unlinked = ''] = codeBlocks(PAGE, 'The minio executable', 2);
   expect(existsSync(at('node_modules/.bin/minio'))).toBe(false);
   await using server = await ServerProcess.start([at('drive')], {}, { program: at(unlinked.split(' ')[0]!) });

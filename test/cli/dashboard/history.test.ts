@@ -23,7 +23,7 @@ it('the history view shows each event as a whole sentence at 80x24, and can be s
   expect(textOf(press(opened, '/', ...'user33', 'enter')).match(/objects user\d+/g)).toEqual(['objects user33']);
 });
 
-it('keeps the events if a refresh fails, and never shows a failure as an empty history', () => {
+it('the history view keeps its events if a refresh fails, and never shows a failure as an empty history', () => {
   const failure = { warnings: ['Unable to get the history'] };
   expect(textOf(update(opened, failure))).toMatch(/Unable to get the history.*user0/);
   expect(textOf(update(press(dashboard(), 'e'), failure))).toMatch(/^(?!.*No events).*Unable to get the history/);

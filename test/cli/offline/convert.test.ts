@@ -139,7 +139,7 @@ it('an interrupted conversion is completed by the same command, which writes not
   expect(later.completed).toBeUndefined();
 });
 
-it('converts everything with as many drives lost as the parity allows, without Node.js warnings', async () => {
+it('convert copies every object although as many source drives are lost as the parity allows, and causes no Node.js warning', async () => {
   const fixture = unpackFixture('2018-xl4', root);
   for (const drive of fixture.drives.slice(1, 3))
     for (const bucket of Object.keys(fixture.manifest.buckets)) rmSync(join(drive, bucket), { recursive: true });

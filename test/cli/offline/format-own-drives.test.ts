@@ -114,7 +114,7 @@ it.each<[string, () => Scene]>([
   expect(drives.map((drive) => readFileSync(formatFile(drive), 'utf8'))).toEqual(formats);
 });
 
-it('plans nothing if all drives of this machine are formatted', async () => {
+it('format rebuild without drive arguments plans no change if all drives of this machine are formatted', async () => {
   for (const index of [2, 3]) write(formatFile(drives[index]!), formats[index]!);
   expect((await planOf({})).drives).toEqual([]);
 });

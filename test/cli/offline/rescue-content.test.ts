@@ -166,7 +166,7 @@ describe('encrypted and compressed objects', () => {
   });
 });
 
-it('keys that cannot be read are refused without being shown', () => {
+it('rescue refuses a malformed SSE-C key without printing it, and decrypts each object with the key of the longest matching prefix', () => {
   for (const text of ['', 'bucket', 'bucket=', 'bucket=c2hvcnQ=', `${'ab'.repeat(32)}`])
     expect(() => contentKeys({ customer: [text] }), text).toThrow(/^invalid SSE-C key$/);
   const keysFor = contentKeys({

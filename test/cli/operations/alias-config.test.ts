@@ -160,7 +160,7 @@ test('MC_HOST_ variables override the file; keys may contain any character', () 
   expect(config.list().map(({ name }) => name)).toEqual(['local', 'mine', 'other']);
 });
 
-test('keys in variables are used verbatim, and the variable of another alias has no effect', () => {
+test('access and secret keys in an MC_HOST_ variable are not percent-decoded, and an invalid variable of another alias has no effect', () => {
   vi.stubEnv('MC_HOST_mine', 'https://A%4B:pa%41ss%word@h\n');
   vi.stubEnv('MC_HOST_other', 'nonsense');
   expect(new AliasConfig(dir).find('mine')).toMatchObject({

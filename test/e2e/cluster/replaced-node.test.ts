@@ -3,6 +3,8 @@ import { it } from 'vitest';
 
 import { repairReplacedNode } from '../../support/cluster/replaced-node.js';
 
-it('repairs a replaced node with commands that name neither an alias nor a drive', { timeout: 300_000 }, () =>
-  repairReplacedNode(),
+it(
+  'mts commands that are run on a replaced node repair it without being given an alias or a drive',
+  { timeout: 300_000 },
+  () => repairReplacedNode(),
 );

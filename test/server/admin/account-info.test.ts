@@ -30,7 +30,7 @@ it('the account info omits a bucket that is deleted during the call, and fails i
   await expect(accountInfo(roomWhere(away), request)).rejects.toBe(away);
 });
 
-it('describes the one bucket of a console page without listing the others', async () => {
+it('the account info for one named bucket describes that bucket without listing the others', async () => {
   const listBuckets = vi.fn(() => Promise.resolve([{ name: 'other', createdMs: 1 }]));
   const bucketSettings = (name: string): Promise<object> =>
     name === 'absent'

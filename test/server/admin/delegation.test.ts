@@ -97,7 +97,7 @@ it('imports only the entries that are within the permissions of the importer', a
   });
 });
 
-it('authorizes each change of a user, group or quota by its own action and bucket', async () => {
+it('an admin call that changes a user, group or quota needs its own action, and a quota permission applies only to the named bucket', async () => {
   const server = await AccessServer.start();
   await server.addUser('bob', on('shop'));
   await server.admin('PUT', 'update-group-members', { group: 'staff', members: ['bob'] });

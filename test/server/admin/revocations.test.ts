@@ -139,7 +139,7 @@ it('a revocation removes a user whose creation this node has missed', async () =
   expect(remainsOfAlice(cluster)).toEqual([]);
 });
 
-it('fails to revoke if a node does not respond and the temporary credentials cannot be listed', async () => {
+it('revoking temporary credentials fails if a node does not respond and the credentials cannot be listed from the drives', async () => {
   const { documents, here, there, peer, sessions } = await openCluster();
   await there.issue();
   peer.writes = undefined;
@@ -150,7 +150,7 @@ it('fails to revoke if a node does not respond and the temporary credentials can
   expect(sessions()).toEqual([]);
 });
 
-it('revokes the readable credentials and fails if others cannot be read', async () => {
+it('revoking temporary credentials removes the readable ones, and fails with the name of one that cannot be read', async () => {
   const { documents, here, there, sessions } = await openCluster();
   await here.issue();
   const unreadable = await there.issue();

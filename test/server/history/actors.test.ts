@@ -109,7 +109,7 @@ it('the cluster history counts deleted objects by user and prefix, including del
   ]);
 });
 
-it('attributes expirations to lifecycle, and those of a batch job to the user who started it', async () => {
+it('the cluster history attributes expired objects to the lifecycle service, or to the user who started the batch job that expired them', async () => {
   const Bucket = 'expiring';
   await bucketWith(Bucket, ['old/1', 'old/2', 'tmp/1', 'tmp/2']);
   const Rules = [{ Status: 'Enabled' as const, Filter: { Prefix: 'old/' }, Expiration: { Days: 1 } }];

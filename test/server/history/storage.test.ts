@@ -108,7 +108,7 @@ it('under a daily flood of admin changes, the cluster history stays within 6 MiB
   expect(await disks.stored({ kinds: ['node'] })).toMatchObject([{ action: 'start' }, { action: 'stop' }]);
 });
 
-it('names the deleted folder although the user also deleted in many other folders', async () => {
+it('the cluster history groups deletions by their common folder, such as invoices/2024/, although the user also deleted in many other folders', async () => {
   const history = historyOn([]);
   for (let index = 0; index < 1200; index++)
     for (const key of [`invoices/2024/${index % 12}/${index}`, `tmp/${index}/a`, `cache/${index % 40}/x/${index}`])

@@ -18,49 +18,53 @@ async function start(): Promise<
   return [server, send];
 }
 
-it('parses the largest XML documents, with indentation', { tags: ['long'] }, async () => {
-  const [, send] = await start();
-  const [, uploadId] = /<UploadId>(.*)<\/UploadId>/.exec((await send('POST', '/data/table?uploads')).body) ?? [];
-  const parts = many(10_000, (index) =>
-    indented('Part', [
-      `<ETag>&quot;${'0'.repeat(32)}&quot;</ETag>`,
-      `<ChecksumSHA256>${'A'.repeat(43)}=</ChecksumSHA256>`,
-      `<PartNumber>${index + 1}</PartNumber>`,
-    ]),
-  );
-  // The parts were not uploaded.
-  expect(
-    (await send('POST', `/data/table?uploadId=${uploadId}`, indented('CompleteMultipartUpload', parts))).code,
-  ).toBe('InvalidPart');
+it(
+  "the server's XML size limits admit the largest valid requests, such as 10,000 parts or 100 grants, even if they are indented",
+  { tags: ['long'] },
+  async () => {
+    const [, send] = await start();
+    const [, uploadId] = /<UploadId>(.*)<\/UploadId>/.exec((await send('POST', '/data/table?uploads')).body) ?? [];
+    const parts = many(10_000, (index) =>
+      indented('Part', [
+        `<ETag>&quot;${'0'.repeat(32)}&quot;</ETag>`,
+        `<ChecksumSHA256>${'A'.repeat(43)}=</ChecksumSHA256>`,
+        `<PartNumber>${index + 1}</PartNumber>`,
+      ]),
+    );
+    // The parts were not uploaded.
+    expect(
+      (await send('POST', `/data/table?uploadId=${uploadId}`, indented('CompleteMultipartUpload', parts))).code,
+    ).toBe('InvalidPart');
 
-  const longKey = (index: number): string => `${many(4, () => '&quot;'.repeat(254)).join('/')}/${index}`;
-  const objects = many(1000, (index) => indented('Object', [`<Key>${longKey(index)}</Key>`]));
-  const deletion = await send('POST', '/data?delete', indented('Delete', ['<Quiet>true</Quiet>', ...objects]));
-  expect([deletion.status, deletion.code]).toEqual([200, undefined]);
+    const longKey = (index: number): string => `${many(4, () => '&quot;'.repeat(254)).join('/')}/${index}`;
+    const objects = many(1000, (index) => indented('Object', [`<Key>${longKey(index)}</Key>`]));
+    const deletion = await send('POST', '/data?delete', indented('Delete', ['<Quiet>true</Quiet>', ...objects]));
+    expect([deletion.status, deletion.code]).toEqual([200, undefined]);
 
-  const rules = many(1000, (index) =>
-    indented('Rule', [
-      `<ID>${String(index).padStart(255, 'r')}</ID>`,
-      indented('Filter', [`<Prefix>${'folder/'.repeat(145)}${index}</Prefix>`]),
-      '<Status>Enabled</Status>',
-      indented('Expiration', ['<Days>30</Days>']),
-    ]),
-  );
-  expect((await send('PUT', '/data?lifecycle', indented('LifecycleConfiguration', rules))).status).toBe(200);
-  expect((await send('GET', '/data?lifecycle')).body.split('<Rule>')).toHaveLength(1001);
+    const rules = many(1000, (index) =>
+      indented('Rule', [
+        `<ID>${String(index).padStart(255, 'r')}</ID>`,
+        indented('Filter', [`<Prefix>${'folder/'.repeat(145)}${index}</Prefix>`]),
+        '<Status>Enabled</Status>',
+        indented('Expiration', ['<Days>30</Days>']),
+      ]),
+    );
+    expect((await send('PUT', '/data?lifecycle', indented('LifecycleConfiguration', rules))).status).toBe(200);
+    expect((await send('GET', '/data?lifecycle')).body.split('<Rule>')).toHaveLength(1001);
 
-  const grant = indented('Grant', [
-    '<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser"><ID>other</ID></Grantee>',
-    '<Permission>READ</Permission>',
-  ]);
-  const acl = indented('AccessControlPolicy', [
-    indented(
-      'AccessControlList',
-      many(100, () => grant),
-    ),
-  ]);
-  expect((await send('PUT', '/data?acl', acl)).body).not.toMatch(/limit|longer than/);
-});
+    const grant = indented('Grant', [
+      '<Grantee xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance" xsi:type="CanonicalUser"><ID>other</ID></Grantee>',
+      '<Permission>READ</Permission>',
+    ]);
+    const acl = indented('AccessControlPolicy', [
+      indented(
+        'AccessControlList',
+        many(100, () => grant),
+      ),
+    ]);
+    expect((await send('PUT', '/data?acl', acl)).body).not.toMatch(/limit|longer than/);
+  },
+);
 
 it(
   'deletes 1,000 keys under the largest bucket policy and a policy for 600 folders',
@@ -84,7 +88,7 @@ it(
   },
 );
 
-it('names the limit that a policy evaluation exceeds', async () => {
+it('a request whose policy evaluation is too costly fails with PolicyEvaluationLimitExceeded, and the message states the limit', async () => {
   const [server, send] = await start();
   const Resource = many(40, (index) => `arn:aws:s3:::data/*${'a'.repeat(120)}${index}*`);
   const ada = await server.addUser('ada', { Effect: 'Allow', Action: 's3:DeleteObject', Resource });

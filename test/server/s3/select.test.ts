@@ -48,7 +48,7 @@ async function select(Expression: string, options: Partial<SelectObjectContentCo
   return { rows, events, stats };
 }
 
-it('streams records, then statistics and the end', async () => {
+it('S3 Select sends Records events, then Stats and End, and Progress events on request', async () => {
   const compressed = { Key: 'a.csv.gz', InputSerialization: { CSV, CompressionType: 'GZIP' } } as const;
   expect(await select('SELECT name FROM S3Object WHERE id = 19999', compressed)).toEqual({
     rows: 'name 19999\n',
@@ -98,7 +98,7 @@ it.each<[string, string, Partial<SelectObjectContentCommandInput>]>([
   await expect(select(expression, options)).rejects.toMatchObject({ name });
 });
 
-it('evaluates an expression at the depth limit', async () => {
+it('S3 Select evaluates an expression that is nested 500 levels deep', async () => {
   const expression = `SELECT ${'LOWER('.repeat(500)}name${')'.repeat(500)} FROM S3Object LIMIT 1`;
   expect(await select(expression)).toMatchObject({ rows: 'name 0\n' });
 });

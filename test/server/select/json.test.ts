@@ -88,7 +88,7 @@ it('a query on JSON reads the same values as JSON.parse, however the input is sp
   await fc.assert(property, { seed: 1, numRuns: scaled(15, 150) });
 });
 
-it('streams the arrays of a large document, and builds only the members that are used', async () => {
+it('a query on a JSON document above the record size limit succeeds if it streams an array or selects only small members', async () => {
   const content = `{"name":"big","items":[${'0,'.repeat(2_100_000)}1]}`;
   const source = sourceOf(content);
   expect(await query('SELECT * FROM S3Object[*].items[*] LIMIT 1', source, JSON_TO_JSON)).toBe('{"_1":0}\n');

@@ -62,7 +62,7 @@ it('S3 Select sends heartbeats while a query computes or waits, limits the queue
   expect(await textOf(waiting.results)).toBe('2\n');
 });
 
-it('pauses for a client that does not read, and gives its thread to a waiting query', async () => {
+it('a query pauses while its client does not read, and fails with RequestTimeout if another query is waiting for its thread', async () => {
   const queue = new QueryQueue({ running: 1, stallMs: 200 });
   const source = endless('1,2\n');
   const stalled = start(queue, requestOf('SELECT * FROM S3Object'), source);

@@ -180,7 +180,7 @@ it('the SFTP server accepts the passwords and public keys of LDAP users who have
   expect(await statusOf(session.names('docs'))).toBe('denied');
 });
 
-it('offers only the chosen algorithms', async () => {
+it('the SFTP server accepts only the configured ciphers, key exchanges and MACs', async () => {
   const folder = testFolder();
   const server = await startSftp(
     {},

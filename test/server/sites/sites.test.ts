@@ -151,7 +151,7 @@ it('site replication reports the transfers to each peer under the metric names o
   expect(metrics).toMatch(/^minio_cluster_replication_received_count\{.*\} \d/m);
 });
 
-it('protects the shared service account and the site rules, and exports neither', async () => {
+it('clients cannot change or remove the service account and the bucket rules that site replication uses, and exports omit both', async () => {
   await expect(a.iam.accessKeys.remove('site-replicator-0')).rejects.toThrow(/Site replication uses/);
   await expect(a.iam.accessKeys.edit('site-replicator-0', { newStatus: 'off' })).rejects.toThrow(
     /Site replication uses/,

@@ -70,7 +70,7 @@ it.each([
   [409, 'ConditionalRequestConflict'],
   [400, 'RequestTimeout'],
   [400, 'Throttling'],
-])('retries a request after the transient error %i %s', async (status, code) => {
+])('the S3 client retries a request after the transient error %i %s', async (status, code) => {
   await withServer([refusal(status, code), answer(200)], async (s3, requests) => {
     await s3.put('bkt', 'k', Buffer.from('x'));
     expect(requests).toHaveLength(2);

@@ -75,7 +75,7 @@ it('distinguishes a rejected request from an unavailable server', () => {
   expect([400, 403, 404, 408, 429, 500, 501, 503, 507].filter(isRejectionStatus)).toEqual([400, 403, 404, 501]);
 });
 
-it('doubles the delay up to a limit, and shortens it by at most half', () => {
+it('the retry delay doubles up to a limit, and jitter shortens it by at most half', () => {
   const delays = [1, 2, 3, 9, 5000].map((failures) => backoffMs(failures, { firstMs: 100, maxMs: 1000 }));
   expect(delays).toEqual([100, 200, 400, 1000, 1000]);
   expect([withJitter(100, 0), withJitter(100, 1)]).toEqual([50, 100]);

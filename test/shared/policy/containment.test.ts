@@ -112,7 +112,7 @@ it('permissions that several policies restrict, such as a user and a session pol
   expect([compare([all], []), compare([], [all])]).toEqual([true, false]);
 });
 
-it('refuses a comparison that is too costly to prove', () => {
+it('a policy counts as not contained in another if proving that it is would be too costly', () => {
   const names = (prefix: string): string => Array.from({ length: 1000 }, (_, index) => `${prefix}${index}/*`).join(' ');
   const compare = (outer: object): boolean =>
     isWithin([layer(allow(GET, names('a')))], [layer(outer)], { isSameUser: true, rules: 'aws' });

@@ -69,7 +69,7 @@ it.each([
   },
 );
 
-it("lets the permission to enable a user also disable one, by MinIO's rules only", () => {
+it("admin:EnableUser also allows disabling a user under MinIO's evaluation rules, but not under AWS's", () => {
   const mayDisable = (rules: Rules): boolean =>
     isAllowed({ Action: 'admin:EnableUser' }, 'admin:DisableUser', '', rules);
   expect([mayDisable('minio'), mayDisable('aws')]).toEqual([true, false]);

@@ -103,7 +103,7 @@ it('null, {} and a document with an empty Version and no Statement mean that an 
   for (const document of [[], '', of(READ), { Version: '2012-10-17' }]) expect(isNoPolicy(document)).toBe(false);
 });
 
-it('treats a bucket policy as public only if it allows something to everyone', () => {
+it('a bucket policy counts as public only if it has an Allow for the principal *', () => {
   const isOpen = (...statements: object[]): boolean => isPublic(parseBucketPolicy(of(...statements), 'docs'));
   const closed = [
     { ...PUBLIC, Effect: 'Deny' },
@@ -112,7 +112,7 @@ it('treats a bucket policy as public only if it allows something to everyone', (
   expect([isOpen(...closed), isOpen(...closed, { ...READ, Principal: { AWS: ['ada', '*'] } })]).toEqual([false, true]);
 });
 
-it('finds the buckets and prefixes that a policy grants', () => {
+it('the buckets and prefixes that a policy grants are derived from its resources and s3:prefix conditions, with variables substituted', () => {
   const listing = { StringLike: { 's3:prefix': ['a/*', '${aws:username}/'], 'aws:Referer': 'site' } };
   const policy = parsePolicy(
     of(

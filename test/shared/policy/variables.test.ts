@@ -4,7 +4,7 @@ import { substituted } from '../../../src/shared/policy/variables.js';
 
 const conditionValues = (name: string): string[] | undefined => (name === 'username' ? ['ada'] : undefined);
 
-it('substitutes a variable that follows any number of unclosed ones', () => {
+it('a policy variable is substituted even after 100,000 unclosed variable openings', () => {
   const unclosed = '${'.repeat(100_000);
   expect(
     substituted(`${unclosed}\${aws:username}/${unclosed}`, { rules: 'aws', conditionValues, budget: { steps: 1e6 } }),

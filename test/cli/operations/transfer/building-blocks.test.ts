@@ -238,7 +238,7 @@ it('a transfer resumes the saved session of a target, with its valid parts, only
   expect(store.takeOver('other', '')).toMatchObject({ resumable: undefined, obsolete: [{ handle: 'd' }] });
 });
 
-it('classifies a download target as a file or a standard stream, and refuses a directory or a link loop', async () => {
+it('a download target is classified as a file or a standard stream, and a directory or a link loop is refused', async () => {
   const scene = new Scene('f link>f loop>loop d/');
   expect(await openTarget(scene.path('link'), true)).toMatchObject({
     kind: 'file',

@@ -569,7 +569,7 @@ it.each([
   },
 );
 
-it('walks in key order, past temporary files and names that are not UTF-8, and stops at the signal', async () => {
+it('a directory walk yields names in S3 key order, continues past temporary files and names that are not UTF-8, and stops when aborted', async () => {
   const scene = new Scene('d/a/b d/a.c d/\uFFFD');
   writeFileSync(Buffer.concat([Buffer.from(scene.path('d/')), Buffer.of(0xff)]), '');
   writeFileSync(temporaryPath(scene.path('d/f')), '');

@@ -199,7 +199,7 @@ it.each([
   },
 );
 
-it('syncs the backup of a file that will be overwritten, and leaves other links to an earlier backup alone', async () => {
+it('the backup of a file that will be overwritten is synced to disk, and does not change an earlier backup or its hard links', async () => {
   const scene = new Scene('t/a=2 t/b other k/');
   fs.linkSync(scene.path('other'), scene.path('k/a'));
   fs.linkSync(scene.path('t/b'), scene.path('k/b'));

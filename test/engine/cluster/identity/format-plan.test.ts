@@ -306,7 +306,7 @@ describe('a directory that looks like an unmounted mount point', () => {
   });
 });
 
-it('calls a drive of another pool misplaced, and does not advise wiping it', () => {
+it('a drive that belongs to another pool is reported as misplaced, without advice to wipe it', () => {
   const [own, other] = [format(1, 4), { ...format(1, 4, 'x'), deploymentId: id('dep') }];
   const [, drive] = started([member(own, 0), member(other, 1), member(own, 2), member(own, 3)]).drives;
   expect(drive).toMatchObject({ condition: 'misplaced', isToFormat: false });

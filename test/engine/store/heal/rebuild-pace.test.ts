@@ -47,7 +47,7 @@ it('a drive rebuild heals exactly 16 objects with part files concurrently', asyn
   expect(await until(() => calls() >= 16 && calls())).toBe(16);
 });
 
-it('throttles the scanner of an idle server during a rebuild', async () => {
+it('the scanner is throttled during a drive rebuild even if the server has no client requests', async () => {
   const pauseMaxMs = 4321;
   const delaysMs = new Set<number>();
   const schedule: Schedule = (callback, delayMs) => {

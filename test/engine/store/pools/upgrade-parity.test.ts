@@ -106,7 +106,7 @@ it('a parity upgrade rewrites every kind of version in its scope, and the versio
   expect(await snapshot(store)).toEqual(before.toSpliced(-2, 1));
 });
 
-it('rewrites an xl.json object, and removes its files', async () => {
+it('a parity upgrade rewrites an object in the legacy xl.json format as xl.meta, and removes the legacy files', async () => {
   const { drives, store } = await begin((store) => put(store, 'key', LARGE));
   // No fixture has a legacy object with low parity. Those of 2019 have the part files of today.
   const {

@@ -126,7 +126,7 @@ it.each<[XlVersionEntry, Partial<SurveyedVersion>]>([
   [one, { storage: 'parts', shards: [{}] as never }],
   [one, { storage: 'inline' }],
   [objectEntry(1, { size: 0 }), { storage: 'inline', shards: [{}] as never }],
-])('rebuilds no inline shards for a version without inline data (%#)', (entry, more) => {
+])('a heal rebuilds no inline shards for a version without inline data (%#)', (entry, more) => {
   const version = surveyed([[entry], [entry], [entry], [entry]], more);
   expect(inlineStreams(version, version.state as AgreedState, [0])).toEqual(new Map());
 });

@@ -25,7 +25,7 @@ onEachStore((backend) => {
   const put = (...CORSRules: CORSRule[]): Promise<unknown> =>
     api.client().send(new PutBucketCorsCommand({ Bucket, CORSConfiguration: { CORSRules } }));
 
-  it('applies the CORS rules of a bucket', async () => {
+  it('preflight requests and responses follow the CORS rules of the bucket until those rules are deleted', async () => {
     const rules: CORSRule[] = [
       {
         ID: 'editors',

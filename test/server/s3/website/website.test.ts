@@ -156,7 +156,7 @@ it(
   },
 );
 
-it('supports ranges and conditions, but not on the error document', async () => {
+it('a website applies Range and conditional headers to its pages, but not to the error document', async () => {
   const { configure, get, outcome, put } = await openSite(['index.html']);
   const described = { 'content-type': 'text/html', 'content-encoding': 'br' };
   await put('error', described);
@@ -234,7 +234,7 @@ it('a website sends the headers of a page, and none about its storage', async ()
   expect(Object.keys(headers).filter((name) => /tagging|mc-attrs/.test(name))).toEqual([]);
 });
 
-it('declares UTF-8 for text that has no other encoding', async () => {
+it('a website adds charset=utf-8 to the Content-Type of text unless the text has another encoding', async () => {
   const { get, s3 } = await openSite([]);
   for (const [ContentType, Body, added] of [
     ['text/html', '<p>Grüße', true],

@@ -75,7 +75,7 @@ it('the IAM client falls back from import-iam-v2 to import-iam, which returns no
   });
 });
 
-it('disables imported entries that were disabled in the archive', async () => {
+it('after an IAM import, the client disables the groups and access keys that the archive marks as disabled', async () => {
   const json = (value: object): Buffer => Buffer.from(JSON.stringify(value));
   const archive = writeZip([
     { name: 'iam-assets/groups.json', bytes: json({ away: { status: 'disabled' }, staff: { status: 'enabled' } }) },

@@ -87,7 +87,7 @@ it('the status does not count the data of another drive on the same file system 
   expect(textOf([], [shared, shared])).toContain('Delete objects or add a pool');
 });
 
-it('quotes a path in the command of a remedy', () => {
+it('the status quotes a path with shell characters in the command that it suggests', () => {
   expect(textOf([], [{ state: 'root-mount', path: '/mnt/a b;c' }])).toContain("`mount '/mnt/a b;c'`");
 });
 

@@ -102,7 +102,7 @@ function inboxFor(messages: readonly Message[], delivered: Message[], random: Ra
   });
 }
 
-it('delivers each message intact as soon as it is authenticated, and leaves the memory of dropped ones alone', () => {
+it('the reader of internode records delivers each message intact as soon as it is authenticated, and writes nothing to the buffer of a dropped message', () => {
   const totals = { drops: 0, refusals: 0 };
   const property = fc.property(fc.noBias(fc.infiniteStream(fc.nat())), (numbers) => {
     const random: Random = (below) => (numbers.next().value as number) % below;
