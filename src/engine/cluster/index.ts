@@ -1,7 +1,8 @@
 /**
  * cluster: the drives of a deployment, their erasure sets, object placement and quorums. `layout/` parses arguments
  * into pools and sets, `identity/` interprets each drive's format.json, `pools/` assigns drives to slots and monitors
- * them, and `locks/` has the distributed locks. It knows nothing about objects.
+ * them, `maintenance/` stores which drives and nodes are out of service, and `locks/` has the distributed locks. It
+ * knows nothing about objects.
  */
 export {
   openDeployment,
@@ -36,6 +37,8 @@ export { NodeLocker, serveNodeLocks } from './locks/node-locks.js';
 export { LockTable, type LockClaim, type LockOwner, type LockVote, type LockVoter } from './locks/lock-table.js';
 export { checkSubmounts, mountTable } from './layout/mounts.js';
 export { createDriveDirectory, NewDirectories, recreateDirectory } from './pools/new-folders.js';
+export { MaintenanceFiles, readMaintenance } from './maintenance/maintenance-files.js';
+export { MaintenanceView } from './maintenance/maintenance-view.js';
 export * from './parity.js';
 export * from './placement.js';
 export * from './quorum.js';

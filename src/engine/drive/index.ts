@@ -10,6 +10,7 @@ export { LOST_MARKS, lostMarkOf } from './lost-mark.js';
 export { HungCallError } from './hung-call.js';
 export { DriveClaims } from './local/claims.js';
 export { DiskThreads } from './local/disk-threads.js';
+export { DriveSwitch } from './local/drive-switch.js';
 export { DriveThreads } from './local/drive-threads.js';
 export { useDirectIo } from './local/local-data.js';
 export { LocalDrive } from './local/local-drive.js';

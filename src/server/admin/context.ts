@@ -20,6 +20,7 @@ import type { Diagnostics } from './diagnostics/diagnostics.js';
 import type { HealSequences } from './heal-sequences.js';
 import type { HistoryReader } from './history/reader.js';
 import type { RecentLog } from './recent-log.js';
+import type { MaintenanceNodes } from './maintenance-nodes.js';
 import type { NodeHealth } from './node-health.js';
 import type { Nodes } from './node-report.js';
 import type { ServerLayout } from './resize/server-layout.js';
@@ -55,6 +56,7 @@ export interface AdminContext {
   readonly health: NodeHealth;
   readonly history: HistoryReader;
   readonly recorder: Recorder;
+  readonly maintenance: MaintenanceNodes;
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly store: AccessStore &

@@ -1,4 +1,6 @@
 /** Drives and heals as admin clients read them. Durations are nanoseconds, times RFC 3339, sizes bytes. */
+import type { MaintenanceEntry } from '../../shared/format/index.js';
+import type { WireAnnouncement, WireCordon } from '../../shared/health/index.js';
 import type { DriveCalls, DriveRecord } from '../../engine/drive/index.js';
 import { percentOf } from '../../engine/jobs/index.js';
 import type { DriveHealStatus } from '../../engine/store/index.js';
@@ -60,9 +62,17 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
       ...latencyOf(drive),
       ...(drive.record !== undefined && { record: wireRecord(drive.record) }),
       ...(drive.hardware?.device !== undefined && { hardware: drive.hardware }),
+      ...(drive.takenOffline !== undefined && { takenOffline: wireAnnouncement(drive.takenOffline) }),
     },
   };
 }
+
+const wireAnnouncement = ({ by, sinceMs }: MaintenanceEntry): WireAnnouncement => ({ by, since: wireTime(sinceMs) });
+
+export const wireCordon = (entry: MaintenanceEntry): WireCordon => ({
+  ...wireAnnouncement(entry),
+  until: wireTime(entry.untilMs),
+});
 
 function wireRecord({ sinceMs, corruptShards, ioErrors, timeouts, lastErrorMs, lastDeepScanMs }: DriveRecord): object {
   return {

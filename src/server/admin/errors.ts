@@ -42,6 +42,7 @@ export const ADMIN_ERRORS = {
   XMinioAdminRebalanceAlreadyStarted: { status: 409, message: 'A rebalance is already running.' },
   XMinioAdminRebalanceNotStarted: { status: 404, message: 'No rebalance has been started.' },
   XMinioAdminNodeNotStoppable: { status: 412, message: 'The cluster cannot serve without this node at present.' },
+  XMinioAdminMaintenanceRefused: { status: 412, message: 'The drive or node cannot be taken out of service now.' },
   XMinioAdminExportIncomplete: { status: 409, message: 'A part of the data to export cannot be read.' },
   XMinioAdminNoSuchJob: { status: 404, message: 'No job with this ID exists.' },
   XMinioAdminJobConflict: { status: 409, message: 'The state of this job, or another job, prevents the operation.' },

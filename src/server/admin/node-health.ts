@@ -18,8 +18,16 @@ import {
 } from '../../shared/health/index.js';
 import type { Peer, PeerService } from '../../shared/net/index.js';
 import type { Store } from '../../engine/store/index.js';
-import { DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
-import { hostOf, REPORT_MS, type DriveReport, type DriveSpace, type HealthReport } from './node-report.js';
+import { withMaintenance, type MaintenanceNodes } from './maintenance-nodes.js';
+import { describeDrive, DRIVE_ANSWER_MS, driveReport, spaceOf, withDriveTimeout, withTrouble } from './local-report.js';
+import {
+  hostOf,
+  REPORT_MS,
+  type DriveReport,
+  type DriveSpace,
+  type DriveUse,
+  type HealthReport,
+} from './node-report.js';
 
 export interface NodeHealthOptions {
   /** `host:port` of this node. */
@@ -28,7 +36,8 @@ export interface NodeHealthOptions {
   /** Drives of all nodes, as this one sees them. */
   readonly statuses: () => readonly DriveStatus[];
   readonly store: Pick<Store, 'healing' | 'pools' | 'skippedDrives'>;
-  readonly workers?: { skippedDrives(): Promise<readonly string[] | undefined> } | undefined;
+  readonly workers?: { driveUse(): Promise<DriveUse | undefined> } | undefined;
+  readonly maintenance?: MaintenanceNodes;
   /** undefined for a single-node server. */
   readonly cluster: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
 }
@@ -44,7 +53,9 @@ export class NodeHealth {
 
   /** Starts answering the health queries of the other nodes, which count this node as online from then on. */
   constructor(private readonly options: NodeHealthOptions) {
-    options.cluster?.service.handle('admin.health', () => this.report());
+    options.cluster?.service.handle('admin.health', ({ payload }) =>
+      this.report(typeof payload === 'string' ? payload : undefined),
+    );
   }
 
   /** `host:port` of this node. */
@@ -57,8 +68,8 @@ export class NodeHealth {
     this.#isStopping = true;
   }
 
-  /** This node's part of the facts. Never rejects. */
-  async report(): Promise<HealthReport> {
+  /** This node's part of the facts. Never rejects. See `gatherNow` for `leaving`. */
+  async report(leaving?: string): Promise<HealthReport> {
     const { self, statuses, store, cluster } = this.options;
     const { healing } = store;
     const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
@@ -66,10 +77,10 @@ export class NodeHealth {
     // seen: before it begins, while it runs, or after it has ended.
     const unusedBefore = this.#unusedDrives();
     const pending = this.#uploads();
-    const [drives, uploads, journal] = await Promise.all([
-      Promise.all(own.map(driveReport)),
+    const [drives, { lagging, ...uploads }, journal] = await Promise.all([
+      Promise.all(own.map(async (status) => (status.path === leaving ? describeDrive(status) : driveReport(status)))),
       pending,
-      pending.then(() => withDriveTimeout(healing.journal())),
+      pending.then(() => withDriveTimeout(healing.journal(leaving))),
     ]);
     const hasJournal = journal !== undefined && journal !== 'late';
     const ids = new Set(drives.map(({ id }) => id));
@@ -90,8 +101,8 @@ export class NodeHealth {
       ...(this.#isStopping && { isStopping: true }),
       ...(cluster !== undefined && {
         connections: Object.fromEntries(cluster.peers.map(({ node, state }) => [node, state.kind === 'connected'])),
-        unusedDrives: [...new Set([...unusedBefore, ...this.#unusedDrives()])],
       }),
+      unusedDrives: [...new Set([...unusedBefore, ...this.#unusedDrives(), ...lagging])],
       ...uploads,
     };
   }
@@ -118,14 +129,31 @@ export class NodeHealth {
   gather(): Promise<ClusterFacts> {
     this.#next ??= this.#last.then(async () => {
       this.#next = undefined;
-      return this.factsOf(await Promise.all([this.report(), ...(this.options.cluster?.peers ?? []).map(askPeer)]));
+      const [reports] = await Promise.all([this.#reports(), this.options.maintenance?.exchange({ step: 'read' })]);
+      return this.factsOf(reports);
     });
     this.#last = this.#next.catch(() => undefined);
     return this.#next;
   }
 
+  /**
+   * Like `gather`, for a caller that has just exchanged the maintenance state.
+   * @param leaving a drive that is not queried. If it is frozen, its node could not report missed writes in time. The
+   * other drives that took those writes have the same journal entries.
+   */
+  async gatherNow(leaving?: string): Promise<ClusterFacts> {
+    return this.factsOf(await this.#reports(leaving));
+  }
+
+  #reports(leaving?: string): Promise<HealthReport[]> {
+    const peers = this.options.cluster?.peers ?? [];
+    return Promise.all([this.report(leaving), ...peers.map((peer) => askPeer(peer, leaving))]);
+  }
+
   /** Combines the reports of all nodes, this one first. */
-  factsOf(reports: readonly HealthReport[]): ClusterFacts {
+  factsOf(given: readonly HealthReport[]): ClusterFacts {
+    const view = this.options.maintenance?.view;
+    const reports = view === undefined ? given : given.map((report) => withMaintenance(report, view));
     // Take the maximum, not the sum: every drive that stored a write records which drives missed it.
     const missed = new Map<string, number>();
     for (const { poolIndex, setIndex, drives } of reports.flatMap(({ journal }) => journal))
@@ -143,6 +171,7 @@ export class NodeHealth {
           endpoint: drive.endpoint,
           node,
           isOnline: drive.state === 'ok',
+          isTakenOffline: drive.takenOffline !== undefined,
           isRebuilding: drive.isHealing,
           refusesWrites: this.#refusal(drive.refusesWrites, drive.space),
           missedWrites: missed.get(key),
@@ -165,14 +194,16 @@ export class NodeHealth {
       );
   }
 
-  async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'>> {
-    const { store, workers, cluster } = this.options;
-    if (cluster === undefined) return {};
+  /** `lagging`: the drives that are back, but that a request worker does not use yet. */
+  async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'> & { lagging: string[] }> {
+    const { store, workers, statuses } = this.options;
     const own = store.skippedDrives();
-    const ofWorkers = workers === undefined ? [] : await workers.skippedDrives();
+    const ofWorkers: DriveUse | undefined =
+      workers === undefined ? { skipped: [], offline: [] } : await workers.driveUse();
     return {
-      skippedDrives: [...new Set([...own, ...(ofWorkers ?? [])])],
+      skippedDrives: [...new Set([...own, ...(ofWorkers?.skipped ?? [])])],
       ...(ofWorkers === undefined && { hasUnknownUploads: true }),
+      lagging: statuses().flatMap(({ path, isOnline }) => (isOnline && ofWorkers?.offline.includes(path) ? path : [])),
     };
   }
 
@@ -210,6 +241,7 @@ function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
   return {
     name: endpoint,
     isOnline: state === 'online' && isStopping !== true,
+    isCordoned: report.cordon !== undefined,
     unreachableNodes: Object.entries(connections ?? {}).flatMap(([node, isUp]) => (isUp ? [] : node)),
     unusedDrives,
     skippedDrives,
@@ -218,9 +250,9 @@ function nodeFacts(report: HealthReport, nodeCount: number): NodeFacts {
   };
 }
 
-async function askPeer(peer: Peer): Promise<HealthReport> {
+async function askPeer(peer: Peer, leaving: string | undefined): Promise<HealthReport> {
   try {
-    const report = await peer.call('admin.health', null, { deadlineMs: REPORT_MS });
+    const report = await peer.call('admin.health', leaving ?? null, { deadlineMs: REPORT_MS });
     return { ...(report as HealthReport), endpoint: peer.node };
   } catch (error) {
     return { endpoint: peer.node, state: 'offline', reason: errorMessage(error), drives: [], heals: [], journal: [] };

@@ -5,6 +5,7 @@ import type { Entry } from '../../shared/history/index.js';
 import type { DriveCondition } from '../../engine/cluster/index.js';
 import type { KmsCounts } from '../../engine/content/index.js';
 import type { DriveCalls, DriveInfo, DriveRecord } from '../../engine/drive/index.js';
+import type { MaintenanceEntry } from '../../shared/format/index.js';
 import type { LostVersion } from '../../shared/health/index.js';
 import type { DeliveryState } from '../events/index.js';
 import { NO_INTERNODE_TRAFFIC, type InternodeTraffic } from '../../shared/net/index.js';
@@ -77,6 +78,8 @@ export interface DriveReport {
   /** Only the drive's own node knows this and the next field. Nodes of release 0.6 report neither. */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
+  /** Added by the requesting node, which knows it also while the drive's node is down. */
+  readonly takenOffline?: MaintenanceEntry;
 }
 
 /** The node's process and machine, as far as the operating system reports them. */
@@ -108,6 +111,14 @@ export interface WorkerReport {
   readonly tierReads: readonly TierReadCounts[];
 }
 
+/** The endpoints of the drives that request workers do without. */
+export interface DriveUse {
+  /** Their running uploads are not writing to these. */
+  readonly skipped: readonly string[];
+  /** They take these for offline. */
+  readonly offline: readonly string[];
+}
+
 /** Loads of all IAM data from the drives. */
 export interface IdentitySync {
   readonly successes: number;
@@ -124,6 +135,8 @@ export interface HealthReport {
   readonly reason: string;
   /** It is about to stop or restart. */
   readonly isStopping?: true;
+  /** Added by the requesting node, which knows it also while this one is down. */
+  readonly cordon?: MaintenanceEntry;
   /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
   readonly drives: readonly DriveReport[];
   readonly heals: readonly DriveHealStatus[];

@@ -1,6 +1,7 @@
 /** Every admin call: method, path below `/minio/admin/v3/`, MinIO's handler name, and the handler. */
 import { PROVISIONING_CALLS } from './calls/provisioning.js';
 import { LOSS_CALLS } from './calls/losses.js';
+import { MAINTENANCE_CALLS } from './calls/maintenance.js';
 import type { AdminCall } from './context.js';
 import {
   accessKeyInfo,
@@ -367,6 +368,7 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
   ...POOL_CALLS,
   ...LOSS_CALLS,
+  ...MAINTENANCE_CALLS,
   ...SPACE_CALLS,
   {
     method: 'GET',

@@ -1,7 +1,7 @@
 /**
  * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json and object
  * metadata, which `format rebuild` compares. Both use the drives that the last attempt to start found, and change
- * nothing.
+ * nothing. It also serves `drive online`, because the drive that the node waits for may have been taken offline.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StorageError, type Clock, type Random } from '../../shared/base/index.js';
@@ -11,14 +11,17 @@ import { Authority, type RootSettings } from '../iam/index.js';
 import type { Peer } from '../../shared/net/index.js';
 import { createAuthenticator } from '../s3/index.js';
 import { inspectDrives } from './calls/inspect.js';
-import { describeError } from './errors.js';
-import { DRIVE_STATES } from './node-report.js';
+import { endMaintenance } from './calls/maintenance.js';
+import { describeError, invalidArgument } from './errors.js';
+import { withTakenOffline, type MaintenanceNodes } from './maintenance-nodes.js';
+import { DRIVE_STATES, type DriveReport } from './node-report.js';
 import { nanoseconds, wireDrive, wireTime } from './drive-json.js';
 
 export interface WaitingApiOptions {
   readonly root: RootSettings;
   readonly layout: ClusterLayout;
   readonly peers: readonly Pick<Peer, 'node' | 'state'>[];
+  readonly maintenance: MaintenanceNodes;
   readonly version: string;
   readonly certificateExpiresMs?: number | undefined;
   readonly clock: Clock;
@@ -55,6 +58,7 @@ export class WaitingApi {
     try {
       await this.#authenticate(message, response);
       if (call === 'info') return send(200, 'application/json', JSON.stringify(this.#info(state)));
+      if ('online' in call) return send(200, 'application/json', JSON.stringify(await this.#bringOnline(call)));
       const drives = state.drives.map(({ drive, endpoint }) => drive ?? { endpoint: endpoint.name, readFile: offline });
       const { bytes, contentType } = await inspectDrives(drives, call.volume, call.file, this.options.random);
       send(200, contentType, bytes);
@@ -64,8 +68,15 @@ export class WaitingApi {
     }
   }
 
+  #bringOnline({ online: name, isDryRun }: OnlineCall): Promise<object> {
+    const { maintenance } = this.options;
+    if (!maintenance.drives.includes(name)) throw invalidArgument(`The cluster has no drive "${name.slice(0, 300)}".`);
+    return endMaintenance(maintenance, { kind: 'drive', name }, isDryRun);
+  }
+
   #info({ drives, parity, obstacles, waitedMs }: WaitingState): object {
     const { layout, peers, version, certificateExpiresMs } = this.options;
+    const { view } = this.options.maintenance;
     const missing = new Map(
       peers.flatMap(({ node, state }) => (state.kind === 'connected' ? [] : [[node, state] as const])),
     );
@@ -90,7 +101,7 @@ export class WaitingApi {
           endpoint: name,
           state: isThisNode ? 'initializing' : missing.has(name) ? 'offline' : 'online',
           ...(isThisNode && { version, uptime: Math.floor(waitedMs / 1000) }),
-          drives: own.map(wireWaitingDrive),
+          drives: own.map((drive) => wireDrive(withTakenOffline(waitingReport(drive), view), { withMetrics: false })),
           poolNumbers: [...new Set(own.map(({ poolIndex }) => poolIndex + 1))],
           mts: {
             reason,
@@ -105,38 +116,42 @@ export class WaitingApi {
   }
 }
 
-type Call = 'info' | { readonly volume: string; readonly file: string };
+interface OnlineCall {
+  readonly online: string;
+  readonly isDryRun: boolean;
+}
+
+type Call = 'info' | OnlineCall | { readonly volume: string; readonly file: string };
 
 function callOf({ method, url = '' }: IncomingMessage): Call | undefined {
-  if (method !== 'GET') return undefined;
   const [path, search] = url.split('?');
+  const query = new URLSearchParams(search);
+  if (method === 'POST' && path === '/minio/admin/v3/mts/drive/online')
+    return { online: query.get('drive') ?? '', isDryRun: query.get('dry-run') === 'true' };
+  if (method !== 'GET') return undefined;
   if (path === '/minio/admin/v3/info') return 'info';
   if (path !== '/minio/admin/v3/inspect-data') return undefined;
-  const query = new URLSearchParams(search);
   const [volume, file] = [query.get('volume') ?? '', query.get('file') ?? ''];
   const isServed = (volume === SYSTEM_VOLUME && file === FORMAT_FILE) || (volume !== '' && OBJECT_METADATA.test(file));
   return isServed ? { volume, file } : undefined;
 }
 
-function wireWaitingDrive({ endpoint, poolIndex, slotPosition, condition, remark, driveId }: WaitingDrive): object {
-  return wireDrive(
-    {
-      endpoint: endpoint.name,
-      path: endpoint.path,
-      poolIndex,
-      setIndex: slotPosition?.setIndex ?? -1,
-      slot: slotPosition?.slot ?? -1,
-      state: DRIVE_STATES[condition],
-      condition,
-      remark,
-      id: driveId,
-      isHealing: false,
-      isMisplaced: false,
-      space: undefined,
-      calls: undefined,
-    },
-    { withMetrics: false },
-  );
+function waitingReport({ endpoint, poolIndex, slotPosition, condition, remark, driveId }: WaitingDrive): DriveReport {
+  return {
+    endpoint: endpoint.name,
+    path: endpoint.path,
+    poolIndex,
+    setIndex: slotPosition?.setIndex ?? -1,
+    slot: slotPosition?.slot ?? -1,
+    state: DRIVE_STATES[condition],
+    condition,
+    remark,
+    id: driveId,
+    isHealing: false,
+    isMisplaced: false,
+    space: undefined,
+    calls: undefined,
+  };
 }
 
 function unread(): never {

@@ -121,7 +121,11 @@ export class History {
   receive({ changes, deletions }: Batch): void {
     const { node } = this.options;
     for (const some of deletions) this.#addDeletions(some);
-    for (const { by, ...change } of changes) this.add({ facts: { kind: 'admin', ...by, ...change, node } });
+    for (const { by, ...change } of changes) {
+      // A change of a drive or node belongs to that one's history, whichever node served the request.
+      const { drive, node: subject = node } = change.details;
+      this.add({ facts: { kind: 'admin', ...by, ...change, node: subject, ...(drive !== undefined && { drive }) } });
+    }
   }
 
   /**

@@ -4,6 +4,8 @@ import { SystemClock, systemRandom, Tracer, type Clock, type Log, type Random } 
 import {
   ListedLocker,
   LocalLocker,
+  MaintenanceView,
+  readMaintenance,
   type ClusterLayout,
   type OpenedDeployment,
   type WaitingState,
@@ -34,6 +36,7 @@ import { createHistory } from './node/history.js';
 import { decideIsolation, recordIsolation, type IsolationFlags } from './node/isolation.js';
 import { openNodeKms } from './node/kms.js';
 import { ownFolders, readLayout } from './node/layout.js';
+import { NodeMaintenance } from './node/maintenance.js';
 import { Peers } from './node/peers.js';
 import { refuseRunningMinio } from './running/find-servers.js';
 import {
@@ -96,6 +99,7 @@ export interface OpenNode {
   readonly layout: ClusterLayout;
   readonly fsDrive: FsDrive | undefined;
   readonly drives: NodeDrives;
+  readonly maintenance: NodeMaintenance;
   readonly opened: OpenedDeployment;
   readonly locker: ListedLocker;
   readonly peers: Peers | undefined;
@@ -156,15 +160,18 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
     stopped,
     log,
   });
-  const s3 = { ...given, isIsolated: await decideIsolation(config, ownFolders(layout)) };
+  const view = new MaintenanceView();
+  await readMaintenance(view, ownFolders(layout));
+  const usedFolders = ownFolders(layout, view.offlineDrives);
+  const s3 = { ...given, isIsolated: await decideIsolation(config, usedFolders) };
   const { isIsolated } = s3;
   const kms = await openNodeKms(s3.kms, { log, mayCreate: config.isReadOnly !== true && !isIsolated, services });
   const clientAuthorities = clientCaCertificates(environment, s3.authorities);
 
-  const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout));
+  const threads = await DiskThreads.of(ownFolders(layout), 1, filesPerDrive(layout), usedFolders);
   const fsDrive = await findFsDrive(layout);
   const isReadOnly = config.isReadOnly === true || fsDrive !== undefined;
-  if (!isReadOnly) await refuseRunningMinio(ownFolders(layout), log, stopped);
+  if (!isReadOnly) await refuseRunningMinio(usedFolders, log, stopped);
 
   const peers =
     layout.nodes.length === 0
@@ -173,6 +180,8 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const leave = async (): Promise<void> => peers?.close();
   services.defer(leave);
   const drives = new NodeDrives({ layout, threads, peers, tracer, isReadOnly, clock, log });
+  const maintenance = new NodeMaintenance(view, { layout, drives, peers, isReadOnly, log });
+  front.isCordoned = () => view.entryOf({ kind: 'node', name: peers?.self ?? '' }) !== undefined;
 
   // A read-only server runs as one process, so it needs no coordination of changes between processes.
   const count = isReadOnly ? 1 : (config.requestWorkers ?? 1);
@@ -198,16 +207,20 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
       root,
       layout,
       peers: peers.all,
+      maintenance,
       version: VERSION,
       certificateExpiresMs: certificates.expiresMs,
       clock,
       random,
     });
   const onWaiting = waitingApi && ((state: WaitingState | undefined) => front.showWaiting(waitingApi, state));
-  const opened = fs ?? (await openNodeDeployment(config, { layout, drives, peers, onWaiting, clock, random, log }));
+  const askPeers = (): Promise<unknown> => maintenance.exchange({ step: 'read' });
+  const opened =
+    fs ?? (await openNodeDeployment(config, { layout, drives, peers, askPeers, onWaiting, clock, random, log }));
   services.defer(opened.close);
   // Other nodes see this one leave before its drives close.
   services.defer(leave);
+  if (fs === undefined) await maintenance.start(opened, workers, services);
   if (fs === undefined) await recordIsolation(config, { isIsolated, opened, services, log });
 
   followClasses(served, opened, log);
@@ -226,6 +239,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
     layout,
     fsDrive,
     drives,
+    maintenance,
     opened,
     locker,
     peers,

@@ -250,7 +250,7 @@ async function openServices(
   services.defer(identities.close);
   caches.start();
   await served.loadedSoon();
-  const delivery = { ...(await pools.openQueues()), ...outgoing, clock, log };
+  const delivery = { ...(await pools.openQueues(node.maintenance)), ...outgoing, clock, log };
   const targets = await EventTargets.open(served.atStart, delivery);
   services.defer(() => targets.close());
   const records = sendLogs({ ...delivery, served, deploymentId, node: self, tracer });
@@ -307,6 +307,7 @@ function openAdminApi(
     environment,
     isReadOnly,
     opened,
+    maintenance: node.maintenance,
     layout: { args, listen, scheme: node.scheme, setDriveCount, allowRootDrive, rootThresholdBytes, ownOldDrives },
     store: clientStore,
     tiers,

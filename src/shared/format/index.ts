@@ -99,3 +99,4 @@ export { restoreState, tierChecksum, transitioned, withoutRestoredCopy, withRest
 export * from './xl-meta/types.js';
 export { SpliceableMeta } from './xl-meta/splice.js';
 export { changeVersions, insertVersion, isHidden, removeVersion } from './xl-meta/versions.js';
+export * from './maintenance.js';

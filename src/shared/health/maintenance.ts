@@ -1,5 +1,8 @@
-/** Whether a node can be stopped now, so that no request to the remaining nodes fails for lack of quorum. */
-import type { Obstacle } from '../client/admin/maintenance-types.js';
+/**
+ * Whether a node can be stopped or a drive taken offline now, so that no request fails for lack of quorum. A cordoned
+ * node may stop at any time, so it counts as stopped.
+ */
+import type { Obstacle, SetAfterChange } from '../client/admin/maintenance-types.js';
 import {
   isCurrent,
   isUsedBy,
@@ -25,31 +28,79 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
   const others = facts.nodes.filter(({ name }) => name !== node);
   const sets = facts.sets.filter(({ isRetired }) => isRetired !== true);
   const found = [
-    ...sets.flatMap((set) => quorumObstacles(set, node, others, need)),
+    ...sets.flatMap((set) => quorumObstacles(set, (drive) => drive.node === node, others, need, 'are on other nodes')),
     // As in MinIO, any rebuild counts: it may need this node's shards of the objects that have less parity.
     ...sets.flatMap(({ drives }) => drives.filter((drive) => drive.node !== node && isRebuilding(drive)).map(rebuild)),
     ...facts.sets.flatMap((set) => (set.pool === 0 ? lockObstacles(set, node, others, need) : [])),
   ];
-  if (found.length === 0) found.push(...unknowns(facts.nodes), ...unreportedViews(facts.nodes));
-  const permanent = found.find(({ kind }) => kind === 'layout');
-  const obstacles = permanent ? [permanent] : [...new Map(found.map((one) => [one.reason, one])).values()];
+  const obstacles = completed(found, facts);
   const waits = obstacles.flatMap(({ remainingMs }) => remainingMs ?? []);
   const isTimed = waits.length > 0 && waits.length === obstacles.length;
   return { node, canStop: obstacles.length === 0, obstacles, ...(isTimed && { waitMs: Math.max(...waits) }) };
 }
 
+/** As `decideStop`, but a node that no other node is connected to costs nothing more. */
+export function decideCordon(facts: ClusterFacts, node: string): readonly Obstacle[] {
+  const isRunning = facts.nodes.some((viewer) => viewer.isOnline && !cannotReach(viewer, node));
+  return isRunning ? decideStop(facts, node).obstacles : [];
+}
+
+/** The rule of `decideStop` for one drive of `node`. A drive that no node can use any more costs nothing. */
+export function decideOffline(facts: ClusterFacts, endpoint: string, node: string): readonly Obstacle[] {
+  const isLeaving = (drive: DriveFacts): boolean => drive.endpoint === endpoint;
+  const set = facts.sets.find(({ drives }) => drives.some(isLeaving));
+  if (set?.isRetired === true) return [];
+  const drive = set?.drives.find(isLeaving) ?? { endpoint, node, isOnline: false };
+  // If its node has not reported, the drive counts as offline here, although other nodes may still be using it.
+  const isReported = facts.nodes.some(({ name, isOnline }) => name === node && isOnline);
+  const isUsed = !isReported && facts.nodes.some((viewer) => viewer.isOnline && isUsedBy(viewer, drive));
+  if (!drive.isOnline && !isUsed) return [];
+  if (set === undefined) return [{ kind: 'unknown', reason: `the erasure set of drive ${endpoint} is not known` }];
+  const rebuilds = set.drives.filter((other) => !isLeaving(other) && isRebuilding(other)).map(rebuild);
+  return completed([...quorumObstacles(set, isLeaving, facts.nodes, 'write', 'would remain'), ...rebuilds], facts);
+}
+
 /**
- * Checks that the set keeps its quorum without the node. Changing a version needs a write quorum of drives that have
- * it. It is unknown which objects a drive has missed, so only fully current drives count, and every remaining node must
- * be able to use enough of them.
+ * What the sets of a drive or node tolerate once it is out of service or back, with all cordoned nodes stopped. A drive
+ * that comes back still lacks the writes that it has missed.
+ * @param name the drive's endpoint or the node's name
+ */
+export function toleranceAfter(facts: ClusterFacts, name: string, change: 'out' | 'back'): SetAfterChange[] {
+  const isMeant = ({ endpoint, node }: DriveFacts): boolean => endpoint === name || node === name;
+  const cordoned = new Set(facts.nodes.flatMap((node) => (node.isCordoned === true ? node.name : [])));
+  if (change === 'back') cordoned.delete(name);
+  const after = (drive: DriveFacts): DriveFacts => {
+    if (cordoned.has(drive.node) || (change === 'out' && isMeant(drive))) return { ...drive, isOnline: false };
+    return drive.endpoint === name && drive.isTakenOffline === true ? { ...drive, isOnline: true } : drive;
+  };
+  return facts.sets
+    .filter(({ drives }) => drives.some(isMeant))
+    .map((set) => {
+      const { readFailuresLeft, writeFailuresLeft } = setTolerance({ ...set, drives: set.drives.map(after) });
+      return { pool: set.pool, set: set.set, readFailuresLeft, writeFailuresLeft };
+    });
+}
+
+/** Adds what is unknown if nothing else is in the way, and removes repeated obstacles. */
+function completed(found: readonly Obstacle[], { nodes }: ClusterFacts): Obstacle[] {
+  const all = found.length > 0 ? found : [...unknowns(nodes), ...unreportedViews(nodes)];
+  const permanent = all.find(({ kind }) => kind === 'layout');
+  return permanent ? [permanent] : [...new Map(all.map((one) => [one.reason, one])).values()];
+}
+
+/**
+ * Checks that the set keeps its quorum without the leaving drives. Changing a version needs a write quorum of drives
+ * that have it. It is unknown which objects a drive has missed, so only fully current drives count, and every
+ * remaining node must be able to use enough of them.
  */
 function quorumObstacles(
   set: SetFacts,
-  node: string,
+  isLeaving: (drive: DriveFacts) => boolean,
   others: readonly NodeFacts[],
   need: 'read' | 'write',
+  remainText: string,
 ): Obstacle[] {
-  const remaining = set.drives.filter((drive) => drive.node !== node);
+  const remaining = set.drives.filter((drive) => !isLeaving(drive));
   if (remaining.length === set.drives.length) return [];
   const kind = need === 'read' ? 'readQuorum' : 'writeQuorum';
   const parity = lowestParity(set);
@@ -57,7 +108,7 @@ function quorumObstacles(
   if (remaining.length < quorum) {
     const reason =
       `pool ${set.pool + 1}, set ${set.set + 1} needs ${quorum} of its ${set.drives.length} drives for ${need}s, ` +
-      `and only ${remaining.length} are on other nodes` +
+      `and only ${remaining.length} ${remainText}` +
       (remaining.length < quorumsOf(set)[kind]
         ? ''
         : `; its versions with EC:${parity} need "mts admin heal --upgrade-parity"`);
@@ -65,15 +116,13 @@ function quorumObstacles(
   }
   // If the set already takes no writes, count full drives too: stopping the node cannot make any more uploads fail.
   const takesWrites = setTolerance(set).writeFailuresLeft < 0 ? isWritableOrFull : isWritable;
-  // Do not count the drives of a node that is starting or stopping. They respond, but may be gone at any moment.
-  const down = new Set(others.flatMap(({ name, isOnline }) => (isOnline ? [] : name)));
+  // Do not count the drives of a node that is starting, stopping or cordoned. They may be gone at any moment.
+  const down = new Map(others.flatMap((other) => (isReliable(other) ? [] : [[other.name, absent(other)] as const])));
   const isFit = (drive: DriveFacts): boolean =>
     isCurrent(drive) && !down.has(drive.node) && (need === 'read' || takesWrites(drive));
   const fit = remaining.filter(isFit);
   if (fit.length < quorum)
-    return remaining.flatMap((drive) =>
-      isFit(drive) ? [] : down.has(drive.node) ? offline(drive.node) : unfit(drive),
-    );
+    return remaining.flatMap((drive) => (isFit(drive) ? [] : (down.get(drive.node) ?? unfit(drive))));
   return others.flatMap((viewer) => {
     if (!viewer.isOnline) return [];
     const used = fit.filter((drive) => isUsedBy(viewer, drive));
@@ -106,8 +155,8 @@ function lockObstacles(set: SetFacts, node: string, others: readonly NodeFacts[]
       { kind: 'layout', reason: `locks need ${quorum} of the ${names.size} nodes of pool 1, set ${set.set + 1}` },
     ];
   const voters = others.filter(({ name }) => names.has(name));
-  const online = voters.filter(({ isOnline }) => isOnline);
-  if (online.length < quorum) return voters.flatMap(({ name, isOnline }) => (isOnline ? [] : offline(name)));
+  const online = voters.filter(isReliable);
+  if (online.length < quorum) return voters.filter((voter) => !isReliable(voter)).map(absent);
   return others.flatMap((viewer) => {
     const lost = viewer.isOnline ? online.filter(({ name }) => cannotReach(viewer, name)) : [];
     return online.length - lost.length >= quorum ? [] : lost.map(({ name }) => link(viewer, name));
@@ -140,7 +189,12 @@ const isRebuilding = (drive: DriveFacts): boolean => drive.isOnline && drive.isR
 
 const cannotReach = (viewer: NodeFacts, node: string): boolean => viewer.unreachableNodes?.includes(node) === true;
 
-const offline = (node: string): Obstacle => ({ kind: 'node', reason: `${node} is not online` });
+const isReliable = ({ isOnline, isCordoned }: NodeFacts): boolean => isOnline && isCordoned !== true;
+
+const absent = ({ name, isCordoned }: NodeFacts): Obstacle =>
+  isCordoned === true
+    ? { kind: 'maintenance', reason: `${name} is cordoned` }
+    : { kind: 'node', reason: `${name} is not online` };
 
 const link = ({ name }: NodeFacts, what: string): Obstacle => ({
   kind: 'link',
@@ -158,6 +212,7 @@ const REFUSALS = { 'read-only': 'is read-only', denied: 'denies write access', f
 function unfit(drive: DriveFacts): Obstacle {
   const { endpoint, refusesWrites, missedWrites = 0, remainingMs } = drive;
   const fault = (what: string): Obstacle => ({ kind: 'drive', reason: `drive ${endpoint || '(none)'} ${what}` });
+  if (drive.isTakenOffline === true) return { kind: 'maintenance', reason: `drive ${endpoint} was taken offline` };
   if (!drive.isOnline) return fault('is offline');
   if (refusesWrites !== undefined) return fault(REFUSALS[refusesWrites]);
   if (isRebuilding(drive)) return rebuild(drive);

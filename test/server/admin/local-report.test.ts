@@ -25,7 +25,7 @@ describe('the report of a node', () => {
     new NodeHealth({
       self: 'node:9000',
       statuses: () => [],
-      store: { healing: { journal, problems: () => [], driveHeals: () => [] } },
+      store: { skippedDrives: () => [], healing: { journal, problems: () => [], driveHeals: () => [] } },
     } as unknown as NodeHealthOptions).report();
 
   it('is not healthy while the missed writes of its drives are unknown', async () => {

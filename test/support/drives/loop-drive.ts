@@ -1,4 +1,4 @@
-import { execFile, execFileSync } from 'node:child_process';
+import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
@@ -53,8 +53,28 @@ export class LoopDrive implements Disposable {
     execFileSync('mount', [this.#device, this.path]);
   }
 
+  /** Throws if a process has a file open on it. */
+  unmount(): void {
+    execFileSync('umount', [this.path], { stdio: 'pipe' });
+  }
+
+  /** Throws if `xfs_repair` finds damage. Call it while the drive is unmounted. */
+  check(): void {
+    // Detaches the copies of the mount in other tests' namespaces; see `remount`.
+    rmdirSync(this.path);
+    mkdirSync(this.path);
+    execFileSync('xfs_repair', ['-n', this.#device], { stdio: 'pipe' });
+  }
+
+  /** @param other mounts that drive's file system here instead */
+  mount(other: LoopDrive = this): void {
+    execFileSync('mount', [other.#device, this.path]);
+  }
+
   [Symbol.dispose](): void {
-    execFileSync('umount', ['-l', this.path]);
+    // A test that failed may have left it frozen or unmounted.
+    spawnSync('fsfreeze', ['--unfreeze', this.path]);
+    spawnSync('umount', ['-l', this.path]);
     execFileSync('losetup', ['-d', this.#device]);
   }
 }

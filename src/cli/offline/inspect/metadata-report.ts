@@ -14,6 +14,8 @@ import {
   decodePoolBin,
   decodeUploadsJson,
   decodeUsageJson,
+  MAINTENANCE_PATH,
+  maintenanceDocument,
   nsToMs,
   ZERO_TIME_NS,
 } from '../../../shared/format/index.js';
@@ -28,6 +30,7 @@ export type MetadataKind =
   | 'pool list'
   | 'healing tracker'
   | 'usage'
+  | 'maintenance state'
   | 'json'
   | 'encrypted';
 
@@ -72,6 +75,7 @@ const DECODERS: readonly Decoder[] = [
   decoder('pool list', /pool\.bin$/, decodePoolBin, ({ length }) => length > 0),
   decoder('healing tracker', /\.healing\.bin$/, decodeHealingTracker, ({ driveId }) => driveId !== ''),
   decoder('usage', /\.usage\.json$/, decodeUsageJson),
+  decoder('maintenance state', /^maintenance\.json$/, (bytes) => maintenanceDocument.decode(bytes, MAINTENANCE_PATH)),
 ];
 
 /** Undefined for a directory, xl.meta, xl.json or a missing file. Throws metadata-corrupt for an unrecognized file. */

@@ -36,6 +36,8 @@ export interface WaitingOptions {
   readonly isFirst: boolean;
   /** Resolves after a pause; rejects if the server must stop instead. */
   readonly pause: (waitedMs: number) => Promise<void>;
+  /** Called before each attempt to start. */
+  readonly beforeAttempt?: () => Promise<unknown>;
   /** User-facing text: which nodes are not responding, and why; empty if all respond. */
   readonly missingNodes: () => string;
   /** Called after each failed attempt to start, and with undefined when the wait is over. */
@@ -155,6 +157,7 @@ async function withDelayedError({ waiting }: OpenDeploymentOptions, look: () => 
 /** Returns the conditions to wait for. Throws a UsageError if the pools must not be started. */
 async function obstaclesOf(pools: readonly PoolDrives[], options: OpenDeploymentOptions): Promise<string[]> {
   const obstacles: string[] = [];
+  await options.waiting?.beforeAttempt?.();
   for (const pool of pools) {
     const obstacle = await pool.plan(options.waiting?.isFirst ?? true);
     if (obstacle !== undefined) obstacles.push(obstacle);

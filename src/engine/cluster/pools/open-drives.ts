@@ -11,6 +11,8 @@ export interface DriveAccess {
   readonly openDrive: (endpoint: DriveEndpoint, options: { readonly isGuest: boolean }) => Drive;
   /** In a cluster: false for a node that does not respond. */
   readonly isReachable?: (node: NodeAddress) => boolean;
+  /** For a drive that was taken offline, and whose path must not be touched: a clause that says so. */
+  readonly offlineReason?: (endpoint: DriveEndpoint) => string | undefined;
   readonly log: Log;
 }
 
@@ -35,7 +37,7 @@ export class OpenDrives {
   /** Reads each drive's format, by position. Never rejects, and waits for slow drives. */
   async readFormats(): Promise<FormatResponse[]> {
     const answers = await Promise.all(
-      this.#drives.map(async (drive, position) => this.#unreachable(position) ?? this.#askPatiently(drive, position)),
+      this.#drives.map((drive, position) => this.#ask(position, () => this.#askPatiently(drive, position))),
     );
     if (!answers.some((answer) => answer.kind === 'unformatted')) return answers;
     // Some drives are unformatted, so find out whether the formatted ones are empty. Only then can the pool's initial
@@ -52,7 +54,9 @@ export class OpenDrives {
 
   /** Like `readFormats`, for a running pool: a healthy drive in its slot is not reopened. */
   rereadFormats(format: PoolFormat): Promise<FormatResponse[]> {
-    return Promise.all(this.#drives.map((drive, position) => this.#askOneAgain(drive, position, format)));
+    return Promise.all(
+      this.#drives.map((drive, position) => this.#ask(position, () => this.#askOneAgain(drive, position, format))),
+    );
   }
 
   /**
@@ -100,8 +104,6 @@ export class OpenDrives {
   }
 
   async #askOneAgain(drive: Drive, position: number, format: PoolFormat): Promise<FormatResponse> {
-    const unreachable = this.#unreachable(position);
-    if (unreachable !== undefined) return unreachable;
     if (drive.id === undefined) return requestFormat(drive);
     try {
       const { isRootDevice } = await drive.info();
@@ -112,6 +114,22 @@ export class OpenDrives {
       if (drive.state === 'faulty') return { kind: 'offline', reason: errorMessage(error) };
     }
     return this.withFresh(position, requestFormat);
+  }
+
+  async #ask(position: number, ask: () => Promise<FormatResponse>): Promise<FormatResponse> {
+    const response = this.#takenOffline(position) ?? this.#unreachable(position) ?? (await ask());
+    // A drive that was taken offline during the request would look like a missing directory.
+    return this.#takenOffline(position) ?? response;
+  }
+
+  #takenOffline(position: number): FormatResponse | undefined {
+    const endpoint = this.endpoints[position];
+    const reason = endpoint && this.access.offlineReason?.(endpoint);
+    return reason === undefined ? undefined : { kind: 'offline', reason };
+  }
+
+  isTakenOffline(position: number): boolean {
+    return this.#takenOffline(position) !== undefined;
   }
 
   /** The response for a drive whose node is unreachable. */

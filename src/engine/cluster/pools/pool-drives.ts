@@ -173,7 +173,12 @@ export class PoolDrives {
   /** Executes the plan and returns the pool. `deploymentId` is for new drives. */
   async start(deploymentId: string, classes: StorageClasses): Promise<Pool> {
     const isUsed = (position: number): boolean => this.#plan?.kind !== 'start' || isUsable(this.#plan.drives[position]);
-    await Promise.all(this.drives.map(async (_, position) => isUsed(position) && this.#slots.claim(position)));
+    const claim = (position: number): Promise<void> =>
+      this.#slots.claim(position).catch((error: unknown) => {
+        // It was taken offline after the pool was planned.
+        if (!this.#drives.isTakenOffline(position)) throw error;
+      });
+    await Promise.all(this.drives.map(async (_, position) => isUsed(position) && claim(position)));
     const plan =
       this.#plan?.kind === 'start' ? this.#plan : this.#planOfNew(await this.#formats.formatNew(deploymentId));
     const { format } = plan;

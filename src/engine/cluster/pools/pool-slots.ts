@@ -160,6 +160,8 @@ export class PoolSlots {
         await this.drives.withFresh(position, async (fresh) => {
           // Write the tracker first: a formatted drive without it would appear healthy.
           if (isToHeal) await writeTracker(fresh, facts, this.context.clock);
+          // The drive responds as soon as it is formatted, and must not count as complete even for a moment.
+          if (isToHeal) this.#sets[facts.setIndex]?.setHealing(known, true);
           await formatDrive(fresh, format, id);
         });
         done = { ...plan, condition: 'ok', isToFormat: false, remark: isToHeal ? plan.remark : '' };
@@ -209,6 +211,7 @@ export class PoolSlots {
     });
     const errors = await Promise.all(usable.map(checkWritable));
     const failures = usable.flatMap((drive, index) => {
+      if (this.drives.isTakenOffline(this.drives.all.indexOf(drive))) return [];
       const error = errors[index];
       if (!isStorageError(error, 'drive-full')) return error === undefined ? [] : [{ drive, reason: error.message }];
       this.context.log.warn(`drive ${drive.endpoint} is full: it takes no new objects until some are deleted`, {

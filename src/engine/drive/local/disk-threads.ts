@@ -42,10 +42,16 @@ export class DiskThreads {
    * Finds the disks that these directories are on, or will be on once they are created.
    * @param processes how many processes like this one share the CPU cores
    * @param filesMax see `ThreadData`
+   * @param examined the directories that may be touched now; each of the others gets its own thread
    */
-  static async of(directories: readonly string[], processes = 1, filesMax = Infinity): Promise<DiskThreads> {
+  static async of(
+    directories: readonly string[],
+    processes = 1,
+    filesMax = Infinity,
+    examined = directories,
+  ): Promise<DiskThreads> {
     const disks = new Map<string, number>();
-    const looks = directories.map(async (directory) => disks.set(directory, await diskOf(directory)));
+    const looks = examined.map(async (directory) => disks.set(directory, await diskOf(directory)));
     await Promise.race([Promise.allSettled(looks), pause(STAT_TIMEOUT_MS, undefined)]);
     const poolSize = libuvPoolSize();
     const poolShare = Math.floor((poolSize - Math.min(POOL_RESERVE, poolSize / 4)) / directories.length);

@@ -65,6 +65,10 @@ class SharedThread extends EventEmitter {
     return this.#drives.size;
   }
 
+  servesOtherThan(root: string): boolean {
+    return [...this.#drives.values()].some((drive) => drive.root !== root);
+  }
+
   open(data: ThreadData): number {
     const channel = ++this.#lastChannel;
     this.#drives.set(channel, data);
@@ -150,9 +154,13 @@ class DriveChannel implements DriveThread {
 
   constructor(
     private readonly thread: SharedThread,
-    data: ThreadData,
+    private readonly data: ThreadData,
   ) {
     this.#channel = thread.open(data);
+  }
+
+  get isShared(): boolean {
+    return this.thread.servesOtherThan(this.data.root);
   }
 
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;

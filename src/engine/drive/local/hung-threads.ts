@@ -10,15 +10,16 @@ interface Thread {
 
 const hung = new Set<Thread>();
 
-/** Keeps this thread from delaying the exit of the process. */
-export function abandonThread(thread: Thread): void {
+/** Keeps this thread from delaying the exit of the process. Call the result when its calls have returned. */
+export function abandonThread(thread: Thread): () => void {
   thread.unref();
   if (hung.size === 0) process.on('exit', terminateProcess);
   hung.add(thread);
-  thread.on('exit', () => {
-    hung.delete(thread);
-    if (hung.size === 0) process.off('exit', terminateProcess);
-  });
+  const forget = (): void => {
+    if (hung.delete(thread) && hung.size === 0) process.off('exit', terminateProcess);
+  };
+  thread.on('exit', forget);
+  return forget;
 }
 
 /** Service managers treat termination by SIGTERM as a clean exit, and by any other signal as a failure. */

@@ -32,6 +32,7 @@ import type {
 } from '../drive.js';
 import type { PackedChange, ThreadData } from '../messages.js';
 import type { DriveEvent, DriveRecord } from '../record.js';
+import { DriveSwitch } from './drive-switch.js';
 import { DriveThreads } from './drive-threads.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { walkBatches } from './local-walk.js';
@@ -53,6 +54,8 @@ interface LocalDriveOptions {
   readonly startThread?: (data: ThreadData) => DriveThread;
   /** Set for the one instance that keeps the drive's record. */
   readonly record?: RecordOptions | undefined;
+  /** Takes the drive offline. All instances for one directory share it. */
+  readonly driveSwitch?: DriveSwitch | undefined;
 }
 
 export const DEADLINE_MS = 30_000;
@@ -75,7 +78,10 @@ export class LocalDrive implements Drive {
   readonly endpoint: string;
   readonly #directory: string;
   #id: string | undefined;
-  readonly #link: ThreadLink;
+  /** Replaced when the drive is brought back online. Readers, writers and walks keep the link that they began on. */
+  #link: ThreadLink;
+  readonly #switch: DriveSwitch;
+  readonly #unlisten: () => void;
   readonly #order: StagedOrder;
   readonly #keeper: RecordKeeper | undefined;
   /** Committed transactions that left nothing in the thread: settling them needs no message. */
@@ -88,17 +94,26 @@ export class LocalDrive implements Drive {
 
   /** Starts the drive's thread. Until the directory exists, calls fail with `drive-not-found`. */
   constructor(directory: string, options: LocalDriveOptions = {}) {
-    const thread = (options.startThread ?? startOwnThread)({
-      root: directory,
-      arena: arenaMemory(),
-      isReadOnly: options.isReadOnly ?? false,
-    });
+    const {
+      startThread = startOwnThread,
+      deadlineMs = DEADLINE_MS,
+      driveSwitch = new DriveSwitch(directory),
+    } = options;
     this.#isReadOnly = options.isReadOnly === true;
     this.endpoint = options.name ?? directory;
     this.#order = new StagedOrder(this.endpoint);
-    this.#link = new ThreadLink(thread, this.endpoint, options.deadlineMs ?? DEADLINE_MS, options.tracer, (event) =>
-      this.note(event),
-    );
+    this.#switch = driveSwitch;
+    const connect = (): ThreadLink =>
+      driveSwitch.connect(
+        () => startThread({ root: directory, arena: arenaMemory(), isReadOnly: this.#isReadOnly }),
+        (thread) => new ThreadLink(thread, this.endpoint, deadlineMs, options.tracer, (event) => this.note(event)),
+      );
+    this.#link = connect();
+    this.#unlisten = driveSwitch.onTurnedOn(() => {
+      this.#order.interruptWrites();
+      this.#link = connect();
+      if (this.#id !== undefined) this.attach(this.#id);
+    });
     this.#directory = directory;
     const openWriter = (): Drive => this.openWriter();
     this.#keeper = options.record && new RecordKeeper(this, this.#isReadOnly ? undefined : openWriter, options.record);
@@ -130,7 +145,11 @@ export class LocalDrive implements Drive {
 
   /** Opens the drive again in a thread of its own, for writes that must not block this drive's reads if they hang. */
   openWriter(): Drive {
-    const writer = new LocalDrive(this.#directory, { deadlineMs: RECORD_DEADLINE_MS, startThread: startWithoutPool });
+    const writer = new LocalDrive(this.#directory, {
+      deadlineMs: RECORD_DEADLINE_MS,
+      startThread: startWithoutPool,
+      driveSwitch: this.#switch,
+    });
     if (this.#id !== undefined) writer.attach(this.#id);
     return writer;
   }
@@ -143,6 +162,7 @@ export class LocalDrive implements Drive {
   async info(): Promise<DriveInfo> {
     const { refusesWrites: found, ...info } = await this.#readInfo();
     this.#keeper?.observe(info);
+    this.#switch.deviceId = info.deviceId;
     if (this.#isReadOnly) return info;
     if (found === undefined && this.#link.writeRejection !== undefined && info.freeBytes >= RETRY_FREE_BYTES)
       await (this.#retrying ??= this.#retryWrite().finally(() => (this.#retrying = undefined)));
@@ -174,6 +194,7 @@ export class LocalDrive implements Drive {
   }
 
   close(): Promise<void> {
+    this.#unlisten();
     const keeper = this.#keeper;
     return keeper === undefined ? this.#link.close() : keeper.close().then(() => this.#link.close());
   }
@@ -263,6 +284,7 @@ export class LocalDrive implements Drive {
     change: VersionChange,
     inPlaceOf?: string,
   ): Promise<StageResult> {
+    this.#order.requireParts(transaction);
     const occupiedBy = this.#order.stage(transaction, volume, path, inPlaceOf);
     if (occupiedBy !== undefined) return { changed: false, occupiedBy };
     this.#settled.delete(transaction);
@@ -313,6 +335,7 @@ export class LocalDrive implements Drive {
     partNumber: number,
     partMeta: Uint8Array,
   ): Promise<void> {
+    this.#order.requireParts(transaction);
     await this.#link.call('commitPart', [transaction, uploadPath, dataDir, partNumber, this.#link.pack(partMeta)]);
     this.#order.settle(transaction);
   }
@@ -356,15 +379,15 @@ export class LocalDrive implements Drive {
   }
 
   async *sweep(options: SweepOptions): AsyncIterable<SweepStep> {
-    const sweep = ++this.#lastNumber;
+    const [link, sweep] = [this.#link, ++this.#lastNumber];
     try {
       for (;;) {
-        const step = await this.#link.call('nextSweep', [sweep, options]);
+        const step = await link.call('nextSweep', [sweep, options]);
         yield step;
         if (step.fileSystem !== undefined) return;
       }
     } finally {
-      this.#link.notify('closeSweep', [sweep]);
+      link.notify('closeSweep', [sweep]);
     }
   }
 

@@ -23,10 +23,26 @@ export class StagedOrder {
   /** Ended transactions that failed to settle or commit because the drive was offline or hung. */
   readonly #left = new Set<string>();
 
+  /** Unsettled transactions that wrote part files before the drive was last taken offline. */
+  readonly #interrupted = new Set<string>();
+
   constructor(private readonly endpoint: string) {}
 
   write(transaction: string): void {
     this.#written.add(transaction);
+  }
+
+  /** Call it when the drive gets a new thread, which knows none of the part files and has not synced them. */
+  interruptWrites(): void {
+    for (const transaction of this.#written) this.#interrupted.add(transaction);
+  }
+
+  /** Throws drive-not-found if the transaction's part files may be incomplete or gone. */
+  requireParts(transaction: string): void {
+    if (!this.#interrupted.has(transaction)) return;
+    throw new StorageError('drive-not-found', `drive ${this.endpoint} was taken offline during this write`, {
+      drive: this.endpoint,
+    });
   }
 
   /** Returns the transaction that blocks this one; undefined if this one may now become visible. */
@@ -70,6 +86,7 @@ export class StagedOrder {
 
   /** True if the transaction was written or staged through this instance, so the drive may hold data of it. */
   settle(transaction: string): boolean {
+    this.#interrupted.delete(transaction);
     const wasWritten = this.#written.delete(transaction);
     const staged = this.#staged.get(transaction);
     if (staged === undefined) return wasWritten;

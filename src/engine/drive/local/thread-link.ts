@@ -3,6 +3,7 @@ import {
   InFlightMap,
   shortageOf,
   StorageError,
+  withLimit,
   type DriveErrorCode,
   type Shortage,
   type Tracer,
@@ -34,6 +35,8 @@ const CALLS_MAX = 16_384;
 const PROBE_INTERVAL_MS = 1000;
 /** The longest that `notifyLater` waits for another call, to spare the thread a wakeup. */
 const DEFERRED_MS = 100;
+/** How long the calls in a thread may still take after `cut`, before the thread is terminated as in a crash. */
+const DRAIN_MS = 1000;
 
 /** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
@@ -47,6 +50,8 @@ export interface DriveThread {
   schedule(write: () => OutgoingBatch<RequestBatch>): void;
   /** Sends what is planned without waiting for the end of the turn. */
   flushSoon?(): void;
+  /** True if other drives use the thread too. `terminate` then leaves it running. */
+  readonly isShared?: boolean;
   terminate(): Promise<unknown>;
   unref(): void;
 }
@@ -61,6 +66,13 @@ interface Pending {
 }
 
 export class ThreadLink {
+  /** Resolves when the thread has ended, or has let go of this drive. After a hung system call, that may be never. */
+  readonly ended: Promise<void>;
+  #onEnded: () => void = () => undefined;
+  #termination: Promise<unknown> | undefined;
+  #isCut = false;
+  #hasExited = false;
+  #hasSent = false;
   readonly #pending = new InFlightMap<number, Pending>();
   /** Calls that have timed out, each with the function that reports its end. */
   readonly #hung = new Map<number, () => void>();
@@ -91,13 +103,24 @@ export class ThreadLink {
     private readonly tracer?: Tracer,
     private readonly onFault?: (event: DriveEvent) => void,
   ) {
+    this.ended = new Promise((resolve) => (this.#onEnded = resolve));
     worker.on('message', (batch: ResponseBatch) => this.#receive(batch));
     worker.on('error', (error) => {
       const shortage = this.#isReady ? undefined : shortageOf(error);
       if (shortage === undefined) this.#stop('drive-faulty', `the thread of drive ${drive} failed: ${error.message}`);
       else this.#refuseUnsent(shortage, error);
     });
-    worker.on('exit', () => this.#stop('drive-faulty', `the thread of drive ${drive} has exited`));
+    worker.on('exit', () => {
+      this.#hasExited = true;
+      this.#stop('drive-faulty', `the thread of drive ${drive} has exited`);
+      for (const reportEnd of this.#hung.values()) reportEnd();
+      this.#hung.clear();
+    });
+  }
+
+  /** True once the thread will make no further system call after its current one. */
+  get isTerminating(): boolean {
+    return this.#termination !== undefined;
   }
 
   get state(): DriveState {
@@ -153,17 +176,61 @@ export class ThreadLink {
     return (this.#closed ??= this.#close());
   }
 
+  /** Like `close`, but also fails the pending calls at once. They may still take effect, as after a timeout. */
+  cut(): void {
+    if (this.#isCut) return;
+    this.#isCut = true;
+    const message = `drive ${this.drive} was taken offline`;
+    for (const [id, { reject }] of this.#pending) reject(new HungCallError(message, this.drive, this.#endOf(id)));
+    this.#pending.clear();
+    this.#stop('drive-not-found', message);
+    const released = this.#termination ?? this.#release();
+    this.#closed ??= withLimit(released, DRAIN_MS);
+  }
+
   async #close(): Promise<void> {
     if (this.#end === undefined && !this.#isHung) {
       if (this.#pending.size > 0) await new Promise<void>((resolve) => (this.#whenIdle = resolve));
       // If the thread fails now, there is nothing left to close.
-      await this.#send('close', []).catch(() => undefined);
+      if (!this.#isCut) await this.#send('close', []).catch(() => undefined);
     }
+    if (this.#isCut) return;
     this.#stop('drive-not-found', `drive ${this.drive} was closed`);
-    const isEnded = this.worker.terminate();
+    const isEnded = this.#terminate();
     // A thread inside a hung system call ends only with that call.
     if (this.#isHung) abandonThread(this.worker);
     else await isEnded;
+  }
+
+  /** Closes the drive's files after `cut`. A terminated thread closes them itself, but a shared one must be told to. */
+  async #release(): Promise<void> {
+    if (!this.#hasSent || this.#hasExited) return void (await this.#terminate());
+    const reclaim = abandonThread(this.worker);
+    const drained = (async () => {
+      await Promise.all([...this.#hung.keys()].map((id) => this.#endOf(id)));
+      if (this.#hasExited || this.isTerminating) return;
+      this.#push([++this.#lastId, 'close', []]);
+      await this.#endOf(this.#lastId);
+    })();
+    await withLimit(drained, DRAIN_MS);
+    if (this.worker.isShared === true) await drained;
+    await this.#terminate();
+    reclaim();
+  }
+
+  #terminate(): Promise<unknown> {
+    return (this.#termination ??= this.worker.terminate().finally(this.#onEnded));
+  }
+
+  /** Resolves when the thread has responded to a call that nobody waits for any more. */
+  #endOf(id: number): Promise<void> {
+    const earlier = this.#hung.get(id);
+    return new Promise((resolve) =>
+      this.#hung.set(id, () => {
+        earlier?.();
+        resolve();
+      }),
+    );
   }
 
   #send<Name extends CallName>(name: Name, args: Calls[Name]['args']): Promise<Calls[Name]['result']> {
@@ -184,6 +251,7 @@ export class ThreadLink {
 
   /** Sends the queued calls at the end of this turn of the event loop, so that they share one message. */
   #schedule(): void {
+    this.#hasSent = true;
     if (this.#isScheduled) return;
     this.#isScheduled = true;
     this.worker.schedule(() => this.#write());
@@ -293,7 +361,7 @@ export class ThreadLink {
           `drive ${this.drive} did not respond to ${pending.name} within ${this.deadlineMs} ms: check for a ` +
             'hung file system',
           this.drive,
-          new Promise((resolve) => this.#hung.set(id, resolve)),
+          this.#endOf(id),
         ),
       );
     }

@@ -7,6 +7,7 @@ import { arenaMemory } from '../../../shared/erasure/index.js';
 import type { DataReader, DriveState, ShardWriter, WalkEntry, WalkOptions, ReadMetaOptions } from '../drive.js';
 import type { ThreadData } from '../messages.js';
 import type { DriveEvent } from '../record.js';
+import { DriveSwitch } from './drive-switch.js';
 import { LocalDataReader, LocalShardWriter } from './local-data.js';
 import { DEADLINE_MS } from './local-drive.js';
 import { walkBatches } from './local-walk.js';
@@ -19,10 +20,13 @@ export interface WorkerFilesOptions {
   readonly startThread: (data: ThreadData) => DriveThread;
   /** See `ThreadData`. */
   readonly filesMax?: number;
+  readonly driveSwitch?: DriveSwitch | undefined;
 }
 
 export class WorkerFiles {
-  readonly #link: ThreadLink;
+  #link: ThreadLink;
+  readonly #unlisten: () => void;
+  #id: string | undefined;
   #lastNumber = 0;
   /**
    * How many more readers may keep their part file open. They use the descriptors that a drive's owner needs for
@@ -31,12 +35,27 @@ export class WorkerFiles {
   #holdableCount: number;
 
   constructor(
-    { directory, endpoint, tracer, startThread, filesMax = Infinity }: WorkerFilesOptions,
+    {
+      directory,
+      endpoint,
+      tracer,
+      startThread,
+      filesMax = Infinity,
+      driveSwitch = new DriveSwitch(directory),
+    }: WorkerFilesOptions,
     onFault: (event: DriveEvent) => void,
   ) {
     this.#holdableCount = Math.floor(filesMax / 3);
-    const thread = startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true });
-    this.#link = new ThreadLink(thread, endpoint, DEADLINE_MS, tracer, onFault);
+    const connect = (): ThreadLink =>
+      driveSwitch.connect(
+        () => startThread({ root: directory, arena: arenaMemory(), isReadOnly: true, writesParts: true }),
+        (thread) => new ThreadLink(thread, endpoint, DEADLINE_MS, tracer, onFault),
+      );
+    this.#link = connect();
+    this.#unlisten = driveSwitch.onTurnedOn(() => {
+      this.#link = connect();
+      if (this.#id !== undefined) this.attach(this.#id);
+    });
   }
 
   get state(): DriveState {
@@ -49,10 +68,12 @@ export class WorkerFiles {
   }
 
   attach(id: string): void {
+    this.#id = id;
     this.#link.notify('attach', [id]);
   }
 
   close(): Promise<void> {
+    this.#unlisten();
     return this.#link.close();
   }
 

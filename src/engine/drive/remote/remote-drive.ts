@@ -42,6 +42,8 @@ export interface RemoteDriveOptions {
   readonly path: string;
   /** Deadline of every call. Default: the owner's deadline plus a second, so that its response can arrive. */
   readonly deadlineMs?: number;
+  /** While it is true, the drive is not used, even if its owner does not know that yet. */
+  readonly isTakenOffline?: () => boolean;
 }
 
 const DEADLINE_MS = 31_000;
@@ -82,6 +84,7 @@ export class RemoteDrive implements Drive {
 
   get state(): DriveState {
     if (this.#isClosed || this.#options.peer.state.kind !== 'connected') return 'offline';
+    if (this.#options.isTakenOffline?.() === true) return 'offline';
     return this.#reportedState ?? (this.#id === undefined ? 'online' : 'offline');
   }
 
@@ -310,6 +313,8 @@ export class RemoteDrive implements Drive {
     try {
       if (this.#isClosed && !CLEANUP_CALLS.has(name))
         throw new StorageError('drive-not-found', `drive ${this.endpoint} was closed`);
+      if (this.#options.isTakenOffline?.() === true && !CLEANUP_CALLS.has(name))
+        throw new StorageError('drive-not-found', `drive ${this.endpoint} was taken offline`);
       for (const text of args) if (typeof text === 'string') checkUnicode(text);
       const response = await peer.call(`drive.${name}`, [path, this.#id ?? null, ...args], { deadlineMs, ...options });
       const [state, value] = response as StatefulResponse;

@@ -268,8 +268,8 @@ export class StoreHealing implements Healing {
     return this.#inventory.history.record();
   }
 
-  journal(): Promise<JournalStatus[]> {
-    return this.#journal.status();
+  journal(without?: string): Promise<JournalStatus[]> {
+    return this.#journal.status(without);
   }
 
   /** Checks the drives before the first request: a stale drive must not prove an object absent. */

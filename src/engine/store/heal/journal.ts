@@ -71,22 +71,24 @@ export class Journal {
   constructor(private readonly options: JournalOptions) {}
 
   /** The current journal entries on this server's drives. Other servers' drives have entries that these lack. */
-  status(): Promise<JournalStatus[]> {
+  status(without?: string): Promise<JournalStatus[]> {
     return Promise.all(
       allSets(this.options.deployment).map(async (set) => ({
         poolIndex: set.poolIndex,
         setIndex: set.setIndex,
         remainingMs: this.#remainingMs(set),
-        drives: [...(await this.#pending(set, ({ isLocal }) => isLocal))].map(([slot, { count, isAll }]) => {
-          const drive = set.drives[slot];
-          return {
-            slot,
-            endpoint: drive?.endpoint ?? '',
-            driveId: drive?.id ?? '',
-            missed: count,
-            isWholeDrive: isAll,
-          };
-        }),
+        drives: [...(await this.#pending(set, ({ isLocal, endpoint }) => isLocal && endpoint !== without))].map(
+          ([slot, { count, isAll }]) => {
+            const drive = set.drives[slot];
+            return {
+              slot,
+              endpoint: drive?.endpoint ?? '',
+              driveId: drive?.id ?? '',
+              missed: count,
+              isWholeDrive: isAll,
+            };
+          },
+        ),
       })),
     );
   }

@@ -143,7 +143,7 @@ export interface Healing {
   /** Records the parity of new objects after its setting has changed. Never rejects. */
   recordParity(): Promise<void>;
   /** Missed writes, as recorded on this server's drives. */
-  journal(): Promise<JournalStatus[]>;
+  journal(withoutDrive?: string): Promise<JournalStatus[]>;
   readonly space: Space;
   readonly quarantine: Quarantine;
   readonly losses: Losses;

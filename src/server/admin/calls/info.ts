@@ -10,7 +10,7 @@ import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
 import { withDriveTimeout } from '../local-report.js';
 import { countedDrives, type DriveReport, type NodeReport } from '../node-report.js';
 import { replicationLags } from '../replication-lag.js';
-import { wireDrive, wireTime } from '../drive-json.js';
+import { wireCordon, wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
 
 interface InfoView {
@@ -192,6 +192,7 @@ function server(context: AdminContext, view: InfoView, report: NodeReport, liste
       time: wireTime(report.nowMs),
       ...(report.state === 'online' && { started: wireTime(report.startedMs) }),
       ...(report.isStopping === true && { stopping: true }),
+      ...(report.cordon !== undefined && { cordon: wireCordon(report.cordon) }),
       ...((report.unusedDrives ?? []).length > 0 && { unusedDrives: report.unusedDrives }),
       ...((report.skippedDrives ?? []).length > 0 && { skippedDrives: report.skippedDrives }),
       ...(report.hasUnknownUploads === true && { unknownUploads: true }),

@@ -1,4 +1,5 @@
 /** `service`: restart, stop, freeze and unfreeze, and the restart of one node. The response is sent first. */
+import type { Held } from '../../../engine/cluster/index.js';
 import { StorageError } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { decideStop } from '../../../shared/health/index.js';
@@ -39,11 +40,15 @@ export async function service(context: AdminContext, request: AdminRequest): Pro
 const RESTART_LOCK = `${SYSTEM_VOLUME}/mts/restart-node`;
 const LOCK_TIMEOUT_MS = 10_000;
 
-/** Restarts one node if the health model allows it. The lock keeps two operators from each taking a node at once. */
+/** The one lock of restarts, cordons and drives taken offline. Two operators cannot each take the last spare drive. */
+export const lockMaintenance = ({ locker }: AdminContext): Promise<Held> =>
+  locker.acquire([RESTART_LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+
+/** Restarts one node if the health model allows it. */
 export async function restartNode(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
-  const { health, nodes, locker } = context;
+  const { health, nodes } = context;
   const node = request.query.get('node') ?? '';
-  const lock = await locker.acquire([RESTART_LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
+  const lock = await lockMaintenance(context);
   try {
     const facts = await health.gather();
     const known = facts.nodes.find(({ name }) => name === node);

@@ -13,6 +13,7 @@ import {
   serverLayout,
   soleNode,
   watchProblems,
+  withMaintenance,
   type AdminHandler,
   type AdminContext,
   type IdentitySync,
@@ -35,6 +36,7 @@ import type { FreezeGate } from './gate.js';
 interface AdminOptions extends Pick<
   AdminContext,
   | 'kms'
+  | 'maintenance'
   | 'authority'
   | 'changes'
   | 'provisioning'
@@ -67,7 +69,7 @@ interface AdminOptions extends Pick<
   readonly sites: AdminContext['sites'];
   readonly settings: SettingsDocument;
   readonly traffic: Traffic;
-  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles' | 'skippedDrives'> | undefined;
+  readonly workers: Pick<RequestWorkers, 'reports' | 'cpuProfiles' | 'driveUse'> | undefined;
   readonly gate: FreezeGate;
   /** undefined for a single-node server. */
   readonly cluster?:
@@ -98,9 +100,17 @@ export interface OpenAdmin {
 export function openAdmin(options: AdminOptions): OpenAdmin {
   const { opened, store, clock, random, log, tracer, gate, version, region, endpoint, environment } = options;
   const startedMs = clock.now();
-  const { cluster } = options;
+  const { cluster, maintenance } = options;
   const { deployment, statuses } = opened;
-  const health = new NodeHealth({ self: endpoint, deployment, statuses, store, cluster, workers: options.workers });
+  const health = new NodeHealth({
+    self: endpoint,
+    deployment,
+    statuses,
+    store,
+    cluster,
+    maintenance,
+    workers: options.workers,
+  });
   const nodeInfo = {
     health: () => health.report(),
     version,
@@ -147,7 +157,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       tracer,
       log,
     });
-  const nodes =
+  const reporting =
     cluster === undefined
       ? soleNode(endpoint, report)
       : peerNodes({
@@ -157,11 +167,17 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
           statuses,
           now: () => clock.now(),
         });
+  const nodes: Nodes = {
+    ...reporting,
+    ownReport: async () => withMaintenance(await reporting.ownReport(), maintenance.view),
+    reports: async () => (await reporting.reports()).map((one) => withMaintenance(one, maintenance.view)),
+  };
   const context: AdminContext = {
     nodes,
     history: historyReader({ self: endpoint, cluster }, options.history),
     recorder: options.history.recorder,
     health,
+    maintenance,
     deployment,
     locker: options.locker,
     store,

@@ -28,8 +28,16 @@ export function isHealthPath(url: string): boolean {
   return url.startsWith(PREFIX);
 }
 
-/** Handles a health probe. Returns false for any other request, including a CORS preflight. */
-export function handleHealth(request: IncomingMessage, response: ServerResponse, options: HealthOptions): boolean {
+/**
+ * Handles a health probe. Returns false for any other request, including a CORS preflight.
+ * @param isCordoned if true, only the readiness probe fails, so that load balancers drain the node and nothing kills it
+ */
+export function handleHealth(
+  request: IncomingMessage,
+  response: ServerResponse,
+  options: HealthOptions,
+  isCordoned?: () => boolean,
+): boolean {
   const [path = '', query = ''] = (request.url ?? '').split('?', 2);
   if (!isHealthPath(path) || isPreflight(request)) return false;
   request.resume();
@@ -37,6 +45,7 @@ export function handleHealth(request: IncomingMessage, response: ServerResponse,
   corsHeaders(request, cors);
   for (const [name, value] of Object.entries(cors)) response.setHeader(name, value);
   if (!['GET', 'HEAD', 'OPTIONS'].includes(request.method ?? '')) end(response, 405, { Allow: 'GET, HEAD, OPTIONS' });
+  else if (path === `${PREFIX}ready` && isCordoned?.() === true) end(response, 503, { 'X-Mts-Cordoned': 'true' });
   else void answer(path.slice(PREFIX.length), new URLSearchParams(query), response, options);
   return true;
 }

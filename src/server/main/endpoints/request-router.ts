@@ -28,6 +28,7 @@ interface Endpoints {
 export class RequestRouter {
   /** Shut by operators who freeze the service. */
   readonly gate = new FreezeGate();
+  isCordoned: () => boolean = () => false;
   readonly #starting = new StartupHandler();
   readonly #provisions: boolean;
   #health: HealthOptions;
@@ -59,7 +60,7 @@ export class RequestRouter {
   }
 
   readonly answer: RequestHandler = (request, response) => {
-    if (!handleHealth(request, response, this.#health)) this.#starting.answer(request, response);
+    if (!handleHealth(request, response, this.#health, this.isCordoned)) this.#starting.answer(request, response);
   };
 
   open({ hasDefaultClasses, s3, admin, web }: Endpoints): void {

@@ -38,6 +38,8 @@ interface DeploymentTools {
   readonly drives: NodeDrives;
   /** undefined for a single-node server. */
   readonly peers: Peers | undefined;
+  /** Asks the other nodes which drives were taken offline, because this node's own drives may not know. */
+  readonly askPeers: () => Promise<unknown>;
   readonly onWaiting?: ((state: WaitingState | undefined) => void) | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -58,7 +60,7 @@ export function openNodeDeployment(
     withoutPools,
     stopped,
   }: DeploymentSettings,
-  { layout, drives, peers, onWaiting, ...tools }: DeploymentTools,
+  { layout, drives, peers, askPeers, onWaiting, ...tools }: DeploymentTools,
 ): Promise<OpenedDeployment> {
   const folders = new NewDirectories();
   return openDeployment({
@@ -72,11 +74,13 @@ export function openNodeDeployment(
     isReadOnly,
     layouts: layout.pools,
     openDrive: (endpoint, options) => drives.open(endpoint, options),
+    offlineReason: (endpoint) => drives.offlineReason(endpoint),
     ...(peers && {
       isReachable: (node: NodeAddress) => peers.isReachable(node),
       waiting: {
         isFirst: isFirst(layout),
         onState: (state: WaitingState | undefined) => onWaiting?.(state),
+        beforeAttempt: askPeers,
         missingNodes: () => peers.missing(),
         pause: (waitedMs: number) => pauseUnless(stopped, waitedMs < 5000 ? 200 : 1000),
       },

@@ -2,6 +2,7 @@
 import { assert, Slots, StorageError, type Clock, type Log, type Tracer } from '../../../shared/base/index.js';
 import type { ClusterLayout, DriveEndpoint } from '../../../engine/cluster/index.js';
 import {
+  DriveSwitch,
   LocalDrive,
   RemoteDrive,
   nestedDrives,
@@ -10,6 +11,8 @@ import {
   type Drive,
   type NestedDrive,
 } from '../../../engine/drive/index.js';
+import { MAINTENANCE_PATH } from '../../../shared/format/index.js';
+import { ownDrives } from './layout.js';
 import type { Peers } from './peers.js';
 import { NESTED_CALL } from './previous-release.js';
 
@@ -27,14 +30,30 @@ interface NodeDrivesOptions {
 /** Limits concurrent saves of the drives' records, because each starts a thread. */
 const RECORD_SAVES_MAX = 4;
 
+const TAKEN_OFFLINE = 'it was taken offline, and `mts drive online` brings it back';
+/** A single node that lacks drives exits, so no command can reach it. */
+const TAKEN_OFFLINE_HERE = `${TAKEN_OFFLINE}; if the server cannot start, delete .minio.sys/${MAINTENANCE_PATH} from all drives`;
+const STILL_HUNG =
+  'a system call from before it was taken offline still hangs; the drive is used again when that call returns, or ' +
+  'when another disk is mounted there';
+
 type WireNested = readonly [path: string, deploymentId: string | null];
 
 export class NodeDrives {
   /** The drives that are served to other nodes, by directory. */
   readonly #own = new Map<string, LocalDrive>();
   readonly #saves = new Slots(RECORD_SAVES_MAX);
+  /** Of this node's drives, by directory. */
+  readonly #switches: ReadonlyMap<string, DriveSwitch>;
+  /** The directories of this node's drives, by name. */
+  readonly #paths: ReadonlyMap<string, string>;
+  /** The names of the drives that were taken offline, on any node. */
+  #offline: ReadonlySet<string> = new Set();
 
   constructor(private readonly options: NodeDrivesOptions) {
+    const own = ownDrives(options.layout);
+    this.#switches = new Map(own.map(({ path }) => [path, new DriveSwitch(path)]));
+    this.#paths = new Map(own.map(({ name, path }) => [name, path]));
     if (options.peers === undefined) return;
     serveDrives(options.peers.server, {
       find: (path) => this.#own.get(path),
@@ -42,10 +61,36 @@ export class NodeDrives {
     });
     options.peers.server.handle(NESTED_CALL, ({ payload }): WireNested[] => {
       const drive = String(payload);
-      if (!this.#own.has(drive))
+      if (!this.#own.has(drive) || this.#switches.get(drive)?.isOff === true)
         throw new StorageError('drive-not-found', `drive ${drive} is not in use on this node`, { drive });
       return nestedDrives(drive).map(({ path, deploymentId }) => [path, deploymentId ?? null]);
     });
+  }
+
+  isOwn(name: string): boolean {
+    return this.#paths.has(name);
+  }
+
+  /** Stops using these drives at once, and uses all others again. */
+  setOffline(names: readonly string[]): void {
+    this.#offline = new Set(names);
+    for (const name of this.#paths.keys())
+      if (this.#offline.has(name)) this.#switchOf(name)?.turnOff();
+      else this.#switchOf(name)?.turnOn();
+  }
+
+  /** Waits a few seconds. False if a hung system call of this process still holds a drive that was taken offline. */
+  async isReleased(name: string): Promise<boolean> {
+    return (await this.#switchOf(name)?.isReleased()) ?? true;
+  }
+
+  offlineReason({ name }: DriveEndpoint): string | undefined {
+    if (this.#offline.has(name)) return this.options.peers === undefined ? TAKEN_OFFLINE_HERE : TAKEN_OFFLINE;
+    return this.#switchOf(name)?.isOff === true ? STILL_HUNG : undefined;
+  }
+
+  #switchOf(name: string): DriveSwitch | undefined {
+    return this.#switches.get(this.#paths.get(name) ?? '');
   }
 
   /** The drives inside a drive's directory. Only its own node can see them. */
@@ -63,7 +108,12 @@ export class NodeDrives {
   open({ path, name, node }: DriveEndpoint, { isGuest }: { readonly isGuest: boolean }): Drive {
     const { peers } = this.options;
     if (peers !== undefined && node?.isThisNode === false)
-      return new RemoteDrive({ peer: peers.peer(node), endpoint: name, path });
+      return new RemoteDrive({
+        peer: peers.peer(node),
+        endpoint: name,
+        path,
+        isTakenOffline: () => this.#offline.has(name),
+      });
     const drive = this.#openLocal(path, name, isGuest);
     if (!isGuest) this.#own.set(path, drive);
     return drive;
@@ -85,6 +135,7 @@ export class NodeDrives {
       tracer,
       name,
       isReadOnly,
+      driveSwitch: this.#switches.get(path),
       record: isGuest ? undefined : { clock, log, saves: this.#saves },
       startThread: (data) => threads.start({ ...data, ...share }),
     });

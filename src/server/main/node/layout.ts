@@ -76,10 +76,13 @@ const needsCredentials = (reason: string): UsageError =>
     `${SET_ROOT_CREDENTIALS} to the same values on every node`,
   );
 
-/** The directories of this node's drives. */
-export function ownFolders({ pools }: ClusterLayout): string[] {
-  const drives: DriveEndpoint[] = pools.flatMap((pool) => pool.drives);
-  return drives.filter(({ node }) => node?.isThisNode !== false).map(({ path }) => path);
+export function ownDrives({ pools }: ClusterLayout): DriveEndpoint[] {
+  return pools.flatMap((pool) => pool.drives).filter(({ node }) => node?.isThisNode !== false);
+}
+
+/** The directories of this node's drives, without those of the drives with these names. */
+export function ownFolders(layout: ClusterLayout, without: readonly string[] = []): string[] {
+  return ownDrives(layout).flatMap(({ name, path }) => (without.includes(name) ? [] : path));
 }
 
 /**

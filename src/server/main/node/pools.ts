@@ -8,6 +8,7 @@ import type { Closing } from '../closing.js';
 import type { RequestWorkers } from '../workers/request-workers.js';
 import { queueFolder } from './event-targets.js';
 import { ownFolders } from './layout.js';
+import type { NodeMaintenance } from './maintenance.js';
 import type { Peers } from './peers.js';
 
 const CHECK_EVERY_MS = 15_000;
@@ -23,6 +24,7 @@ interface NodePoolsOptions {
 export class NodePools {
   #pools: Pools | undefined;
   #home: QueueHome | undefined;
+  #maintenance: NodeMaintenance | undefined;
 
   constructor(private readonly options: NodePoolsOptions) {}
 
@@ -39,15 +41,21 @@ export class NodePools {
   }
 
   /** The directory for event queues, with those that an earlier start kept on other drives of this node. */
-  async openQueues(): Promise<{ readonly folder: string | undefined; readonly home: QueueHome }> {
+  async openQueues(
+    maintenance: NodeMaintenance,
+  ): Promise<{ readonly folder: string | undefined; readonly home: QueueHome }> {
     const { layout, isReadOnly } = this.options;
+    const { view } = (this.#maintenance = maintenance);
     const folder = isReadOnly ? undefined : await this.#queueFolder();
     for (const pool of folder === undefined ? [] : layout.pools) {
-      const other = queueFolder(ownFolders({ ...layout, pools: [pool] })[0]);
-      if (folder !== undefined && other !== undefined && other !== folder)
-        await moveQueueFiles(other, folder).catch((error: unknown) => this.#warnOfQueues(error));
+      const used = ownFolders({ ...layout, pools: [pool] }, view.offlineDrives);
+      // The queues are on a later drive only if the first one has been taken offline.
+      for (const other of (view.states.length === 0 ? used.slice(0, 1) : used).map(queueFolder))
+        if (folder !== undefined && other !== undefined && other !== folder)
+          await moveQueueFiles(other, folder).catch((error: unknown) => this.#warnOfQueues(error));
     }
     this.#home = new QueueHome(folder);
+    maintenance.moveQueuesBy(() => this.#relocateQueues());
     return { folder, home: this.#home };
   }
 
@@ -62,7 +70,7 @@ export class NodePools {
     let retriesFailed = !isResizing(layout);
     const check = async (): Promise<void> => {
       const leaving = await pools.leaving();
-      this.#relocateQueues();
+      void this.#relocateQueues();
       for (const [index, state] of retriesFailed ? leaving : [])
         if (state === 'emptied')
           log.warn(`pool ${index + 1} is decommissioned; remove it from the drive arguments of all nodes`);
@@ -84,24 +92,27 @@ export class NodePools {
       this.#pools?.refresh(),
       this.options.workers?.refreshPools() ?? true,
     ]);
-    this.#relocateQueues();
+    void this.#relocateQueues();
     return areWorkersDone;
   }
 
-  #relocateQueues(): void {
+  async #relocateQueues(): Promise<void> {
     const home = this.#home;
     if (home === undefined || this.options.isReadOnly) return;
-    this.#queueFolder()
+    await this.#queueFolder()
       .then((folder) => (folder === undefined ? undefined : home.moveTo(folder)))
       .catch((error: unknown) => this.#warnOfQueues(error));
   }
 
-  /** On this node's first drive outside the pools that are being decommissioned, if it has one. */
+  /** On this node's first drive that is neither being decommissioned nor taken offline, if it has one. */
   async #queueFolder(): Promise<string | undefined> {
     const { layout } = this.options;
     const leaving = await this.#pools?.leaving();
     const pools = layout.pools.filter((_, index) => (leaving?.get(index) ?? 'rebalancing') === 'rebalancing');
-    return queueFolder(ownFolders({ ...layout, pools })[0] ?? ownFolders(layout)[0]);
+    const offline = this.#maintenance?.view.offlineDrives;
+    return queueFolder(
+      ownFolders({ ...layout, pools }, offline)[0] ?? ownFolders(layout, offline)[0] ?? ownFolders(layout)[0],
+    );
   }
 
   #warnOfQueues(error: unknown): void {

@@ -3,7 +3,7 @@
  * channel. Drive and lock calls use the internode protocol instead (node-endpoint.ts).
  */
 import type { Log, TraceEvent, TraceKind } from '../../../shared/base/index.js';
-import type { WorkerReport } from '../../admin/index.js';
+import type { DriveUse, WorkerReport } from '../../admin/index.js';
 import type { ClusterLayout } from '../../../engine/cluster/index.js';
 import type { StoredSettings } from '../../../shared/config/index.js';
 import type { Certificate, ListenAddress } from '../../../shared/net/index.js';
@@ -72,8 +72,11 @@ export interface WorkerCalls {
   freeze(isFrozen: boolean): void;
   /** Sends only trace events of these kinds from now on. */
   trace(kinds: readonly TraceKind[]): void;
-  /** The endpoints of the drives that its running uploads are written without. */
-  skippedDrives(): readonly string[];
+  driveUse(): DriveUse;
+  /** Stops using the drives with these names at once, and uses all others again. */
+  setOffline(names: readonly string[]): void;
+  /** Waits a few seconds. False if a hung system call still holds a drive that was taken offline. */
+  isReleased(name: string): Promise<boolean>;
   report(): Promise<WorkerReport>;
   cpuProfile(durationMs: number): Promise<string>;
   /** Waits up to `limitMs` for requests in flight, then exits. */

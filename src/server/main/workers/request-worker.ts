@@ -6,7 +6,7 @@ import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 
-import { isAdminPath, loadCpuProfile, processReport, type WorkerReport } from '../../admin/index.js';
+import { isAdminPath, loadCpuProfile, processReport, type DriveUse, type WorkerReport } from '../../admin/index.js';
 import {
   assert,
   charges,
@@ -309,8 +309,17 @@ export class RequestWorker implements WorkerCalls {
     return (await loadCpuProfile()).cpuProfile(durationMs);
   }
 
-  skippedDrives(): readonly string[] {
-    return this.#store?.skippedDrives() ?? [];
+  driveUse(): DriveUse {
+    const offline = (this.#opened?.statuses() ?? []).flatMap(({ path, isOnline }) => (isOnline ? [] : path));
+    return { skipped: this.#store?.skippedDrives() ?? [], offline };
+  }
+
+  setOffline(names: readonly string[]): void {
+    this.#drives.setOffline(names);
+  }
+
+  isReleased(name: string): Promise<boolean> {
+    return this.#drives.isReleased(name);
   }
 
   async report(): Promise<WorkerReport> {

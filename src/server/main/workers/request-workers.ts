@@ -1,5 +1,5 @@
 /** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
-import type { ProcessProfile, WorkerReport } from '../../admin/index.js';
+import type { DriveUse, ProcessProfile, WorkerReport } from '../../admin/index.js';
 import {
   assert,
   errorMessage,
@@ -41,6 +41,8 @@ type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'memoryBudgetByt
 
 /** The timeout for quick calls, so that a slow worker does not hold up the others. */
 const RESPONSE_TIMEOUT_MS = 1000;
+/** Longer than a worker waits for the threads of a drive. */
+const RELEASE_TIMEOUT_MS = 5000;
 
 export class RequestWorkers implements Listener {
   readonly scheme: 'http' | 'https';
@@ -54,6 +56,7 @@ export class RequestWorkers implements Listener {
   readonly #stopTracing: () => void;
   #settings: CommonSettings;
   #deployment: ServedDeployment | undefined;
+  #offline: readonly string[] = [];
 
   private constructor(
     private readonly endpoint: NodeEndpoint,
@@ -148,13 +151,31 @@ export class RequestWorkers implements Listener {
     return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
   }
 
-  /** The drives that the workers' running uploads are written without; undefined if a worker did not respond. */
-  async skippedDrives(): Promise<string[] | undefined> {
+  /** Undefined if a worker did not respond. */
+  async driveUse(): Promise<DriveUse | undefined> {
     const { serving } = this.#supervisor;
-    const lists: (readonly string[])[] = [];
-    const calls = serving.map(async (link) => lists.push(await link.call('skippedDrives')));
+    const uses: DriveUse[] = [];
+    const calls = serving.map(async (link) => uses.push(await link.call('driveUse')));
     await withLimit(Promise.allSettled(calls), RESPONSE_TIMEOUT_MS);
-    return lists.length === serving.length ? lists.flat() : undefined;
+    if (uses.length < serving.length) return undefined;
+    return { skipped: uses.flatMap(({ skipped }) => skipped), offline: uses.flatMap(({ offline }) => offline) };
+  }
+
+  /** Makes all workers, including later ones, stop using the drives with these names. */
+  setOffline(names: readonly string[]): void {
+    this.#offline = names;
+    void this.#callAll('setOffline', names);
+  }
+
+  /** True if every worker has confirmed that it holds no file of a drive that was taken offline. */
+  async isReleased(name: string): Promise<boolean> {
+    const confirmations = [...this.#supervisor.links.values()].map((link) =>
+      Promise.race([
+        link.call('isReleased', name).catch(() => link.ended.then(() => true)),
+        pause(RELEASE_TIMEOUT_MS, undefined),
+      ]),
+    );
+    return (await Promise.all(confirmations)).every((isReleased) => isReleased === true);
   }
 
   /** Omits workers that start or exit during profiling. */
@@ -212,6 +233,7 @@ export class RequestWorkers implements Listener {
       }),
       link.call('freeze', !gate.isOpen),
       link.call('trace', tracer.wanted),
+      link.call('setOffline', this.#offline),
       link.call('serve', deployment),
     ]);
   }

@@ -23,6 +23,7 @@ import {
 } from '../../../engine/cluster/index.js';
 import {
   DiskThreads,
+  DriveSwitch,
   PeerDrive,
   RemoteDrive,
   serveDrives,
@@ -33,7 +34,7 @@ import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { connectPeer, PeerServer, type Peer } from '../../../shared/net/index.js';
 import { DRIVE_MONITOR } from '../node/deployment.js';
 import { filesPerDrive } from '../endpoints/request-limits.js';
-import { ownFolders } from '../node/layout.js';
+import { ownDrives, ownFolders } from '../node/layout.js';
 import { internodeOptions } from '../node/peers.js';
 import type { ServedDeployment, WorkerSettings } from './messages.js';
 import { NODE_NAME } from './node-endpoint.js';
@@ -66,6 +67,20 @@ export class WorkerDrives {
   readonly #checks: PeriodicTask[] = [];
   #server: PeerServer | undefined;
   #opened: OpenedDeployment | undefined;
+  /** Of the node's own drives, by name. */
+  #switches: ReadonlyMap<string, DriveSwitch> = new Map();
+  #offline: readonly string[] = [];
+
+  setOffline(names: readonly string[]): void {
+    this.#offline = names;
+    for (const [name, driveSwitch] of this.#switches)
+      if (names.includes(name)) driveSwitch.turnOff();
+      else driveSwitch.turnOn();
+  }
+
+  async isReleased(name: string): Promise<boolean> {
+    return (await this.#switches.get(name)?.isReleased()) ?? true;
+  }
 
   /**
    * Opens the deployment. All drives are declared as another node's, so that the worker leaves formatting to the main
@@ -78,7 +93,10 @@ export class WorkerDrives {
   ): Promise<OpenedDeployment> {
     const { node, clock, random, log, tracer } = tools;
     while (node.state.kind !== 'connected') await pause(START_PAUSE_MS, undefined);
-    const threads = await DiskThreads.of(ownFolders(layout), settings.count, filesPerDrive(layout));
+    this.#switches = new Map(ownDrives(layout).map(({ name, path }) => [name, new DriveSwitch(path)]));
+    this.setOffline(this.#offline);
+    const usedFolders = ownFolders(layout, this.#offline);
+    const threads = await DiskThreads.of(ownFolders(layout), settings.count, filesPerDrive(layout), usedFolders);
     // The main process logs the state of other nodes.
     const quiet = { ...silentLog, error: log.error.bind(log) };
     const internode =
@@ -106,6 +124,7 @@ export class WorkerDrives {
           ? new SharedDrive({
               ...viaNode(name),
               directory: path,
+              driveSwitch: this.#switches.get(name),
               tracer,
               filesMax: threads.filesMax,
               startThread: (data) => threads.start(data),

@@ -1,0 +1,47 @@
+/** What the admin calls need from the nodes to take a drive or node out of service, and to bring it back. */
+import type { MaintenanceView } from '../../engine/cluster/index.js';
+import type { MaintenanceResult } from '../../shared/health/index.js';
+import type { DriveReport, HealthReport } from './node-report.js';
+
+/**
+ * In every step, two nodes exchange and merge their states. `save` also writes the state to the node's drives. `apply`
+ * does so too, and waits until the node's processes obey it.
+ */
+export interface MaintenanceStep {
+  readonly step: 'read' | 'save' | 'apply';
+  /** The drive that the command is about. */
+  readonly drive?: string | undefined;
+}
+
+/** `files` and `found` come from the drive's own node, in the step `apply`. */
+export interface StepOutcome extends Pick<MaintenanceResult, 'files' | 'found'> {
+  /** At least one of the node's drives has the state. */
+  readonly isSaved?: boolean;
+}
+
+export interface NodeOutcome extends StepOutcome {
+  readonly node: string;
+  /** `old`: it runs a release without these commands. `silent`: it is running, but its release is not known. */
+  readonly failure?: { readonly kind: 'down' | 'old' | 'silent'; readonly reason: string };
+}
+
+export interface MaintenanceNodes {
+  readonly view: MaintenanceView;
+  /** The names of all drives in the server's arguments. */
+  readonly drives: readonly string[];
+  /** Runs a step on all nodes, this one first. Never rejects. */
+  exchange(step: MaintenanceStep): Promise<NodeOutcome[]>;
+}
+
+/** Adds to a node's report whether it is cordoned, and which of its drives were taken offline. */
+export function withMaintenance<Report extends HealthReport>(report: Report, view: MaintenanceView): Report {
+  const cordon = view.entryOf({ kind: 'node', name: report.endpoint });
+  return { ...report, drives: report.drives.map((drive) => withTakenOffline(drive, view)), ...(cordon && { cordon }) };
+}
+
+export function withTakenOffline(drive: DriveReport, view: MaintenanceView): DriveReport {
+  const takenOffline = view.entryOf({ kind: 'drive', name: drive.endpoint });
+  if (takenOffline === undefined) return drive;
+  const remark = `drive ${drive.endpoint} was taken offline; \`mts drive online\` brings it back`;
+  return { ...drive, takenOffline, state: 'offline', condition: 'offline', remark };
+}
