@@ -1,4 +1,8 @@
-/** Authenticates requesters and authorizes their requests. */
+/**
+ * Authenticates requesters and authorizes their requests.
+ *
+ * A source is an external identity provider: OpenID, LDAP or client certificates.
+ */
 import { StorageError, unlessStorageError, type Clock } from '../../shared/base/index.js';
 import type { ClientInfo } from '../../shared/net/index.js';
 import {

@@ -1,6 +1,9 @@
 /**
  * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
  * is unknown, and reloaded when another process changes them.
+ *
+ * A document is the stored file of one identity. The directory is a process's in-memory index of all users, groups,
+ * policies and credentials. A document is lost if too few drives hold it to read it, although nobody has deleted it.
  */
 import {
   errorMessage,

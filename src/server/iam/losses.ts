@@ -1,4 +1,9 @@
-/** Tells a lost policy, attachment or group from a deleted one. */
+/**
+ * Tells a lost policy, attachment or group from a deleted one.
+ *
+ * An attachment is the list of policies of a user or group. A document is lost if too few drives hold it to read it,
+ * although nobody has deleted it.
+ */
 import { isStorageError } from '../../shared/base/index.js';
 import type { DocumentLoss } from '../../engine/store/index.js';
 
@@ -6,7 +11,10 @@ import type { DocumentLoss } from '../../engine/store/index.js';
 export interface IamLosses {
   /** Searches the drives for lost documents for which `matters` is true. `list` includes them from then on. */
   scan(matters: (path: string, isProbablyDeleted: boolean) => boolean): Promise<void>;
-  /** Lists the documents below `folder`. Those that are lost, or on which the drives disagree, have an empty tag. */
+  /**
+   * Lists the documents below `folder`, each with a tag that changes with every write. Those that are lost, or on which
+   * the drives disagree, have an empty tag.
+   */
   list(folder: string, isRefresh: boolean): Promise<readonly { readonly path: string; readonly tag: string }[]>;
   /** Whether a document that is missing or unreadable was lost or deleted. */
   of(path: string): Promise<DocumentLoss | undefined>;

@@ -1,4 +1,7 @@
-/** The secret keys that users and access keys have had. A provisioning file needs a confirmation to set one again. */
+/**
+ * Digests of the secret keys that users and access keys have had. A provisioning file, which declares a server's
+ * identities, may set such a key again only with a confirmation, so that an outdated file cannot undo a rotation.
+ */
 import { hash, randomBytes } from 'node:crypto';
 import type { Guard } from '../../engine/cluster/index.js';
 import type { Documents } from '../../engine/store/index.js';

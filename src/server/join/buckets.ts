@@ -1,4 +1,10 @@
-/** Aligns the buckets of a joining site and their settings with those of the members. */
+/**
+ * Aligns the buckets of a joining site and their settings with those of the members.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. A returning site has
+ * replicated with the members before, and is being added again. Aligning a joining site removes or replaces whatever it
+ * holds that would delete or overwrite the members' data once replication starts.
+ */
 import { orUndefined } from '../../shared/base/index.js';
 import { bucketLifecycle, bucketSiteState, NEW_VERSIONING_DOCUMENTS } from '../../shared/bucket/index.js';
 import { isS3Error, readText, type S3 } from '../../shared/client/index.js';
@@ -99,7 +105,10 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
     await context.store.under(alignment.lock).updateBucket(bucket, documents, Math.max(originMs, 1));
 }
 
-/** Undefined where it is not set. The join enables versioning everywhere. */
+/**
+ * Reads one setting of a site's bucket; undefined if it is not set. Versioning that is not enabled is returned as
+ * enabled, because the join enables it on every site.
+ */
 async function readSetting(s3: S3, bucket: string, { type, resource }: Setting): Promise<Uint8Array | undefined> {
   const where =
     type === 'quota-config'

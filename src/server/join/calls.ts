@@ -1,4 +1,9 @@
-/** The server's part in a join: checking the sites for `add`, and aligning this site with the members. */
+/**
+ * The server's part in a join: checking the sites for `admin replicate add`, and aligning this site with the members.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. Aligning a joining site
+ * removes or replaces whatever it holds that would delete or overwrite the members' data once replication starts.
+ */
 import { errorMessage } from '../../shared/base/index.js';
 import { loadJoin, type AlignmentResult, type JoinOptions, type S3 } from '../../shared/client/index.js';
 import { parseJson } from '../../shared/encoding/index.js';
@@ -65,7 +70,10 @@ type AlignOptions = Pick<Alignment, 'replicatesExpiry' | 'isDryRun' | 'signal'> 
   Pick<AddOptions, 'limits'> &
   Readonly<Record<'isReturning' | 'isDoubtful', boolean>>;
 
-/** Never throws, because its response has begun. @param body this site, then the members */
+/**
+ * Aligns this site, and yields one result. A failure is part of that result, because the HTTP response has begun.
+ * @param body the endpoints and credentials of this site, then those of the members
+ */
 export async function* alignSite(
   context: SiteContext,
   body: string,

@@ -1,4 +1,8 @@
-/** Removes the identities of a joining site, except those that the members have too or will receive from it. */
+/**
+ * Removes the identities of a joining site, except those that the members have too or will receive from it.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members.
+ */
 import { loadJoin, type SiteHistory } from '../../shared/client/index.js';
 import { pathOf, SITE_ACCESS_KEY } from '../iam/index.js';
 import { loadJoinParts, SiteError, type SiteContext } from '../sites/index.js';

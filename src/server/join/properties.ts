@@ -1,4 +1,7 @@
-/** Aligns the tags and locks of a version that a joining site and the members both have. */
+/**
+ * Adjusts the tags and locks of a version that both this site and the members have, before this site joins them. The
+ * members are the existing sites of the site replication. Their values prevail, unless this site has a stronger lock.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import {
   isLocked,

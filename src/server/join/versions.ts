@@ -1,5 +1,8 @@
 /**
  * Removes those versions of a joining site that would delete or hide a version of the members if they were replicated.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. A folder object is an empty
+ * object whose key ends in `/`.
  */
 import { clientEtag, clientSize } from '../../engine/content/index.js';
 import type { VersionInfo } from '../../engine/store/index.js';
@@ -101,7 +104,7 @@ async function lookUp(alignment: Alignment, compared: ComparedKey): Promise<List
   return [...found.values()].sort((a, b) => b.modifiedMs - a.modifiedMs);
 }
 
-/** @param own undefined for the current version */
+/** One member's copy of the version `own`, or the member's current version of the key if `own` is undefined. */
 async function copyOn(
   s3: S3,
   alignment: Alignment,

@@ -1,4 +1,8 @@
-/** The current, average and highest load of replication on this node, for one target, for one bucket or for all. */
+/**
+ * The current, average and highest load of replication on this node, for one target, for one bucket or for all.
+ *
+ * The backlog is the set of changes that a replication target has not received yet.
+ */
 import type { Clock } from '../../shared/base/index.js';
 import type { Amount, Level, Load } from './status.js';
 

@@ -164,7 +164,7 @@ export class TargetProxy {
 
   /**
    * Whether the target may be asked now. This side must check, because a MinIO peer would also answer a site that was
-   * removed from the replication, or a copy of a site.
+   * removed from the replication, or a second server that was started on a copy of this site's drives.
    */
   async #mayAsk(settings: BucketSettings, { arn, endpoint }: RemoteTarget): Promise<boolean> {
     const { clock, mayAskSite } = this.options;

@@ -51,7 +51,7 @@ export interface SiteHooks {
    * deletions. A change that this process accepted (`isNew`) need not wait for them.
    */
   requireCurrent(deploymentId: string, isNew: boolean, hasOldTags: boolean): Promise<void>;
-  /** Whether a client's request may be proxied to the peer site. Never rejects. */
+  /** Whether a client's request for an object that this site lacks may be passed to the peer site. Never rejects. */
   mayAsk(deploymentId: string): Promise<boolean>;
 }
 
@@ -194,7 +194,10 @@ export class Replication {
     return failed;
   }
 
-  /** Lists the drives. Throws read-quorum, and the signal's reason. */
+  /**
+   * Finds the versions that are still to be replicated, by listing the bucket. Throws read-quorum, and the signal's
+   * reason.
+   */
   async *pending(
     bucket: string,
     { arn, withCompleted = false, ...range }: PendingFilter = {},

@@ -211,7 +211,7 @@ export class Resync {
     });
   }
 
-  /** Waits while the target is offline. A version that fails stays in the backlog. */
+  /** Waits while the target is offline. A version that fails stays queued, and ordinary replication retries it. */
   async #resyncKey(params: Params, key: string, signal: AbortSignal): Promise<KeyResult> {
     const { store } = this.options;
     const { bucket, arn } = params;

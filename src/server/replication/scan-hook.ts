@@ -1,6 +1,8 @@
 /**
  * The scanner's part in replication. It finds changes that no sender was notified of, and removes the records of
  * deleted versions (tombstones) once every target has received the deletion.
+ *
+ * A sender is the background task that replicates one bucket to one target.
  */
 import { awaitsDeletion, replicationRules } from '../../shared/bucket/index.js';
 import { decodeVersion, isHidden, isPurged } from '../../shared/format/index.js';

@@ -1,4 +1,9 @@
-/** The calls of `admin replicate`. */
+/**
+ * The calls of `admin replicate`.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it.
+ */
 import { errorMessage, withLimit } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { SiteError } from './errors.js';
@@ -42,7 +47,10 @@ export class AdminCalls {
     return idpSettings(this.service.context);
   }
 
-  /** @param prepare checks the sites and aligns them, under the membership lock */
+  /**
+   * @param prepare runs under the membership lock. It checks the sites, and removes from the joining ones whatever
+   * would delete or overwrite the data of the others.
+   */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
     await this.service.senders.refuseCopy();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.changes.reachPrimary();

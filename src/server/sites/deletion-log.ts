@@ -2,6 +2,8 @@
  * A log of the versions that clients have permanently deleted, kept for a peer site that is restored from a backup. A
  * version is deleted on that site only if it is in this log, never just because this site lacks it. A crash loses the
  * entries of the last second.
+ *
+ * The log consists of segments: documents with the deletions of up to one hour.
  */
 import { randomUUID } from 'node:crypto';
 import { errorMessage, pause, type Clock, type Log } from '../../shared/base/index.js';

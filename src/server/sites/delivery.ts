@@ -1,4 +1,8 @@
-/** Sends the queued changes (the outbox) to the peer sites. For each peer and category, one node sends at a time. */
+/**
+ * Sends the queued changes (the outbox) to the peer sites. Each queued change is an entry in one of two categories,
+ * identities or buckets. For each peer and category, one node sends at a time. A pass is one attempt to send all of
+ * those entries.
+ */
 import { backoffMs, errorMessage, getOrInsert, isStorageError } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';
 import { parseDocument, pathOf } from '../iam/index.js';
@@ -127,8 +131,8 @@ export class Delivery {
       channel.responses++;
       if (category === 'buckets' && !peer.isSettled) throw new Error('the sites are exchanging their deletions');
       await clients.removals.requireMembers(state, site);
-      // MinIO cannot tell that this site was restored from a backup or is a second copy, so this site checks that
-      // itself before it sends.
+      // MinIO cannot tell that this site was restored from a backup, or that this server runs on a copy of the site's
+      // drives. So this site checks that itself before it sends.
       if (!peer.isMts) await this.requireCurrent(site.deploymentID);
       let entry: Entry | undefined;
       try {

@@ -21,7 +21,10 @@ export class SiteError extends Error {
   }
 }
 
-/** A site's drives hold data that its last join had discarded, for example because they were restored from a backup. */
+/**
+ * A site's drives hold data that was discarded when the site last joined the others, for example because they were
+ * restored from an older backup.
+ */
 export class OutdatedSite extends SiteError {
   constructor(site: string) {
     super(

@@ -79,8 +79,8 @@ async function* sendVersions(context: SiteContext, peer: Peer, cursor: string): 
 }
 
 /**
- * Sends one key; a version that fails stays in the backlog. It retries, because the first failures of an outage come
- * before the peer is known to be offline.
+ * Sends one key. A version that fails stays queued in bucket replication, which repeats it later. This function
+ * retries, because the first failures of an outage come before the peer is known to be offline.
  */
 async function sendKey(
   { replication, signal }: SiteContext,

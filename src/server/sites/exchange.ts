@@ -1,6 +1,9 @@
 /**
  * Detects peer sites that were restored from a backup, and sends them (and new peers) what they lack. Sites store
  * numbered checkpoints for each other; a site that has lost a checkpoint that it once confirmed was restored.
+ *
+ * A round stores a new checkpoint on one peer, and then runs the steps that the peer still needs: sending it the
+ * deletions, and comparing all versions.
  */
 import { errorMessage, getOrInsert, orUndefined } from '../../shared/base/index.js';
 import { changeSiteState, eachBucket } from './buckets/identity.js';
@@ -89,8 +92,8 @@ export class Exchange {
 
   /**
    * Checks now, without waiting for the peer's next checkpoint, whether this site was restored. The peer's deletions
-   * can arrive before that checkpoint, and a restored site must quarantine the deleted versions instead of erasing
-   * them.
+   * can arrive before that checkpoint. A restored site must not erase the deleted versions, but move them to the
+   * quarantine, from which an administrator can bring them back.
    */
   async noticeRestore(site: Site): Promise<void> {
     const confirmed = (await this.context.clients.connect(site)).epoch?.confirmed ?? 0;

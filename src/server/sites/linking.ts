@@ -1,4 +1,9 @@
-/** Gives the buckets their rules for all sites, at the end of a join and whenever one is missing. */
+/**
+ * Gives each bucket its replication rules for all peer sites: after a site was added, and whenever a rule is missing.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it.
+ */
 import { errorMessage, pause } from '../../shared/base/index.js';
 import { eachBucket } from './buckets/identity.js';
 import { linkOnMinio } from './buckets/minio-calls.js';

@@ -1,4 +1,10 @@
-/** Adding, changing and removing sites. */
+/**
+ * Adding, changing and removing sites.
+ *
+ * The sites that replicate with each other form a group, and each stores the list of its members. Adding a site is a
+ * join. The primary is the site on which all changes of identities and buckets are made first; the other sites copy
+ * them from it.
+ */
 import { errorMessage } from '../../shared/base/index.js';
 import { isS3Error, requireJoinable, siteRemovalRefusal } from '../../shared/client/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';
@@ -163,7 +169,7 @@ export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }
   });
 }
 
-/** The mode and bandwidth of each peer are this site's own settings. */
+/** Keeps each peer's synchronous mode and bandwidth limit from `before`, because every site sets those for itself. */
 function withOwnSettings(sites: readonly Site[], before: SiteState | undefined): Site[] {
   return sites.map((site) => {
     const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
@@ -224,8 +230,9 @@ export async function saveSites(
 }
 
 /**
- * Starts over with a peer that has joined. Earlier deletions of data are not replayed. If this site has had peers
- * before, all its versions are compared with the peer's, whatever their replication status says.
+ * Resets what this site records about a peer that has joined. Deletions from before the join are not sent to it. If
+ * this site has had peers before, all its versions are compared with the peer's, whatever their replication status
+ * says.
  */
 async function beginEpoch(
   { epochs }: SiteContext,
@@ -241,7 +248,10 @@ async function beginEpoch(
   });
 }
 
-/** Changes the endpoint, mode or bandwidth of one site, or the replication of expiration rules. Gives the changes. */
+/**
+ * Changes the endpoint, the synchronous mode or the bandwidth of one site, or the replication of expiration rules.
+ * Returns a description of each change.
+ */
 export async function editSite(
   context: Membership,
   state: SiteState,

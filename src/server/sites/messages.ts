@@ -1,4 +1,11 @@
-/** The JSON bodies of MinIO's site replication protocol. A member `mts` holds what only mts sends and reads. */
+/**
+ * The JSON bodies of MinIO's site replication protocol. A member `mts` holds what only mts sends and reads.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it. A term is the period in which one site is the primary. A checkpoint is a number that
+ * one site has a peer store; a site that has lost one was restored from a backup. `metainfo` is the admin call in which
+ * a site lists its buckets and identities for its peers.
+ */
 import {
   defineSchema,
   SchemaError,
@@ -194,7 +201,7 @@ export const snapshotSchema = defineSchema((v) =>
   wireObject(v, {
     term: v.string(),
     runs: v.array(runField(v)),
-    /** What has changed; absent if the snapshot is complete. */
+    /** The paths of the identities and buckets that have changed; absent if the snapshot has all of them. */
     subjects: v.optional(v.array(v.string())),
     identities: v.array(v.tuple([v.string(), documentField(v)])),
     unknown: v.array(v.string()),
@@ -236,7 +243,9 @@ export const handoverSchema = defineSchema((v) =>
 export interface Handover {
   /** The ID of the term that ends. */
   readonly previous: string;
-  /** The promoted site has all changes up to here. */
+  /**
+   * The site that takes over as the primary has copied all changes up to this position in the old primary's history.
+   */
   readonly position: Run;
   readonly term: Term;
 }

@@ -1,6 +1,10 @@
 /**
- * `metainfo`: this site's buckets and identities as its peers compare them. MinIO force-deletes a bucket that is
- * reported as deleted, so deletions are reported only in a member that it does not read.
+ * The admin call `metainfo`, in which this site lists its buckets and identities for its peers to compare. MinIO
+ * force-deletes a bucket that is reported as deleted, so deletions are reported only in a JSON field that it does not
+ * read.
+ *
+ * MinIO's healing is its periodic comparison of the sites, in which it copies what it takes for the latest state to the
+ * others. If MinIO is a member, it is the primary: the site whose identities and buckets the mts sites copy.
  */
 import { createHmac } from 'node:crypto';
 import { bucketLifecycle, bucketSiteState, storedLifecycle, type BucketSettings } from '../../shared/bucket/index.js';

@@ -2,6 +2,9 @@
  * Detects removals of sites that this site has missed. MinIO does not repeat a removal for peers that were offline. If
  * the removed site and a remaining one have both missed it, only a third site's list of members shows that they must
  * stop exchanging changes.
+ *
+ * A peer's list is its list of the member sites. A check is a call of `requireMembers`, which precedes the exchange of
+ * a change.
  */
 import { withLimit, type Clock } from '../../shared/base/index.js';
 import { RemovedSite } from './errors.js';

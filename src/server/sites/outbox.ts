@@ -1,8 +1,11 @@
 /**
- * What each peer has yet to get from this site: temporary credentials, changes of the list of sites, and the versions
- * of a restored bucket. An entry names a subject, never its content, so repeated changes need one entry. It is written
- * before the change, under the subject's lock, and removed after the peer accepted it. The other kinds are those of
- * release 0.6.
+ * The durable queue of what each peer site has yet to get from this one: temporary credentials and the policies of
+ * their logins, changes of the list of sites, and the versions of a restored bucket (one that was deleted, and created
+ * again because a site had kept versions in it). Only release 0.6 queued other changes.
+ *
+ * An entry names a subject, such as one access key, and never its content, so repeated changes need one entry. It is
+ * written before the change, under the subject's lock, and removed after the peer accepted it. A tombstone is the
+ * record that a bucket was deleted, or that temporary credentials were revoked.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -165,7 +168,10 @@ export class Outbox {
     await this.#writeTombstone(combined(await this.tombstone({ kind, name }), { kind, name, atMs, removals }), lock);
   }
 
-  /** Takes over the primary's record of a bucket's deletions. */
+  /**
+   * Replaces this site's record of a bucket's deletions with that of the primary site, from which it copies its
+   * buckets.
+   */
   async replaceTombstone(subject: Subject, removals: readonly BucketRemoval[], lock: Held): Promise<void> {
     const [before, last] = [await this.tombstone(subject), removals.at(-1)];
     if (isDeepStrictEqual(before?.removals, last && removals) && before?.atMs === last?.atMs) return;

@@ -1,4 +1,10 @@
-/** The calls that other sites make. Each but `join` needs the sites' shared key or the root user. */
+/**
+ * The calls that other sites make. Each but `join` needs the sites' shared key or the root user.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. The sites' shared key is the service account `site-replicator-0`, with which they sign their requests to each
+ * other.
+ */
 import type { Held } from '../../engine/cluster/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { S3Error } from '../s3/index.js';
@@ -34,7 +40,10 @@ import { siteSchema, timeMs, type Site, type SiteState } from './state.js';
 export class PeerCalls {
   constructor(private readonly service: SiteService) {}
 
-  /** @param admit runs before this site joins at the request of a server that has not aligned it */
+  /**
+   * @param admit runs before this site joins, unless the requesting server has already removed the data here that could
+   * harm the other sites
+   */
   async join(who: Requester, body: Body, admit: (sites: readonly Site[], lock: Held) => Promise<void>): Promise<void> {
     const join = readMessage(joinSchema, body);
     await this.service.changeMembership((context) => joinSites(context, who, join, admit));
@@ -56,7 +65,8 @@ export class PeerCalls {
         await receiveTemporary(context, item);
       });
     } catch (error) {
-      // Only MinIO's message is skipped, because a refusal would end its whole healing run. An mts site retries.
+      // Only MinIO's message is skipped, because a refusal would end MinIO's whole periodic comparison of the sites. An
+      // mts site retries.
       if (!(error instanceof SiteError) || item.mts.from !== '' || who.accessKey !== SITE_ACCESS_KEY) throw error;
       context.log.warn('temporary credentials from MinIO were skipped', { reason: error.message });
     }
@@ -101,7 +111,10 @@ export class PeerCalls {
     return { isDone: await this.service.primary.promotion.handOver(readMessage(handoverSchema, body)) };
   }
 
-  /** @param since the counter up to which the reader has all changes */
+  /**
+   * Returns this site's identities and buckets for another site to copy.
+   * @param since the number of the last change that the reader has; the primary numbers all its changes
+   */
   async snapshot(who: Requester, since: number): Promise<object> {
     await this.#stateFor(who);
     return wireSnapshot(this.service.context, Number.isSafeInteger(since) ? since : -1);

@@ -1,4 +1,9 @@
-/** Calls to another site. */
+/**
+ * Calls to another site.
+ *
+ * `metainfo` is the admin call in which a site lists its buckets and identities for its peers. A checkpoint is a number
+ * that one site has a peer store; a site that has lost one was restored from a backup.
+ */
 import { errorMessage, isolatedError, type Clock } from '../../shared/base/index.js';
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
@@ -144,13 +149,16 @@ export interface Peer {
   readonly client: PeerClient;
   readonly isMts: boolean;
   readonly product: Product;
-  /** What the peer reports about its primary and its progress; undefined unless it runs this release. */
+  /**
+   * Which site the peer takes for the primary, and how many of that site's changes it has copied. Undefined unless the
+   * peer runs this release.
+   */
   readonly published: Published | undefined;
   /** The peer's list of the member sites. */
   readonly state: SiteInfo['State'];
   /** The checkpoints that the peer holds for this site, which reveal a restore from a backup. MinIO has none. */
   readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
-  /** True if the peer has deletions that this site lacks since a restore or a join. */
+  /** True if the peer has made deletions that this site has yet to receive, after a restore from a backup or a join. */
   readonly isAhead: boolean;
   /** Each site has the other's deletions, so what only one of them holds may be copied. */
   readonly isSettled: boolean;

@@ -1,4 +1,10 @@
-/** Intercepts this site's own changes of identities and buckets. It runs in every process that serves requests. */
+/**
+ * Intercepts this site's own changes of identities and buckets. It runs in every process that serves requests.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it. The outbox is this site's durable queue of the changes that each peer has yet to
+ * receive. A request worker is a process that serves requests for a node's main process.
+ */
 import { StorageError, type Clock } from '../../shared/base/index.js';
 import type { BucketDocumentName } from '../../shared/format/index.js';
 import { SITE_REPLICATION_PATH } from '../../shared/format/index.js';

@@ -1,4 +1,7 @@
-/** The resync of a site: one resync for each bucket, all with the same ID. */
+/**
+ * Resyncs a peer site: compares every version with that site, and sends what it lacks. Each bucket has its own resync
+ * job, and all of them have the same ID.
+ */
 import { randomUUID } from 'node:crypto';
 import { errorMessage } from '../../shared/base/index.js';
 import { nsToMs } from '../../shared/format/index.js';

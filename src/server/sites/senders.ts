@@ -96,7 +96,10 @@ export class SenderChecks {
     return recent(this.#verdicts, sender, nowMs, () => this.#decide(sender, nowMs));
   }
 
-  /** Throws if this site or the reading peer was removed, because the peer's healing would copy what it reads here. */
+  /**
+   * Throws if this site or the reading peer was removed. A MinIO peer would copy what it reads here when it
+   * periodically compares the sites.
+   */
   async requireMembers(reader: string): Promise<void> {
     const state = await this.context.recorder.state();
     if (state !== undefined) await this.context.clients.removals.requireMembers(state, siteOf(state, reader));

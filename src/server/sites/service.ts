@@ -110,13 +110,13 @@ export class SiteService {
     return [...primaryWarnings(await this.primary.lastStatus()), ...(await waitWarnings(this.context, state))];
   }
 
-  /** A bucket was created, deleted or restored here. */
+  /** Starts the background work that is due after a bucket was created or deleted here. */
   changed(): void {
     this.wakeCatchUp();
     this.deliver().catch(() => undefined);
   }
 
-  /** Sends what is in the outbox. */
+  /** Sends the changes that are queued for the peers. */
   async deliver(): Promise<void> {
     const state = await this.context.recorder.state();
     if (state === undefined) return this.delivery.reset();

@@ -1,4 +1,9 @@
-/** Loads the site replication service when this site has peers, or when an administrator calls it. */
+/**
+ * Loads the site replication service when this site has peers, or when an administrator calls it.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. The outbox is this site's durable queue of the changes that each peer has yet to receive.
+ */
 import { errorMessage, isStorageError, scheduleByTimers, StorageError, withLimit } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
 import { loadPolicyWrites, type PrimaryStatus } from '../../shared/client/index.js';
@@ -134,7 +139,7 @@ export class Sites implements SiteCalls {
     }
   }
 
-  /** Whether a client's new rules for a bucket leave the site rules as they are. */
+  /** Whether a client's new replication rules for a bucket leave the rules for the peer sites as they are. */
   async keepsSiteRules(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean> {
     const { recorder, store } = this.options;
     if ((await recorder.state()) === undefined) return true;

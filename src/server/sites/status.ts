@@ -255,7 +255,7 @@ interface PeerStatus {
   readonly info: SiteInfo | undefined;
   /** True if the peer responded, or if overload on either side prevented the comparison, which is no outage. */
   readonly online: boolean;
-  /** The entries of the outbox that the peer has not accepted yet. */
+  /** The queued changes that the peer has not accepted yet. */
   readonly pendingChanges: number;
   readonly oldestAgeSeconds: number;
   readonly errors: readonly string[];

@@ -1,4 +1,7 @@
-/** Describes each wait of site replication, with the command that ends it. Site names stand for aliases. */
+/**
+ * Describes what site replication is waiting for, with the command that ends each wait. The commands have site names in
+ * place of aliases, because the server does not know the operator's aliases.
+ */
 import { plural } from '../../shared/base/index.js';
 import type { TargetStatus } from '../replication/index.js';
 import type { SiteContext } from './context.js';
@@ -11,7 +14,10 @@ const STALLED_MS = 10_000;
 export const removalCommand = ({ self }: SiteState, site: Site): string =>
   `mts admin replicate remove ${self.name} ${site.name} --force`;
 
-/** The wait for a peer to receive what it lacks after a join or a restore; undefined if it has everything. */
+/**
+ * The wait for a peer to receive what it lacks after it has joined, or was restored from a backup; undefined if it has
+ * everything.
+ */
 export async function exchangeWait(
   { epochs, problems }: SiteContext,
   state: SiteState,

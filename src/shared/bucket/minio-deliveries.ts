@@ -5,6 +5,9 @@
  *
  * Each site therefore records which tags it has delivered to which MinIO target. In both cases it then reads the
  * version on MinIO again, to see what really happened.
+ *
+ * A delivery is confirmed unless an older change from another site may have overwritten it on the target. A check is
+ * such a second read.
  */
 import type { ObjectVersion, Version } from '../format/index.js';
 import {

@@ -15,6 +15,9 @@
  * | `replication-kept-until`       | source | until when a delete marker must not expire; not MinIO's               |
  * | `replication-deliveries`       | source | `ARN=TIME;` of the tags sent to MinIO, `TIME?` if unconfirmed; not MinIO's |
  * | `replication-tag-removal`      | target | when a source last sent a removal of tags that looked outdated; not MinIO's |
+ *
+ * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated. A plain S3 target
+ * is a service other than MinIO and mts.
  */
 import { createHash } from 'node:crypto';
 import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
@@ -79,7 +82,7 @@ export function isReplica({ metaSys, metaUser }: StoredVersion): boolean {
 
 /**
  * True if a target that the bucket still replicates to lacks the version or its last change. Also true for every
- * version while the bucket is catching up, because other versions of its key may still arrive from another site.
+ * version while the bucket has yet to receive a peer site's existing versions, because some may be of the same key.
  */
 export function awaitsReplication(version: StoredVersion, settings: BucketSettings): boolean {
   const document = settings.documents.get('ReplicationConfigXML');

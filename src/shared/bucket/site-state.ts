@@ -1,4 +1,7 @@
-/** What site replication knows of a bucket beyond its name: which bucket it is, and whether this copy is complete. */
+/**
+ * What site replication knows of a bucket beyond its name: which of the buckets with that name it is, and whether it
+ * has received the existing versions of all peer sites. Until it has, it is catching up.
+ */
 import { getOrInsert, isStorageError, unlessStorageError } from '../base/index.js';
 import { storedDocument } from '../encoding/index.js';
 import { replicationRules } from './replication.js';
@@ -21,11 +24,13 @@ export interface BucketSiteState extends BucketIdentity {
   /** The deployment IDs of the sites whose existing versions have not all arrived here. */
   readonly awaited: readonly string[];
   /**
-   * Set while this site joins other sites. Nothing in the bucket expires until it is linked to them, or until this
-   * time.
+   * Set while this site is being added to other sites. Nothing in the bucket expires until it has its replication rules
+   * for them, or until this time.
    */
   readonly joinsUntilMs?: number | undefined;
-  /** Set while the bucket catches up after a restore. Versions from before this time come from the backup. */
+  /**
+   * Set while the bucket catches up after a restore from a backup. Versions from before this time come from the backup.
+   */
   readonly restoredMs?: number | undefined;
 }
 
@@ -82,7 +87,11 @@ export function isJoining(settings: BucketSettings, nowMs: number): boolean {
   return (unlessStorageError(() => bucketSiteState('', settings).joinsUntilMs, 'state-unreadable') ?? 0) > nowMs;
 }
 
-/** Why a peer's deletion goes to the quarantine; undefined unless the bucket is catching up after a restore. */
+/**
+ * While the bucket catches up after a restore from a backup, a version that a peer deletes is not erased, but moved to
+ * the quarantine, from which an administrator can bring it back. Returns the reason to record there; undefined at any
+ * other time.
+ */
 export function quarantineReasonOf(bucket: string, settings: BucketSettings): string | undefined {
   if (bucketSiteState(bucket, settings).restoredMs === undefined) return undefined;
   return 'it was deleted after the backup from which this site was restored';

@@ -1,6 +1,8 @@
 /**
  * VersioningConfiguration, with MinIO's extensions for excluding folders and prefixes. Excluded keys behave as if
  * versioning were suspended.
+ *
+ * A folder is an object whose key ends in `/`.
  */
 import { getOrInsert, matchesWildcard, StorageError } from '../base/index.js';
 import {

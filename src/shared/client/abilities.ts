@@ -26,8 +26,8 @@ export async function hasPeerSites(s3: S3): Promise<boolean> {
 }
 
 /**
- * Throws a UsageError, whose hint is the route that works, unless the server can be a site beside mts. It also throws
- * if the server cannot be asked.
+ * Throws a UsageError unless the server can replicate with an mts site; the hint names another way to migrate. It also
+ * throws if the server cannot be asked.
  */
 export async function requireJoinable(
   s3: S3,

@@ -56,7 +56,7 @@ export class Encryption {
     ].sort((a, b) => b.prefix.length - a.prefix.length);
   }
 
-  /** Makes `PREFIX/NAME` use the rule of `OF/NAME` (with `prefix` and `of`), unless it has a rule of its own. */
+  /** Makes an object `<prefix>NAME` use the rule that matches `<of>NAME`, unless a rule matches the object itself. */
   extendTo(prefix: string, of: string): void {
     this.#copies = { prefix, of };
   }

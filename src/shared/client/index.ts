@@ -58,7 +58,7 @@ export type { TierCalls, UnavailableTier } from './tiers/index.js';
 /** Batch jobs. */
 export const loadBatchCalls = () => import('./batch/index.js');
 export type { BatchCalls, BatchStatus } from './batch/index.js';
-/** The plan of a join of sites. */
+/** The plan for adding sites to a site replication. */
 export const loadJoin = () => import('./join/index.js');
 export type * from './join/index.js';
 

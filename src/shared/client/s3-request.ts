@@ -38,7 +38,7 @@ export interface S3Request {
   readonly isSlow?: boolean | undefined;
   /** Keeps a service from decompressing an object that is stored with `Content-Encoding: gzip`. */
   readonly acceptsGzip?: boolean | undefined;
-  /** See `HttpRequest`. */
+  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
   readonly isLargeDownload?: boolean | undefined;
 }
 

@@ -106,7 +106,7 @@ export interface GetOptions extends VersionChoice {
   readonly partNumber?: number | undefined;
   /** If the server ignores the range, the whole object is returned instead of an error. */
   readonly acceptsWholeObject?: boolean | undefined;
-  /** See `HttpRequest`. */
+  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
   readonly isLargeDownload?: boolean | undefined;
 }
 

@@ -1,4 +1,9 @@
-/** A setting's subsystem and target, and their display name. */
+/**
+ * A setting's subsystem and target, and their display name.
+ *
+ * A subsystem is a group of settings, such as `api`. A target is one instance of a subsystem, such as `primary` in
+ * `notify_webhook:primary`. Every subsystem has an unnamed one.
+ */
 import { closest, UsageError } from '../base/index.js';
 import { MAIN_TARGET } from './stored.js';
 import { subsystemNamed, SUBSYSTEMS } from './table/index.js';

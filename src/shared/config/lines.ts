@@ -1,6 +1,9 @@
 /**
  * The text syntax of settings, one line per target: `notify_webhook:primary endpoint="http://hooks/" queue_limit=100`.
  * Lines that begin with `#` are comments.
+ *
+ * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
+ * unnamed one.
  */
 import { closest, UsageError } from '../base/index.js';
 import { nameOf, parseConfigTarget, quoted, shown, type ConfigTarget } from './config-target.js';

@@ -1,5 +1,8 @@
 /**
  * Precedence: the environment, then the stored value, then the default. An invalid stored value is treated as unset.
+ *
+ * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
+ * unnamed one.
  */
 import { parseGoDurationMs } from '../base/index.js';
 import { nameOf, shown } from './config-target.js';

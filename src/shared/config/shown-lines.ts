@@ -1,4 +1,9 @@
-/** Settings as `mc admin config` and `mts admin config` show them: lines that can be set again. */
+/**
+ * Settings as `mc admin config` and `mts admin config` show them: lines that can be set again.
+ *
+ * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
+ * unnamed one.
+ */
 import { nameOf, type ConfigTarget } from './config-target.js';
 import type { Settings } from './settings.js';
 import { isInUse, MAIN_TARGET, storedValue } from './stored.js';

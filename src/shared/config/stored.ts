@@ -1,4 +1,10 @@
-/** Settings as MinIO keeps them on the drives, in `config/config.json`: `{"api":{"_":[{"key":"root_access","value":"on"}]}}`. */
+/**
+ * Settings as MinIO keeps them on the drives, in `config/config.json`:
+ * `{"api":{"_":[{"key":"root_access","value":"on"}]}}`.
+ *
+ * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
+ * unnamed one.
+ */
 import type { Subsystem } from './table/setting.js';
 
 /** By subsystem and target. Absent settings have their default values. */
@@ -43,7 +49,11 @@ export function withoutValues(
   };
 }
 
-/** True if a target is enabled or, if `enable` is unset, has a value for a required setting. */
+/**
+ * Whether a target is active. If `enable` has a value, stored or by default, that decides. Otherwise the target is in
+ * use if one of its required settings has a value. A subsystem without required settings is then in use only if it has
+ * no `enable` setting at all.
+ */
 export function isInUse(stored: StoredSettings, { settings, name }: Subsystem, target: string): boolean {
   const valueOf = (key: string): string | undefined => {
     const setting = settings.find((one) => one.key === key);

@@ -20,7 +20,7 @@ export const tidied = (document: object): Json =>
     Array.isArray(value) && value.every((item) => typeof item === 'string') ? value.sort() : value,
   ) as Json;
 
-/** A server's policy in the form that the validator gives those of a file. */
+/** A policy from the server, in the form that validation gives the policies of a provisioning file. */
 export function storedPolicy(document: object, bucket?: string): Json {
   const valid = unlessStorageError(() => validatePolicy(document, bucket)) ?? document;
   // Convert numbers and booleans to text, as the values of conditions are in a file, so that the two compare as equal.

@@ -1,4 +1,10 @@
-/** Finds a step that the server would refuse to the caller, because a run that stops halfway can leave users denied. */
+/**
+ * Finds a step that the server would refuse to the caller, because a run that stops halfway can leave users denied.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * The caller is the account whose credentials apply the file. A run makes its requests (steps) in stages, one stage
+ * after the other.
+ */
 import { getOrInsert, mapParallel, UsageError } from '../base/index.js';
 import { decide, parseStoredPolicy, type Decision, type Policy } from '../policy/index.js';
 import { statementsOf } from './documents.js';

@@ -1,4 +1,10 @@
-/** Compares a server with a file, and makes the changes. */
+/**
+ * Compares a server with a file, and makes the changes.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * The caller is the account whose credentials apply the file. A risky change, such as one that could expire existing
+ * objects, needs the operator's confirmation.
+ */
 import { forEachParallel, mapParallel, UsageError } from '../base/index.js';
 import type { PeerWait } from '../client/index.js';
 import { planBucket } from './buckets/plan.js';

@@ -1,4 +1,8 @@
-/** Replaces a policy in steps, each of which is safe and has a document that the server accepts. */
+/**
+ * Replaces a policy in steps, each of which is safe and has a document that the server accepts.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ */
 import { unlessStorageError } from '../base/index.js';
 import { BUCKET_POLICY_BYTES_MAX, validatePolicy } from '../policy/index.js';
 import { denialsOf, notAmong, statementsOf, unordered, type PolicyUpdate } from './documents.js';

@@ -21,7 +21,7 @@ export async function connect(s3: S3, root?: string): Promise<Target> {
   return { s3, admin: new admin.Admin(s3), iam, root };
 }
 
-/** The refusal of one field of a file, which a starting server skips. */
+/** The refusal of one field of a provisioning file. A server that applies the file at startup skips that field. */
 export class ChangeRefused extends UsageError {
   constructor(
     readonly place: FieldPath,

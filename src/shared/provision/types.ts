@@ -1,4 +1,4 @@
-/** What a file declares, and the changes and requests that lead there. */
+/** What a provisioning file declares, and the changes and requests (steps) that make a server match it. */
 import type { AccountStatus } from '../client/index.js';
 
 /** For a document, `{}` stands for none. */

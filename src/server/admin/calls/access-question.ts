@@ -21,7 +21,7 @@ export const questionSchema = defineSchema((v) =>
     bucket: v.nullish(v.string(), ''),
     key: v.nullish(v.string(), ''),
     versionId: v.nullish(v.string()),
-    /** An empty list makes the key absent. */
+    /** The values of condition keys. With an empty list, the request lacks that condition key. */
     conditions: v.nullish(v.dictionary(v.string(), v.array(v.string()))),
   }),
 );

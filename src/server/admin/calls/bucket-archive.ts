@@ -163,7 +163,8 @@ const FILES: readonly ArchivedFile[] = [
   documentFile('ownership-controls.xml', 'OwnershipControlsXML', standingInFor('BucketOwnershipControls')),
   documentFile('public-access-block.xml', 'PublicAccessBlockXML', standingInFor('BucketPublicAccessBlock')),
   documentFile('website.xml', 'WebsiteConfigXML', standingInFor('BucketWebsite')),
-  // This file needs setup, because the target bucket's policy must allow log delivery.
+  // A refusal of this file does not stop the bucket's import: the log's target bucket may lack the policy that allows
+  // log delivery.
   { ...documentFile('logging.xml', 'LoggingConfigXML', standingInFor('BucketLogging')), needsSetup: true },
 ];
 const FILE_NAMES = FILES.map(({ name }) => name);

@@ -74,7 +74,7 @@ export async function describeCluster(
     }),
     deploymentID: context.deployment.id,
     ...(context.region !== '' && { region: context.region }),
-    // A bucket count that could not be read is left out, as MinIO leaves it out with an error in its place.
+    // If the buckets could not be listed, `error` says that the count of 0 is not real, as in MinIO's response.
     buckets: buckets === undefined ? { count: 0, error: 'the buckets could not be listed' } : { count: buckets.length },
     objects: { count: usage.objects, ...uncounted },
     versions: { count: usage.versions, ...uncounted },
@@ -175,7 +175,7 @@ function server(context: AdminContext, view: InfoView, report: NodeReport, liste
     drives: drives.map((drive) =>
       wireDrive(drive, { withMetrics, heal: heals.find(({ driveId }) => driveId === drive.id) }),
     ),
-    // As MinIO: no single number where a node serves several pools.
+    // As in MinIO, `poolNumber` is left out for a node that serves several pools.
     ...(poolNumbers.length === 1 && { poolNumber: poolNumbers[0] }),
     poolNumbers,
     ...(process !== undefined && {

@@ -1,4 +1,8 @@
-/** `mts/losses`: the list of lost versions. */
+/**
+ * `mts/losses`: the list of lost versions.
+ *
+ * A lost version is one that too few drives hold for healing to repair it.
+ */
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { LOSS_PAGE_SIZE } from '../../../shared/health/index.js';
 import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';

@@ -1,4 +1,10 @@
-/** `mts/drive/offline` and `online`, `mts/node/cordon` and `uncordon`. */
+/**
+ * `mts/drive/offline` and `online`, `mts/node/cordon` and `uncordon`. A cordoned node is one that an operator is about
+ * to stop: it fails its readiness probe, so that load balancers drain it.
+ *
+ * The nodes share a maintenance state, with one entry for each offline drive and cordoned node. Its generation is a
+ * counter: of two states, the nodes keep the entries of the one with the higher generation.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import { isSameSubject, type MaintenanceEntry, type MaintenanceSubject } from '../../../shared/format/index.js';
 import {
@@ -83,7 +89,10 @@ async function planTakingOut(context: AdminContext, subject: MaintenanceSubject)
   return { obstacles, isUnchanged, sets: toleranceAfter(facts, name, 'out') };
 }
 
-/** Every running node must obey the state, and most nodes must have shown theirs, or an entry could be unknown here. */
+/**
+ * The reasons to refuse that lie with the nodes. Every running node must run a release that obeys the maintenance
+ * state. Most nodes must have reported their state, or this node could miss an entry.
+ */
 function nodeObstacles(outcomes: readonly NodeOutcome[]): Obstacle[] {
   return outcomes.flatMap(({ node, failure }): Obstacle | [] => {
     if (failure?.kind === 'old')

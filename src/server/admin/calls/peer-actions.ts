@@ -71,7 +71,10 @@ export async function authorizePeerBucketOperation(
   await refuseDenied(request, [...(entryOf(BUCKET_OPERATIONS, query['operation']) ?? []), ...locking], query['bucket']);
 }
 
-/** Authorizes a client's change that another site forwards to this one, the primary. */
+/**
+ * Authorizes a client's change that another site forwards to this one. This site is the primary, on which all changes
+ * of identities and buckets are made first.
+ */
 export async function authorizePeerChange(request: AdminRequest, body: Uint8Array): Promise<void> {
   if (request.who.isOwner) return;
   const { change } = parseMembers(body);
@@ -93,7 +96,10 @@ export async function authorizePeerChange(request: AdminRequest, body: Uint8Arra
   );
 }
 
-/** Aligning a site with the members can replace every setting of a bucket, drop its versions and remove it. */
+/**
+ * Authorizes preparing a bucket of this site for joining other sites. That can replace every setting of the bucket,
+ * delete its versions and remove it.
+ */
 export function authorizeAlignment(request: AdminRequest, bucket: string): Promise<void> {
   const removals = [
     's3:DeleteBucket',

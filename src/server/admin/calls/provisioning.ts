@@ -1,6 +1,7 @@
 /**
- * The calls about provisioning files: how the server differs from its own file, and which secret keys are retired, so
- * that no file may set them again.
+ * The calls about provisioning files, which declare the buckets and identities that a server should have. They report
+ * how the server differs from the file that it started with, and which secret keys are retired: replaced or removed, so
+ * that a file may set them again only with a confirmation.
  */
 import { isUnknownAdminCall, type RetiredAccounts } from '../../../shared/client/index.js';
 import { defineSchema, parseJson, SchemaError, validate } from '../../../shared/encoding/index.js';
@@ -37,7 +38,8 @@ async function namesIn(request: AdminRequest): Promise<readonly string[]> {
 
 /**
  * The retired secret keys of the peer sites. A site records only keys that it has had itself, so it misses one that was
- * set and removed while it was offline. The primary has had every key, so only its response is required.
+ * set and removed while it was offline. Every key was first set on the primary site, so only that site's response is
+ * required.
  */
 async function retiredOnPeers(sites: Sites, names: readonly string[]): Promise<RetiredAccounts[]> {
   const call = { body: Buffer.from(JSON.stringify(names)), timeoutMs: PEER_TIMEOUT_MS };

@@ -1,4 +1,9 @@
-/** `mts/quarantine`: lists, restores and deletes quarantined versions. */
+/**
+ * `mts/quarantine`: lists, restores and deletes quarantined versions.
+ *
+ * A quarantined version is removed from its bucket, but kept on the drives so that an administrator can restore it.
+ * Healing quarantines a version that too few drives hold, for example.
+ */
 import { isStorageError, orUndefined } from '../../../shared/base/index.js';
 import { isCatchingUp } from '../../../shared/bucket/index.js';
 import type { RestoreHooks } from '../../../engine/store/index.js';

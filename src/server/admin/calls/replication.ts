@@ -1,4 +1,7 @@
-/** The backlog of bucket replication. */
+/**
+ * The backlog of bucket replication, that is, the changes that a target has not received, and the comparison of a
+ * bucket with its targets.
+ */
 import {
   purgeStatus,
   purgeStatusOf,

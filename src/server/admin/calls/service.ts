@@ -44,7 +44,7 @@ const LOCK_TIMEOUT_MS = 10_000;
 export const lockMaintenance = ({ locker }: AdminContext): Promise<Held> =>
   locker.acquire([RESTART_LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
 
-/** Restarts one node if the health model allows it. */
+/** Restarts one node, unless the cluster cannot spare it. */
 export async function restartNode(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { health, nodes } = context;
   const node = request.query.get('node') ?? '';

@@ -80,7 +80,10 @@ const edit: SiteCall = async (sites, request) => {
   return sites.admin.edit(await readSealedText(request), enables === disables ? undefined : enables);
 };
 
-/** Needs all IAM permissions, because the promoted site's identities replace those of all sites. */
+/**
+ * Makes this site the primary, whose identities and buckets the other sites copy. That needs all IAM permissions,
+ * because this site's identities replace those of all sites.
+ */
 const promote: SiteCall = (sites, request) => {
   demandAllIdentities(request);
   if (isSet(request, 'dryRun')) request.note('unrecorded');

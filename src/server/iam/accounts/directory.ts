@@ -1,4 +1,9 @@
-/** The in-memory index of a deployment's accounts, groups, policies and policy attachments. */
+/**
+ * The in-memory index of a deployment's accounts, groups, policies and policy attachments.
+ *
+ * A document is the stored file of one of these. It is lost if too few drives hold it to read it, although nobody has
+ * deleted it.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import { BUILT_IN_DOCUMENTS, builtInPolicies, parseStoredPolicy, type Policy } from '../../../shared/policy/index.js';
 import {

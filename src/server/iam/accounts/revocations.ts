@@ -5,7 +5,7 @@
 import { identityAt, pathOf, type Account, type Attachment, type Document, type Group } from './documents.js';
 import { isGrantedAfter, isIssuedAfter, revokedUntil } from './silo-records.js';
 
-/** The part of a directory that revocations concern. */
+/** The part of the in-memory index of identities (the directory) that revocations concern. */
 interface Entries {
   readonly accessKeys: ReadonlyMap<string, Account>;
   readonly temporary: ReadonlyMap<string, Account>;

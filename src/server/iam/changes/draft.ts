@@ -1,4 +1,9 @@
-/** IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them. */
+/**
+ * IAM changes: serialized across the cluster, and acknowledged only when all serving processes have loaded them.
+ *
+ * A document is the stored file of one identity. The directory is a process's in-memory index of all users, groups,
+ * policies and credentials. A process announces a change by telling the others which documents to reload.
+ */
 import { forEachParallel, type Clock } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';

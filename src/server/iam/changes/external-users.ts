@@ -1,4 +1,4 @@
-/** Keeps the credentials of LDAP users in step with the directory: their existence, groups and login names. */
+/** Keeps the credentials of LDAP users in step with the LDAP directory: their existence, groups and login names. */
 import { groupBy } from '../../../shared/base/index.js';
 import { ldapNamesIn } from '../../../shared/policy/index.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
@@ -65,7 +65,7 @@ async function forEachUser(
   return failures;
 }
 
-/** False if the user has left. */
+/** Updates a user's credentials from the LDAP directory. If the user has left it, removes them and returns false. */
 async function followUser(
   changes: Changes,
   ldap: LdapSource,

@@ -1,4 +1,7 @@
-/** Finds a target's backlog on the drives: after a start, a change of rules, the loss of a node, or an overflow. */
+/**
+ * Finds a target's backlog, the changes that it has not received, by listing the bucket. That is needed after a start,
+ * a change of rules, the loss of a node, or an overflow of the queue in memory.
+ */
 import { pause } from '../../../shared/base/index.js';
 import type { Store } from '../../../engine/store/index.js';
 import { keyPages, pendingVersions, totalOf } from '../pending.js';

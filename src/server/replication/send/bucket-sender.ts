@@ -1,4 +1,8 @@
-/** The senders of one bucket's targets, on the node that holds the bucket's replication lock. */
+/**
+ * The senders of one bucket's targets, on the node that holds the bucket's replication lock.
+ *
+ * A sender is the background task that replicates the bucket to one target.
+ */
 import type { Held } from '../../../engine/cluster/index.js';
 import type { BucketReplication } from '../configuration.js';
 import type { LoadMeter, LoadSample } from '../load-meter.js';
@@ -6,7 +10,10 @@ import type { TargetClients } from '../target-clients.js';
 import { TargetSender, type TargetSenderOptions } from './target-sender.js';
 
 export class BucketSender {
-  /** The senders by ARN. A target whose rules are all disabled has no sender; its backlog stays on the drives. */
+  /**
+   * The senders by ARN. A target whose rules are all disabled has no sender; the versions that it lacks stay marked as
+   * pending on the drives.
+   */
   readonly targets = new Map<string, TargetSender>();
   #rules = '';
 

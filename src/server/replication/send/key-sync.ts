@@ -1,6 +1,9 @@
 /**
  * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
  * while anything is sent; a version that changed meanwhile stays pending.
+ *
+ * A plain S3 target is a service other than MinIO and mts. A resync is a job that compares every version with a
+ * replication target, and sends what the target lacks.
  */
 import {
   errorMessage,
@@ -364,7 +367,8 @@ export class KeySync {
       isLate: (changedNs: bigint) =>
         statusOf(version, arn) === 'FAILED' ||
         nsToMs(changedNs) <= Math.max(startedMs, this.options.clock.now() - LATE_MS),
-      // Only a peer site's changes are adopted here. A one-way rule never changes its source.
+      // Only a peer site's changes of tags and locks are taken over here. Ordinary bucket replication never changes its
+      // source.
       adopt: async (sent: ObjectVersion, metaUser: ObjectVersion['metaUser']) => {
         const nowNs = msToNs(this.options.clock.now());
         if (isSite)

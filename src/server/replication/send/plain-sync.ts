@@ -1,4 +1,9 @@
-/** Makes one version match its state here on an S3 service that assigns its own version IDs. */
+/**
+ * Makes one version match its state here on an S3 service that assigns its own version IDs.
+ *
+ * A copy is the version that the target has created for a version here. A folder object is an empty object whose key
+ * ends in `/`.
+ */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { allRemoteVersions, remoteVersionOf } from '../../../shared/bucket/index.js';
 import { isS3Error, type Outcome } from '../../../shared/client/index.js';

@@ -50,7 +50,7 @@ async function checkAndSend(task: PropertyTask, found: Lookup): Promise<boolean>
   const isReported = delivery !== undefined && tagRemovalNs(version) !== undefined && tagsOf(version) !== '';
   const isRemoved = isReported && (await showsNoTags(task, found));
   if (isRemoved && holdsOwnTags(version, arn)) return task.adoptTagRemoval().then(() => true);
-  // A resync repairs every difference.
+  // Nothing is pending for this target, so this is a resync, which compares every version and repairs every difference.
   if (!isPendingFor(version, arn)) return send(task, found, false).then(() => false);
   const unsent = unsentChanges(version);
   const isCheck = unsent.every((property) => property === 'tags' && delivery !== undefined);

@@ -1,4 +1,9 @@
-/** Sends one bucket's changes to one target: schedules keys, retries them, and follows the target's health. */
+/**
+ * Sends one bucket's changes to one target: schedules keys, retries them, and follows the target's health.
+ *
+ * The backlog is the set of changes that a replication target has not received yet. A tick is a run of this sender's
+ * timer.
+ */
 import { setMaxListeners } from 'node:events';
 import { errorMessage, isOverload, scheduleByTimers, type Log } from '../../../shared/base/index.js';
 import { RateLimit, type S3 } from '../../../shared/client/index.js';

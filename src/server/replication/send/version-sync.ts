@@ -1,4 +1,8 @@
-/** Makes one version on a target match its state here, with the fewest requests that are safe. */
+/**
+ * Makes one version on a target match its state here, with the fewest requests that are safe.
+ *
+ * A folder object is an empty object whose key ends in `/`.
+ */
 import {
   changeTimeNs,
   isPendingFor,
@@ -49,7 +53,7 @@ export interface SyncOutcome extends Outcome {
    * deletion. The deletion is then sent to the other sites again.
    */
   readonly mayHaveSpread?: boolean;
-  /** See `syncProperties`. */
+  /** True if a MinIO target has other tags, which were left in place because a client may have set them there. */
   readonly keepsOtherTags?: boolean;
 }
 

@@ -2,6 +2,9 @@
  * Changes the tags, retention and legal hold of a replica on MinIO. When an object is copied onto itself, MinIO clears
  * all three, and restores only those that the request dates later than MinIO's own record. So where possible, each
  * property is set with its own ordinary S3 request.
+ *
+ * A property is one of these three. It is contested if the target's value may be later than the change here. A copy is
+ * a CopyObject request of a version onto itself.
  */
 import { pause, type Clock } from '../../../shared/base/index.js';
 import {
@@ -242,8 +245,8 @@ function outdated({ isSite, skipsTags }: MinioUpdate, version: ObjectVersion, he
     if (property === 'retention' && hasEnded) return false;
     if (property === 'tags' && skipsTags) return false;
     if (unsent.includes(property)) return true;
-    // A resync, which has no unsent changes, also repairs tags. But if the tags never changed here, a peer site's
-    // different tags are the later ones.
+    // Without unsent changes, this is a resync, which compares every version and also repairs tags. But if the tags
+    // never changed here, a peer site's different tags are the later ones.
     if (property === 'tags') return unsent.length === 0 && (!isSite || wasChanged(version, property));
     return !weakens(version, head, property);
   });

@@ -1,4 +1,7 @@
-/** The signature check for the other APIs: the requester, the target and the body. */
+/**
+ * Checks the signature of a request to an API other than S3, such as the admin API. The result has the requester, the
+ * request's path and query (`target`), and its body.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../shared/base/index.js';
 import { clientOf } from '../../../shared/net/index.js';
@@ -23,7 +26,10 @@ export interface SignedRequest {
   readonly secretKey: string;
   readonly target: RequestTarget;
   readonly body: RequestBody;
-  /** Brings `who` and the decisions up to date. Throws the authority's errors if the credentials were revoked. */
+  /**
+   * Authenticates the credentials again, so that `who` and `evaluate` reflect changes since the request began. Throws
+   * if the credentials were revoked.
+   */
   refresh(): void;
   /** The result of the requester's policies on an action, for one bucket or KMS key or none. */
   evaluate(
@@ -36,8 +42,9 @@ export interface SignedRequest {
 
 /**
  * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
- * MinIO's admin clients, but no presigned URL: applications presign paths that their users choose. It throws S3Errors
- * and the authority's errors.
+ * MinIO's admin clients. It throws S3Errors and the errors of `Authority`.
+ * Presigned URLs are refused. Applications presign paths that their users choose, so a user who chose the path of an
+ * admin call could otherwise make that call with the application's permissions.
  */
 export function createAuthenticator(
   authority: Authority,

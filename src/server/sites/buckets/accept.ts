@@ -96,8 +96,8 @@ async function deleteBucket(
         );
         await changeSiteState(context, name, () => ({ liveMs: atMs + 1 }));
       }
-      // The deletion is recorded last. After a crash before this line, the followers restore the bucket, which loses
-      // nothing.
+      // The deletion is recorded last. After a crash before this line, the followers create the bucket here again,
+      // which loses nothing.
       await outbox.noteTombstone({ kind: 'bucket-removal', name, atMs, removals: [{ atMs, isForced, by }] }, lock);
     });
   });

@@ -2,6 +2,9 @@
  * Finds out when a bucket has received all versions that a peer site held when replication between the two began. It
  * lists the peer's bucket, and each round continues at the first key that was missing. It waits only for versions that
  * the peer will send.
+ *
+ * A resync is a job that compares every version with a replication target, and sends what the target lacks. A folder
+ * object is an empty object whose key ends in `/`.
  */
 import { errorMessage, isStorageError, mapInOrder, withLimit } from '../../../shared/base/index.js';
 import { bucketSiteState, hasExcludedPrefix, replaces, type BucketSettings } from '../../../shared/bucket/index.js';
@@ -51,7 +54,10 @@ function commandsFor({ self }: SiteState, peer: Peer, bucket: string, reason = '
 }
 
 export class CatchUp {
-  /** By deployment ID, bucket name, origin and epoch. */
+  /**
+   * The key has the peer's deployment ID, the bucket's name and creation time, and the peer's epoch number. That number
+   * rises, for example, when the peer rejoins or is restored from a backup, so the listing then starts again.
+   */
   readonly #progress = new Map<string, Progress>();
   /** The buckets for which a failure was logged. */
   readonly #reported = new Set<string>();

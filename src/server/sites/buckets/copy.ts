@@ -1,4 +1,9 @@
-/** Makes a bucket and its settings equal to those on the primary site. */
+/**
+ * Makes a bucket and its settings equal to those on the primary site.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. `peer` is the site that is being copied.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { orUndefined } from '../../../shared/base/index.js';
 import { bucketSiteState, replaces, siteStateDocuments, type BucketSettings } from '../../../shared/bucket/index.js';
@@ -23,7 +28,7 @@ export interface BucketSource {
   readonly view: View;
   readonly peer: Peer;
   readonly scope: Scope;
-  /** Throws while this site, after a restore, may hold versions that the peer has deleted. */
+  /** Throws while this site, after a restore from a backup, may hold versions that the peer has deleted. */
   readonly requireCurrent: () => Promise<void>;
   /** Runs after the bucket was created here. */
   readonly created: (bucket: string) => Promise<void>;
@@ -95,8 +100,8 @@ export async function copyLockedBucket(
     const isKept = await applyDeletion(context, source, { name, remote, removals }, lock);
     if (isKept && !isLive(remote)) remote = await restore(context, source, name);
     const isNew = isLive(remote) && (await findBucket(store, name)) === undefined;
-    // The bucket was deleted and then restored. Each site may have deleted versions that another one still has, so
-    // queue an exchange of all versions.
+    // The bucket was deleted, but exists again because a site had kept versions in it. Each site may have deleted
+    // versions that another one still has, so queue an exchange of all versions.
     if (isLive(remote) && (isKept || (isNew && remoteIdentity(remote).originMs <= deletedMs))) {
       const detail = peer.product === 'mts' ? RESTORED : 'resync';
       await outbox.queue(view.state.peers, { kind: 'bucket', name, atMs: deletedMs, detail });
@@ -152,7 +157,8 @@ async function applyDeletion(
 }
 
 /**
- * Confirms that the peer lacks the bucket. MinIO also leaves a bucket out of `metainfo` if it cannot read its settings.
+ * Confirms that the peer lacks the bucket. Its listing (`metainfo`) is no proof: MinIO also leaves out a bucket whose
+ * settings it cannot read.
  */
 async function requireMissing({ client, site }: Peer, name: string): Promise<void> {
   try {

@@ -94,8 +94,9 @@ const NOT_INHERITED = SETTINGS.filter(({ type }) =>
 );
 
 /**
- * The settings to overwrite in a deleted bucket that stays because some versions were spared. Those that grant access,
- * delete objects or describe the bucket are cleared; the others stay.
+ * The settings to overwrite in a bucket that another site has deleted, but that stays here because it holds versions
+ * which that site never had. Those that grant access, delete objects or describe the bucket are cleared; the others
+ * stay.
  */
 export const afterDeletion = ({ documents }: BucketSettings): Map<BucketDocumentName, Uint8Array> =>
   new Map([

@@ -1,5 +1,6 @@
 /**
- * Tells a bucket from earlier, deleted buckets with the same name, and records whether this site's copy is complete.
+ * Tells a bucket from earlier, deleted buckets with the same name, and records which peer sites have yet to send it
+ * their existing versions.
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import { bucketSiteState, siteStateDocuments } from '../../../shared/bucket/index.js';
@@ -31,7 +32,10 @@ export function remoteIdentity({ mts, bucketTimestamp }: BucketInfo): BucketIden
   return { originMs: mts?.originMs ?? liveMs, replacedMs: mts?.replacedMs ?? 0, liveMs };
 }
 
-/** Under this lock, a bucket is created, copied from the primary or deleted. It also guards the bucket's tombstone. */
+/**
+ * Under this lock, a bucket is created, copied from the primary site or deleted. The lock also guards the record of the
+ * bucket's deletions.
+ */
 export const lockingBucket = <T>({ outbox }: SiteContext, name: string, work: (lock: Held) => Promise<T>): Promise<T> =>
   outbox.locked({ kind: 'bucket-removal', name }, work);
 

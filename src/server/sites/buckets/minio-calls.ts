@@ -1,4 +1,6 @@
-/** Makes the change of a bucket on MinIO, or on an old release of mts, with the requests of a client. */
+/**
+ * Changes a bucket on a peer site that runs MinIO or an old release of mts, with the requests that a client would use.
+ */
 import { NEW_VERSIONING_DOCUMENTS, parseLifecycle } from '../../../shared/bucket/index.js';
 import { isS3Error, md5Header, readText } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';

@@ -1,4 +1,7 @@
-/** Which of the versions that a site lacks its peer will still send. A lifecycle rule may have expired the others. */
+/**
+ * Finds out which of the versions that one site lacks will still be sent by its peer. The others must not be awaited: a
+ * lifecycle rule may have expired them on the site that lacks them.
+ */
 import { pendingSinceMs } from '../../../shared/bucket/index.js';
 import type { VersionEntry } from '../../../shared/client/index.js';
 import { decodeVersion, isHidden } from '../../../shared/format/index.js';
@@ -34,7 +37,9 @@ export async function firstPending(
 
 /**
  * Answers another site's `firstPending` call: the index of the first of `versions` that this site will still send
- * there, or -1. While any of them may still be sent, as during a resync, the result is 0.
+ * there, or -1. A version's replication status cannot tell while the bucket has no rule for that site, or while all its
+ * versions are about to be compared or sent again, as in a resync. The result is then 0, so that the other site keeps
+ * waiting.
  */
 export async function indexOfPending(
   context: SiteContext,

@@ -129,7 +129,8 @@ export async function deleteReplicated(
   const wasSent = (key: string, version: Version): boolean =>
     !hasExcludedPrefix(settings, key) &&
     holders.every((peer) => {
-      // A version from before a restore counts as sent, because its replication status in the backup is outdated.
+      // A version from before this site was restored from a backup counts as sent, because its replication status in
+      // the backup is outdated.
       if (nsToMs(sentTimeNs(version) ?? version.modTimeNs) < restoredMs) return true;
       const arn = siteArn(settings, peer);
       if (arn !== undefined) return pendingSinceMs(settings, key, version, arn) === undefined;

@@ -1,6 +1,7 @@
 /**
- * Exchanges all versions of a restored bucket: one that some sites deleted, and created again because another site had
- * kept versions in it.
+ * Exchanges all versions of a restored bucket. Here, that is a bucket that some sites deleted, and created again
+ * because another site had kept versions in it. The versions are sent by a resync, a job that compares every version
+ * with the peer.
  */
 import { bucketSiteState } from '../../../shared/bucket/index.js';
 import { readText } from '../../../shared/client/index.js';

@@ -1,4 +1,8 @@
-/** The replication rule and remote target that every bucket has for each peer, with MinIO's names. */
+/**
+ * The replication rule and remote target that every bucket has for each peer, with MinIO's names.
+ *
+ * A site rule is a bucket replication rule whose target is a peer site.
+ */
 import {
   isJoining,
   isSiteRule,

@@ -1,4 +1,8 @@
-/** The bucket settings that sites share, and their names in the peer protocol. */
+/**
+ * The bucket settings that sites share, and their names in the peer protocol.
+ *
+ * `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
+ */
 import {
   bucketLifecycle,
   bucketQuota,
@@ -130,7 +134,7 @@ export const settingsIn = (state: SiteState, scope: Scope): readonly Setting[] =
 /** Undefined stands for a setting that is removed. */
 type Values = readonly (readonly [Setting, Uint8Array | undefined])[];
 
-/** By type, in base64, as a follower sends them to the primary. */
+/** The settings by type, in base64: the form in which another site sends them to the primary site. */
 export const encodeSettings = (values: Values): Record<string, string> =>
   Object.fromEntries(values.map(([{ type }, bytes]) => [type, Buffer.from(bytes ?? []).toString('base64')]));
 

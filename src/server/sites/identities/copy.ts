@@ -1,4 +1,9 @@
-/** Makes this site's identities equal to those of the primary site. */
+/**
+ * Makes this site's identities equal to those of the primary site.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it.
+ */
 import { inSlices } from '../../../shared/base/index.js';
 import { checkName } from '../../../shared/policy/index.js';
 import { pathOf, SITE_ACCESS_KEY, type Document, type Draft } from '../../iam/index.js';

@@ -1,6 +1,8 @@
 /**
  * Reads the identities of MinIO, or of an old release of mts, from its IAM export, the only call that shows secret
  * keys.
+ *
+ * `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
 import { errorMessage, forEachParallel, inSlices, isRecord } from '../../../shared/base/index.js';
 import { loadIdentities, type ExportedEntry } from '../../../shared/client/index.js';
@@ -34,7 +36,7 @@ const ATTACHMENTS = [
 ] as const;
 
 export class MinioExport {
-  /** The access keys that a message has named since the last read. */
+  /** The access keys that the peer has reported as changed since the last read. */
   readonly changedKeys = new Set<string>();
   #nextKey = 0;
 

@@ -1,4 +1,9 @@
-/** The identities that sites share, as IAM documents by path, and what counts when two of them are compared. No I/O. */
+/**
+ * The identities that sites share, as IAM documents by path, and what counts when two of them are compared. No I/O.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. An attachment is the list of policies that are attached to a user or group.
+ */
 import { isRecord } from '../../../shared/base/index.js';
 import { canonicalPolicy, isExternalGroup } from '../../../shared/policy/index.js';
 import {
@@ -70,7 +75,10 @@ export function accountDocument(account: Account): Document {
   };
 }
 
-/** Builds a document when it is needed. It keeps the state that the directory had when the function was returned. */
+/**
+ * Builds an identity's document when it is needed. The result shows the identity as it was when this function was
+ * created, even if it has changed since.
+ */
 export type Stored = () => Document;
 
 const mapOf = (directory: Directory, kind: SharedKind): ReadonlyMap<string, unknown> =>
@@ -95,7 +103,10 @@ export const SHARED_KINDS: readonly SharedKind[] = [
   'accessKey',
 ];
 
-/** Undefined if there is none, and for the keys of the root user and of site replication, which stay on their site. */
+/**
+ * Undefined if the identity does not exist, and for the keys of the root user and of site replication, which stay on
+ * their site.
+ */
 function storedAs(directory: Directory, root: string, { kind, name }: Subject): Stored | undefined {
   if (kind === 'policy') {
     const found = directory.storedPolicies.get(name);

@@ -1,6 +1,10 @@
 /**
  * Temporary credentials, and the policies that a login records with them. The site that issues or revokes them sends
  * them.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. Temporary credentials are the exception. The sites' shared key is the service account `site-replicator-0`, with
+ * which they sign their requests to each other.
  */
 import { isS3Error } from '../../../shared/client/index.js';
 import { checkName, isExternalGroup, isMisreadByMinio } from '../../../shared/policy/index.js';
@@ -133,7 +137,8 @@ export async function receiveTemporary(context: SiteContext, item: IdentityItem)
       throw new SiteError(`The access key ${accessKey} belongs to this site's root user or to site replication`);
     if (directory.users.has(accessKey) || directory.accessKeys.has(accessKey))
       throw new SiteError(`${JSON.stringify(accessKey)} is a user or an access key on this site`);
-    // MinIO's healing sends revoked credentials again.
+    // Ignore credentials that have expired or were revoked here. MinIO sends revoked ones again when it periodically
+    // compares the sites.
     if (expiresMs <= draft.nowMs || (await outbox.tombstone(subject)) !== undefined) return;
     const account = directory.users.get(user);
     const isOutsider = directory.externalAttachments.has(user) || isExternalGroup(user) || isExternal(claims);

@@ -1,4 +1,9 @@
-/** Gives the primary the identities and buckets that only this site has, before this site copies it. */
+/**
+ * Gives the primary the identities and buckets that only this site has, before this site copies it.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. Copying would remove whatever the primary lacks, so a site that joins the others sends its own items first.
+ */
 import { errorMessage } from '../../../shared/base/index.js';
 import { attachmentOf, groupOf, pathOf, type Document } from '../../iam/index.js';
 import { creationOf } from '../buckets/copy.js';

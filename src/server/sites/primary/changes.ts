@@ -1,6 +1,9 @@
 /**
  * Routes the changes of identities and buckets that clients make on this site. Unless this site is the primary, it
  * makes them on the primary first.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it.
  */
 import { errorMessage, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';

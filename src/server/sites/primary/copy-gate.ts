@@ -1,5 +1,9 @@
 /**
  * Decides whether this site may copy the primary, so that a copy never silently overwrites a change that only it has.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. A snapshot is the primary's identities and buckets as they were just read. A forced promotion makes a site the
+ * primary although other sites may have changes that it lacks.
  */
 import type { SiteContext } from '../context.js';
 import { accountIn, type Scope } from '../identities/shared.js';

@@ -12,7 +12,7 @@ import { bucketSubject } from './standing.js';
 
 const MISSING = 'missing';
 
-/** By item. Equal items have equal texts. */
+/** A description of each identity, bucket and bucket setting, by its label. Equal items have equal descriptions. */
 async function describe(
   state: SiteState,
   { identities, buckets }: Snapshot,
@@ -56,7 +56,7 @@ async function describe(
 }
 
 /**
- * @param snapshots complete ones
+ * @param snapshots all identities and buckets of each site, not only the changed ones
  * @param subjects the only identities and buckets to compare
  */
 export async function differencesOf(

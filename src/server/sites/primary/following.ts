@@ -1,4 +1,8 @@
-/** Copies the primary. Between mts sites, a round in which nothing has changed costs one small request. */
+/**
+ * Copies the identities and buckets of the primary, the site on which all their changes are made first. A round asks
+ * the primary for changes, and applies them here. Between mts sites, a round in which nothing has changed costs one
+ * small request.
+ */
 import { errorMessage, withLimit } from '../../../shared/base/index.js';
 import type { CatchUp } from '../buckets/catch-up.js';
 import { copyBucket, needsCopy, type BucketSource } from '../buckets/copy.js';
@@ -137,7 +141,7 @@ export class Following {
       return;
     }
     await clients.removals.requireMembers(view.state, site);
-    // A promotion takes the same lock, so the former primary is never copied after a promotion.
+    // Making this site the primary takes the same lock, so the former primary is never copied afterwards.
     await outbox.exclusively(`copy/${name}`, async () => {
       const current = await owner();
       if (current?.site.deploymentID === site.deploymentID) await this.#copy(name, lane, current, peer);

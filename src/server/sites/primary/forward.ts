@@ -1,4 +1,9 @@
-/** Makes a change on the site that owns it, and reports a failure as a client should see it. */
+/**
+ * Makes a change on the site that owns it, and reports a failure as a client should see it.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it. If the primary runs MinIO, one mts site owns the data that MinIO cannot store.
+ */
 import {
   errorMessage,
   isRejectionStatus,
@@ -115,8 +120,8 @@ export class Forwarder {
     );
     if (refusal !== undefined)
       throw new StorageError(refusal.code, refusal.message, { bucket: 'bucket' in change ? change.bucket : undefined });
-    // Record the primary's new position. If the primary is lost now, that shows that this site has a change that the
-    // other sites may lack.
+    // Record how far the primary's history now reaches. If the primary is lost now, the record shows that this site has
+    // a change that the other sites may lack.
     await standings.updateInTerm(this.view.standing, (now) => reaching(now, runs));
   }
 

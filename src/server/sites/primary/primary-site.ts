@@ -1,6 +1,8 @@
 /**
  * Coordinates the primary, the one site that changes identities and buckets, in a node's main process: the polling
  * timer, the hints by which other sites announce a change, and the status reports.
+ *
+ * A term is the period in which one site is the primary. A promotion makes another site the primary.
  */
 import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
 import type { PrimaryStatus } from '../../../shared/client/index.js';
@@ -252,7 +254,11 @@ export class PrimarySite {
     return [view, context.clients.last(roles.primary) ?? (await context.clients.connect(roles.primary))];
   }
 
-  /** Contacts all sites. @param hasLists also compares stopped sites, and reads the saved changes */
+  /**
+   * Contacts all sites, and reports the primary and the lag of each site.
+   * @param hasLists also lists the differences between sites that have no primary, and the changes that each site lost
+   * to a forced promotion
+   */
   async status({ hasLists }: { readonly hasLists: boolean }): Promise<PrimaryStatus> {
     const { context } = this;
     const found = await survey(context, (await context.standings.view()).state);

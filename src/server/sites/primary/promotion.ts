@@ -1,6 +1,10 @@
 /**
  * Makes a site the primary, which begins a new term: by `promote`, or automatically if the sites have no primary and
  * hold the same identities and buckets.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. A term is the period in which one site is the primary. The leader is the primary, unless that runs MinIO or an
+ * old release: then it is one mts site, which owns the data that MinIO cannot store.
  */
 import { randomUUID } from 'node:crypto';
 import { plural, shell } from '../../../shared/base/index.js';

@@ -1,5 +1,10 @@
 /**
- * The primary, each follower's lag, and whatever keeps the sites from copying it, for `status` and `cluster status`.
+ * The state of site replication for `admin replicate status` and `cluster status`: the primary, each follower's lag,
+ * and whatever keeps the sites from copying the primary.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it. Saved changes are a site's list of what it had before a forced change of the primary
+ * overwrote it.
  */
 import { errorMessage, plural, shell } from '../../../shared/base/index.js';
 import type { FollowerStatus, PrimaryStatus, ItemDifference } from '../../../shared/client/index.js';
@@ -80,7 +85,9 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
   };
 }
 
-/** Adds the lists. @param compare gives the differences between the sites that respond */
+/**
+ * Adds the lists of differences and saved changes. @param compare gives the differences between the sites that respond
+ */
 export async function withLists(
   { standings }: SiteContext,
   { state }: View,

@@ -1,4 +1,8 @@
-/** The identities and buckets of one site, as another one reads them. */
+/**
+ * The identities and buckets of one site, as another one reads them.
+ *
+ * The leader is the mts site that numbers all changes of identities and buckets; the counter is the number of a change.
+ */
 import { inSlices } from '../../../shared/base/index.js';
 import type { Document } from '../../iam/index.js';
 import { isLive } from '../buckets/identity.js';

@@ -1,6 +1,9 @@
 /**
  * A site's standing: which site is the primary, and how much of the primary's history this site has. The leader is the
  * mts site that numbers all changes, and followers copy it. No I/O, and no clock.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. It is the leader too, unless it runs MinIO or an old release. A promotion makes another site the primary.
  */
 import type { SchemaBuilders } from '../../../shared/encoding/index.js';
 import type { Site, SiteState } from '../state.js';

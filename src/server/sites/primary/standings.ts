@@ -1,6 +1,10 @@
 /**
  * Stores this site's standing (which site is the primary, and how much of it this site has copied), and the list of its
  * own changes that it saved before a new primary overwrote them.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
+ * it. A term is the period in which one site is the primary. The leader is the mts site that numbers (counts) all
+ * changes, and the followers copy it.
  */
 import { randomUUID } from 'node:crypto';
 import type { Held } from '../../../engine/cluster/index.js';
@@ -43,7 +47,7 @@ export interface View {
   readonly standing: Standing;
 }
 
-/** Throws primary-unavailable while the sites are stopped. */
+/** Throws primary-unavailable while the sites have no primary that they agree on. */
 export function requireRoles({ state, standing }: View): Roles {
   const roles = rolesOf(state, standing);
   if (roles.stop !== undefined) throw noPrimary(stopProblem(state, standing, roles.stop));
@@ -51,7 +55,10 @@ export function requireRoles({ state, standing }: View): Roles {
 }
 
 export class Standings {
-  /** False until this process has counted a change. Its first change begins a new run in the leader's history. */
+  /**
+   * False until this process has counted a change. Its first change begins a run with a new random ID, by which the
+   * followers notice if the leader was restored from a backup.
+   */
   #hasCounted = false;
 
   constructor(
@@ -125,7 +132,7 @@ export class Standings {
     return savedChanges;
   }
 
-  /** Forgets the former group. */
+  /** Forgets the primary and the history of the sites with which this one has replicated so far. */
   async reset(start: Partial<Standing> = {}): Promise<void> {
     await this.clearSaved();
     await this.update(() => ({ ...NO_STANDING, ...start }));

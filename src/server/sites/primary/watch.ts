@@ -1,4 +1,7 @@
-/** Learns from the other sites which software they run, and which site they take for the primary (their term). */
+/**
+ * Learns from the other sites which software they run, and which term they are in. A term is the period in which one
+ * site is the primary, on which all changes of identities and buckets are made first.
+ */
 import { errorMessage } from '../../../shared/base/index.js';
 import type { SiteContext } from '../context.js';
 import type { Peer } from '../peer.js';

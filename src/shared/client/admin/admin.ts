@@ -1,5 +1,8 @@
 /**
  * The admin calls of one server. Failures are S3Errors (with MinIO's admin codes) and ConnectionErrors, as for S3.
+ *
+ * Only mts lists losses and has a quarantine. A lost version is one that too few drives hold for healing to repair it.
+ * A quarantined version is removed from its bucket, but kept on the drives so that an administrator can restore it.
  */
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
@@ -402,7 +405,7 @@ export class Admin {
     return { result, olderThanMs: () => olderThanMs + monotonicMs() - beganMs };
   }
 
-  /** Reclaims only what the preview has found. */
+  /** Frees the space of unused files on the drives, but only of those that the preview has found. */
   reclaimSpace({ result, olderThanMs }: Confirmed<ReclaimPreview>, signal: AbortSignal): Promise<ReclaimResult> {
     const flags = { 'dry-run': false, orphans: result.orphans.count > 0 };
     return this.#reclaim('reclaim-shown', flags, olderThanMs(), signal, result.shown);

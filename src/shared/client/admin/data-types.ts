@@ -1,4 +1,8 @@
-/** What an mts server reports about its stored versions: their parity, and those that no heal can bring back. */
+/**
+ * What an mts server reports about its stored versions: their parity, and those that no heal can bring back.
+ *
+ * A resize moves all data from one layout of nodes and drives to another, while the server runs with both.
+ */
 
 export interface LostVersion {
   readonly id: string;
@@ -98,7 +102,7 @@ export interface NodeArguments {
 /** A drive of the layout that a resize has emptied. `left` and `problem` are both absent if no node has examined it. */
 export interface OldDrive {
   readonly endpoint: string;
-  /** The files and directories that the drive still holds, apart from the resize mark. */
+  /** The files and directories that the drive still holds, apart from the file that marks it as part of a resize. */
   readonly left?: readonly string[];
   readonly problem?: string;
 }

@@ -1,4 +1,9 @@
-/** The requests and responses that take a drive or a node out of service, and that bring it back. Only mts has them. */
+/**
+ * The requests and responses that take a drive or a node out of service, and that bring it back. Only mts has them.
+ *
+ * A cordoned node is one that an operator is about to stop: it fails its readiness probe, so that load balancers drain
+ * it.
+ */
 
 /** Who took a drive offline or cordoned a node, and when. */
 export interface WireAnnouncement {

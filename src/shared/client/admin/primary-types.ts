@@ -1,4 +1,9 @@
-/** The primary of a site replication, as the admin API of mts reports it. */
+/**
+ * The primary of a site replication, as the admin API of mts reports it.
+ *
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them from it. A promotion makes another site the primary.
+ */
 
 /** An identity, bucket or bucket setting that differs between sites. */
 export interface ItemDifference {
@@ -30,7 +35,10 @@ export interface PrimaryStatus {
   readonly problem?: { readonly kind: string; readonly reason: string; readonly command: string };
   /** Only while the sites have no primary. */
   readonly differences: readonly ItemDifference[];
-  /** What sites had before they copied a new primary, with the command that clears each list. */
+  /**
+   * For each site, the changes that it lost when a forced promotion replaced its state, with the command that clears
+   * the list.
+   */
   readonly saved: readonly {
     readonly site: string;
     readonly command: string;

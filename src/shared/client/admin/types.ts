@@ -159,7 +159,7 @@ export interface WireServer {
     readonly time?: string;
     readonly started?: string;
     readonly stopping?: boolean;
-    /** Also reported while the node is down. */
+    /** Set if an operator has announced that the node will be stopped. Also reported while the node is down. */
     readonly cordon?: WireCordon;
     readonly resources?: WireResources;
     /** Other nodes' drives that this node considers offline or rebuilding. */
@@ -216,7 +216,7 @@ export interface DeadLetterEntry {
   readonly record: unknown;
 }
 
-/** A node whose dead letters are missing from a result. */
+/** A node that did not report its dead letters, the events that a notification or log target has rejected. */
 export interface NodeFailure {
   readonly node: string;
   readonly reason: string;
@@ -270,18 +270,27 @@ export interface ServerInfo {
   readonly region?: string;
   /** Only from an mts server. */
   readonly mts?: {
-    /** True if the server's drives were used with --isolated. */
+    /**
+     * True if the server's drives were used with --isolated, which keeps a server on a copy of the drives from
+     * contacting other servers.
+     */
     readonly isolated?: boolean;
     readonly history?: RecentHistory;
     readonly warnings?: readonly string[];
     readonly replication?: readonly ReplicationLag[];
-    /** Only with site replication. Its lists of differences and saved changes are empty. */
+    /**
+     * Only with site replication: the site whose identities and buckets the others copy, and their lag. The lists
+     * `differences` and `saved[].changes` are empty here.
+     */
     readonly primarySite?: PrimaryStatus;
     /** By pool and set. */
     readonly storedParity?: readonly (readonly StoredParity[])[];
     readonly losses?: Omit<LossSummary, 'first'>;
     readonly moves?: readonly { readonly id: string; readonly kind: string; readonly percent?: number }[];
-    /** By pool: the parity of the STANDARD storage class. Only during a resize, when it can differ. */
+    /**
+     * By pool: the parity of the STANDARD storage class. Only while the data is moved to a new layout of drives (a
+     * resize), when it can differ between pools.
+     */
     readonly poolParities?: readonly number[];
     /** Indexes of the pools whose decommission is complete. */
     readonly retiredPools?: readonly number[];

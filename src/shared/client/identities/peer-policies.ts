@@ -1,6 +1,6 @@
 /**
- * MinIO sends the imported policies of a disabled user to its peer sites only in its periodic healing. Enabling the user
- * before that would give them their former policies on the peers.
+ * MinIO sends the imported policies of a disabled user to its peer sites only when it periodically compares the sites,
+ * which it calls healing. Enabling the user before that would give them their former policies on the peers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../base/index.js';

@@ -1,7 +1,7 @@
 /**
  * A MinIO site sends a change of an identity to its peers once, and reports success even if that fails. A MinIO peer
- * that has missed a revocation keeps the grant, and its healing can restore the grant on all sites. This file checks
- * that all peers are reachable before and after such a change.
+ * that has missed a revocation keeps the grant, and can restore it on all sites when it periodically compares them.
+ * This file checks that all peers are reachable before and after such a change.
  */
 import { errorMessage, isRejectionStatus, UsageError } from '../../base/index.js';
 import { isS3Error } from '../errors.js';

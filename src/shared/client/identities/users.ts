@@ -39,7 +39,8 @@ export interface RetiredAccount {
 export interface RetiredAccounts {
   readonly accounts: readonly RetiredAccount[];
   /**
-   * Names whose list of retired keys is damaged or on an offline primary site. Any of their secret keys may be retired.
+   * Names whose list of former secret keys is damaged, or on a primary site that is offline. Any secret key may then be
+   * one that the account has had before.
    */
   readonly unknown: readonly string[];
 }
@@ -123,7 +124,7 @@ export class Users {
     return this.calls.json('POST', 'mts/former-root', { body: await this.calls.seal({ accessKey, secretKey }) });
   }
 
-  /** Only mts has this call. The names are those of users or access keys. */
+  /** Digests of the former secret keys of these users or access keys. Only mts has this call. */
   retiredSecrets(names: readonly string[]): Promise<RetiredAccounts> {
     return this.calls.json('PUT', 'mts/retired-secrets', { body: Buffer.from(JSON.stringify(names)) });
   }

@@ -1,4 +1,9 @@
-/** What a join of sites does with identities. Those of the existing members prevail over those of the joining site. */
+/**
+ * What a join of sites does with identities. Those of the existing members prevail over those of the joining site.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. An identity is a user, group,
+ * policy, access key or policy attachment.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { identitiesOf, type Identity } from '../verify/site-identities.js';
 import { JoinRefusal, type JoinPlan } from './plan.js';

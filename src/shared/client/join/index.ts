@@ -1,6 +1,10 @@
 /**
  * Plans a join of sites, and has each joining site align itself with the members before replication starts. The command
  * shows the plan. The server that adds the sites computes it again, so that the rules also hold for other clients.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. Aligning a joining site
+ * removes or replaces whatever it holds that would delete or overwrite the members' data once replication starts. A
+ * returning site has replicated with the members before, and is being added again.
  */
 import { errorMessage, UsageError } from '../../base/index.js';
 import { isBelowAny } from '../../bucket/index.js';

@@ -1,4 +1,11 @@
-/** What a join changes on each side. */
+/**
+ * What a join changes on each side.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. A returning site has
+ * replicated with the members before, and is being added again. A quarantined version is removed from its bucket, but
+ * kept on the drives so that an administrator can restore it. A gain is a change that takes nothing away from a site,
+ * and a removal is one that needs a confirmation.
+ */
 
 const EXAMPLES_MAX = 3;
 

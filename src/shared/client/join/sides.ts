@@ -1,4 +1,9 @@
-/** Which of the listed sites are the members, whose state prevails, and which join them. */
+/**
+ * Which of the listed sites are the members, whose state prevails, and which join them.
+ *
+ * In a join, a site is added to a site replication, whose existing sites are the members. A returning site has
+ * replicated with the members before, and is being added again.
+ */
 import { Admin } from '../admin/admin.js';
 import { IdentityCalls } from '../identities/calls.js';
 import { ReplicationAdmin } from '../replication/index.js';
@@ -28,7 +33,7 @@ export interface InspectedSite {
   /** The sites with which it replicates, itself included. */
   readonly group: readonly Site[];
   readonly buckets: readonly BucketEntry[];
-  /** Undefined for MinIO and earlier releases of mts, which cannot be aligned. */
+  /** Undefined for MinIO and earlier releases of mts, which cannot adapt their data to the members before a join. */
   readonly history: SiteHistory | undefined;
 }
 

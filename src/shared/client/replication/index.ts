@@ -1,4 +1,11 @@
-/** The calls of bucket replication and site replication. */
+/**
+ * The calls of bucket replication and site replication.
+ *
+ * A returning site has replicated with the members before, and is being added again. A quarantined version is removed
+ * from its bucket, but kept on the drives so that an administrator can restore it. Adding a site quarantines those of
+ * its versions that the members, the existing sites, have deleted. A promotion makes a site the primary, whose
+ * identities and buckets the other sites copy.
+ */
 import type { Confirmed } from '../../base/index.js';
 import { responseBytes } from '../admin/response.js';
 import { IdentityCalls } from '../identities/calls.js';
@@ -145,7 +152,10 @@ export class ReplicationAdmin {
     return (await this.#site<{ plan: PromotionPlan }>('PUT', 'promote', { dryRun: 'true' }, new Uint8Array())).plan;
   }
 
-  /** Gives up changes only if the plan has shown that this needs force. */
+  /**
+   * Promotes this site. It gives up the changes that only other sites have, but only if the confirmed plan has shown
+   * that the promotion needs force.
+   */
   async promote({ needsForce }: Confirmed<PromotionPlan>): Promise<PromotionPlan> {
     return (
       await this.#site<{ plan: PromotionPlan }>('PUT', 'promote', { force: String(needsForce) }, new Uint8Array())

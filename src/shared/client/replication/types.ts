@@ -131,9 +131,15 @@ export interface SitesStatus {
   readonly mts?: {
     /** Release 0.6 has none. */
     readonly primary?: PrimaryStatus;
-    /** Unfinished exchanges of state, and changes that this site or a peer has refused. */
+    /**
+     * What the sites have yet to send each other after a join or a restore from a backup, and changes that this site or
+     * a peer has refused.
+     */
     readonly waits?: readonly string[];
-    /** For each site that has quarantined versions in a join or a restore, a text with the command that restores them. */
+    /**
+     * For each site that has set versions aside because its peers had deleted them, a text with the command that
+     * restores them. That happens when a site rejoins the others, or is restored from a backup.
+     */
     readonly quarantined?: readonly string[];
     /** The buckets that have not yet received the existing versions of the `awaited` sites. */
     readonly incomplete?: readonly {

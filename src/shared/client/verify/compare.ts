@@ -1,4 +1,9 @@
-/** Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets. */
+/**
+ * Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets.
+ *
+ * A marker is a delete marker. A version's copy is the version with the same ID on the target. A folder object is an
+ * empty object whose key ends in `/`.
+ */
 import { errorMessage, mapInOrder, mergeByKey } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
 import { CAUSES, unreadable } from './causes.js';

@@ -70,7 +70,7 @@ class SiteComparison {
   #isJoined = true;
   /** True once the sites are known to replicate. Until then, a repair replaces nothing. */
   #isKnownJoined = false;
-  /** The sites are joined, but do not replicate lifecycle expiration rules. */
+  /** The sites replicate with each other, but not their lifecycle expiration rules. */
   #isExpiryLocal = false;
 
   constructor(
@@ -107,7 +107,8 @@ class SiteComparison {
 
   async *#servers(): Lines {
     const [here, there] = await this.#both((s3) => new Admin(s3).info(this.options.signal));
-    // An isolated copy of the drives has the ID and the site membership of its original.
+    // A server that runs with --isolated on a copy of the drives has the deployment ID and the peer sites of its
+    // original, but is another deployment and does not replicate.
     const isCopy = here.mts?.isolated !== there.mts?.isolated;
     if (!isCopy && here.deploymentID !== undefined && here.deploymentID === there.deploymentID)
       throw new SameDeployment(

@@ -18,7 +18,10 @@ export interface ListedKey {
   readonly versions: readonly ListedVersion[];
 }
 
-/** By name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. All but `status` must be equal on both sides. */
+/**
+ * The properties of a version by name: `etag`, `tags`, `retention`, `content-type`, `bytes` and so on. `status` is the
+ * replication status, which is not compared.
+ */
 export type CompareFields = Readonly<Record<string, string>>;
 
 /** `sealed`: an SSE-C object, which shows nothing without its key. */

@@ -10,8 +10,8 @@ export interface Destination {
   /** The default is the version's own key. */
   readonly key?: string | undefined;
   /**
-   * `replica`: MinIO's replication; the version keeps its ID, time and ETag, and is marked as a replica.
-   * `copy`: the same without the mark. `plain`: ordinary S3 requests; the server assigns ID and time.
+   * `replica`: MinIO's replication; the version keeps its ID, time and ETag, and gets the status REPLICA.
+   * `copy`: the same without that status. `plain`: ordinary S3 requests; the server assigns ID and time.
    */
   readonly protocol: 'replica' | 'copy' | 'plain';
   /** With `copy`: the server assigns the version ID. */

@@ -216,7 +216,7 @@ class Bodies {
         const chunk = next.value;
         const step = isThrottled === true ? THROTTLED_PIECE_BYTES : chunk.length;
         for (let start = 0; start < chunk.length; start += step) {
-          // A copy: the store reuses its buffer while the socket may still hold this piece.
+          // Copy the bytes, because the reader reuses its buffer while the socket may still hold this piece.
           const piece = Buffer.from(chunk.subarray(start, start + step));
           await onBytes?.(piece.length);
           yield piece;

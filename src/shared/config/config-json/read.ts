@@ -1,4 +1,9 @@
-/** Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings. */
+/**
+ * Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings.
+ *
+ * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
+ * unnamed one.
+ */
 import { closest, errorMessage, isRecord, UsageError } from '../../base/index.js';
 import { cut, shown } from '../config-target.js';
 import { MAIN_TARGET, withValues, type StoredSettings } from '../stored.js';

@@ -16,7 +16,10 @@ const ACTIONS: Readonly<Record<SettingName, readonly [read: string, write: strin
   policy: ofS3('BucketPolicy'),
 };
 
-/** Includes reading the settings, even of a new bucket, because the run reads them back at its end to verify them. */
+/**
+ * Includes reading the settings, even of a new bucket, because applying a provisioning file ends with reading them back
+ * to verify them.
+ */
 export function bucketNeeds(
   bucket: string,
   wanted: Entries['buckets'],

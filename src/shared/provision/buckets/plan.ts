@@ -1,4 +1,9 @@
-/** Compares one bucket with its entry in the file. No bucket is ever deleted or replaced. */
+/**
+ * Compares one bucket with its entry in a provisioning file. No bucket is ever deleted or replaced.
+ *
+ * A run is one application of that file. A risky change, such as one that could expire existing objects, needs the
+ * operator's confirmation.
+ */
 import { checkNewBucketName } from '../../bucket/index.js';
 import { isS3Error, type S3 } from '../../client/index.js';
 import { tidied, unordered, type PolicyUpdate } from '../documents.js';

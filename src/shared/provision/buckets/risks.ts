@@ -1,4 +1,8 @@
-/** The changes that can expire, lock or publish the existing objects of a bucket. */
+/**
+ * The changes that can expire, lock or publish the existing objects of a bucket.
+ *
+ * Applying a provisioning file makes such a change only with the operator's confirmation.
+ */
 import { lifecycleFromJson, type LifecycleRule } from '../../bucket/index.js';
 import { SchemaError } from '../../encoding/index.js';
 import { unordered } from '../documents.js';

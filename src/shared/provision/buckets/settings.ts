@@ -1,4 +1,4 @@
-/** The settings of a bucket, each in the JSON form of the AWS CLI. */
+/** The settings of a bucket that a provisioning file can declare, each in the JSON form of the AWS CLI. */
 import { isRecord, parseSize, UsageError } from '../../base/index.js';
 import {
   arnOf,

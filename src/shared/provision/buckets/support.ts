@@ -1,4 +1,4 @@
-/** Finds the settings that a server would refuse or drop, before anything is changed. */
+/** Finds the bucket settings of a provisioning file that a server would refuse or drop, before anything is changed. */
 import { getOrInsert } from '../../base/index.js';
 import { lifecycleDocument } from '../../bucket/index.js';
 import {
@@ -63,7 +63,7 @@ export class Support {
     return this.#ask('release', () => minioRelease(this.target.s3));
   }
 
-  /** True for a MinIO site, and for a MinIO that does not tell. */
+  /** True for a MinIO server that has peer sites, or that refuses to say whether it has. */
   async isMinioSite(): Promise<boolean> {
     if (!(await this.#isMinio())) return false;
     return (await this.#ask('sites', () => hasPeerSites(this.target.s3))) ?? true;
@@ -117,7 +117,10 @@ export class Support {
     return this.#ask('info', () => this.target.admin.info());
   }
 
-  /** Caches an answer, because a starting server tries many variants of a bucket's entry against the same state. */
+  /**
+   * Caches an answer. A server that applies its file at startup tries many variants of a bucket's entry against the
+   * same state.
+   */
   once<T>(question: string, read: () => Promise<T>): Promise<T> {
     return getOrInsert(this.#answers, question, read) as Promise<T>;
   }

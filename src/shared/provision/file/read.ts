@@ -21,7 +21,11 @@ import { resolveValue, YAML_LIMITS } from './values.js';
 export interface ProvisioningFile {
   readonly name: string;
   readonly declared: Declared;
-  /** Set for a part of a file: the name of the policy that marks the whole file's holds (see identities/holds.ts). */
+  /**
+   * Set if `declared` is only a part of a file. While a user's permissions change, a policy that denies everything may
+   * be attached to the user (see identities/holds.ts). This is the name of the policy that shows which file has done
+   * so; it is derived from the whole file.
+   */
   readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
   readonly problem: (place: FieldPath, problem: string) => ChangeRefused;

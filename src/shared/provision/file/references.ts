@@ -5,7 +5,7 @@ import { documentText } from '../../encoding/index.js';
 import { readInputFile } from '../../platform/index.js';
 
 export const FILE_MIB_MAX = 4;
-/** Limits all substituted text together, because aliases can repeat a reference. */
+/** Limits all substituted text together, because YAML aliases can repeat a reference. */
 const TOTAL_MIB_MAX = 16;
 const MIB = 1024 * 1024;
 const URL_TIMEOUT_MS = 30_000;

@@ -114,5 +114,5 @@ export const fileSchema = defineSchema((v): Schema<Record<Section, readonly Json
 
 export const FILE_JSON_SCHEMA = jsonSchemaOf(fileSchema());
 
-/** These top-level fields are for editors and for anchors. */
+/** These top-level fields are ignored: `$schema` is for editors, and `x-…` holds YAML anchors. */
 export const EXTENSION_FIELD = /^(x-|\$schema$)/;

@@ -1,4 +1,9 @@
-/** The policies that apply to the credentials of a run, before and after it. */
+/**
+ * The policies that apply to the credentials of a run, before and after it.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * The caller is the account whose credentials apply the file.
+ */
 import { isS3Error } from '../../client/index.js';
 import { isExternalGroup, policyPermissions } from '../../policy/index.js';
 import { denialsOf, statementsOf, storedPolicy } from '../documents.js';

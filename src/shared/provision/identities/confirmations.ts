@@ -1,4 +1,7 @@
-/** The changes of declared identities that need a confirmation, chiefly because they may undo an emergency measure. */
+/**
+ * The changes in a provisioning file that need the operator's confirmation, chiefly because they may undo an emergency
+ * measure, such as disabling a user or replacing a leaked secret key.
+ */
 import { forEachParallel, getOrInsert } from '../../base/index.js';
 import { isUnknownAdminCall } from '../../client/index.js';
 import { slowDigest } from '../../hash/index.js';

@@ -1,5 +1,7 @@
 /**
  * Predicts an mts server's refusal: a caller who may not attach policies cannot create credentials that exceed its own.
+ *
+ * The caller is the account whose credentials apply a provisioning file.
  */
 import { isWithin, parseStoredPolicy, type Permissions } from '../../policy/index.js';
 import { statementsOf } from '../documents.js';

@@ -1,6 +1,6 @@
 /**
- * Refuses built-in users and groups on a MinIO with LDAP. MinIO would take their names for those of LDAP users or
- * groups, and give these the policies and access keys that the file declares.
+ * Refuses a provisioning file with built-in users and groups on a MinIO with LDAP. MinIO would take their names for
+ * those of LDAP users or groups, and give these the policies and access keys that the file declares.
  */
 import { UsageError } from '../../base/index.js';
 import { isExternalGroup } from '../../policy/index.js';

@@ -1,4 +1,9 @@
-/** Refuses a plan after which, or during which, the caller could not apply a file any more. */
+/**
+ * Refuses a plan after which, or during which, the caller could not apply a file any more.
+ *
+ * The file is a provisioning file, which declares the buckets and identities that a server should have. The caller is
+ * the account whose credentials apply the file.
+ */
 import { UsageError } from '../../base/index.js';
 import { isS3Error } from '../../client/index.js';
 import {

@@ -1,4 +1,8 @@
-/** The waits of a run on a MinIO site, whose peers get the policies of a disabled user only in the periodic healing. */
+/**
+ * Waits for the peer sites while a provisioning file is applied to a MinIO site. MinIO sends the policies of a disabled
+ * user to its peers only when it periodically compares the sites, so a user who is enabled earlier has their former
+ * policies there.
+ */
 import type { Identities, PeerWait } from '../../client/index.js';
 import { denialsOf } from '../documents.js';
 import type { Declared, Step } from '../types.js';

@@ -1,4 +1,8 @@
-/** A MinIO site does not repeat a revocation that a peer has missed, so a run that revokes needs all sites. */
+/**
+ * A MinIO site does not repeat a revocation that a peer has missed, so a run that revokes needs all sites.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ */
 import type { Identities, PeerWait } from '../../client/index.js';
 import { effectOf } from '../policy-steps.js';
 import type { Change, Declared, Json, Step } from '../types.js';

@@ -1,4 +1,9 @@
-/** The identities of a server, in the form of a file's entries. */
+/**
+ * The identities of a server, in the form of a file's entries.
+ *
+ * The file is a provisioning file, which declares the buckets and identities that a server should have. The caller is
+ * the account whose credentials apply the file.
+ */
 import { isRecord } from '../../base/index.js';
 import type { AccountStatus, ExportedEntry } from '../../client/index.js';
 import { decodeJwt } from '../../encoding/index.js';
@@ -26,7 +31,10 @@ export interface ServerIdentities extends IdentityState {
   readonly caller: Caller;
   /** The policies attached to each name. A name need not have a user or group yet; one that is created gets them. */
   readonly attached: Readonly<Record<'users' | 'groups' | 'external', ReadonlyMap<string, readonly string[]>>>;
-  /** By user: the hold policies (see holds.ts) that an interrupted run left attached. Other fields leave them out. */
+  /**
+   * By user: the policies that an interrupted application of a file left attached, to deny the user everything during
+   * the change (see holds.ts). The other fields leave these policies out.
+   */
   readonly held: ReadonlyMap<string, readonly string[]>;
   readonly holdPolicies: readonly string[];
   /** A file does not manage the access keys and attachments of LDAP and OpenID users. */

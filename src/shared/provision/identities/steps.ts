@@ -1,4 +1,10 @@
-/** The requests that change users, groups and access keys, each in the stage in which it is safe. */
+/**
+ * The requests that change users, groups and access keys, each in the stage in which it is safe.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * A run makes its requests (steps) in stages, one stage after the other. A MinIO site is a MinIO server with peer
+ * sites. Its healing is its periodic comparison of those sites.
+ */
 import { randomBytes } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
 import type { AccountStatus, Identities } from '../../client/index.js';

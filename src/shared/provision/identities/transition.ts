@@ -1,4 +1,9 @@
-/** The differences between two states of the identities, and what each user can have between them. */
+/**
+ * The differences between two states of the identities, and what each user can have between them.
+ *
+ * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * The two states are those before and after a run. A hold denies a user everything while their permissions change.
+ */
 import { getOrInsert } from '../../base/index.js';
 import { denialsOf, isSamePolicy, statementsOf, tidied } from '../documents.js';
 import { combined, effectOf, type Effect } from '../policy-steps.js';

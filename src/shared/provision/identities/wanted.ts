@@ -1,4 +1,4 @@
-/** The identities that a server has once a file is applied. */
+/** The identities that a server has once a provisioning file is applied. */
 import { suggestion } from '../../base/index.js';
 import { BUILT_IN_DOCUMENTS, checkKeyAttributes, checkUserName } from '../../policy/index.js';
 import type { ProvisioningFile } from '../file/read.js';

@@ -1,6 +1,9 @@
 /**
  * Applies the provisioning file when a server starts. If a request is rejected, the other entries and fields still
  * apply.
+ *
+ * A run plans the changes for the file or a part of it, and makes its requests (steps) in stages, one stage after the
+ * other. An entry is one bucket, policy, user, group or access key of the file.
  */
 import { errorMessage, plural, type Log } from '../../base/index.js';
 import { markOf } from '../identities/holds.js';
@@ -58,7 +61,10 @@ export async function applyAtStart(start: Start, log: Log, beforeStep: () => unk
   return new Map(failed.map(({ place, reason }) => [subjectOf(place), reason]));
 }
 
-/** Disabling an account is safe without the file's other changes, and works without the primary site. */
+/**
+ * Applies only the file's disabling of accounts. That is safe without its other changes, and is the one change that
+ * site replication accepts while the primary site is offline.
+ */
 export async function disableAccounts({ target, file }: Start, log: Log): Promise<void> {
   const [{ iam }, current] = [target, await readIdentities(target)];
   for (const section of ['users', 'accessKeys'] as const)

@@ -1,6 +1,9 @@
 /**
  * The settings that a starting server gives a bucket: those of its provisioning file, without each rule that the server
  * refuses or that would need a confirmation.
+ *
+ * A risky change, such as one that could expire existing objects, needs the operator's confirmation. No operator is
+ * present at a start.
  */
 import { errorMessage, unlessStorageError } from '../../base/index.js';
 import { validatePolicy } from '../../policy/index.js';

@@ -1,4 +1,4 @@
-/** What differs between a server and the file that it started with, and the command that resolves it. */
+/** What differs between a server and the provisioning file that it started with, and the command that resolves it. */
 import { shell } from '../../base/index.js';
 import { SECTION_NAMES, SECTIONS, subjectOf, type Section } from '../types.js';
 import { planStart } from './plan.js';
@@ -7,7 +7,10 @@ import type { Start } from './types.js';
 export interface Difference {
   readonly section: Section;
   readonly name: string;
-  /** `secret`: the file has a retired secret key. `withheld`: the change needs no confirmation, but is yet to be made. */
+  /**
+   * `secret`: the file has a secret key that was since replaced or removed on the server. `withheld`: the change needs
+   * no confirmation from the operator, but is yet to be made.
+   */
   readonly cause: 'secret' | 'confirmation' | 'refusal' | 'withheld';
   /** Never contains a secret. */
   readonly problem: string;

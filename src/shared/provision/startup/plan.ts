@@ -1,6 +1,9 @@
 /**
  * Plans the changes of a starting server as `mts apply` does, but leaves out the fields of the provisioning file that
  * the server refuses or that would need a confirmation.
+ *
+ * A risky change, such as one that could expire existing objects, needs the operator's confirmation. No operator is
+ * present at a start. The part is what remains of the file.
  */
 import { forEachParallel } from '../../base/index.js';
 import { Support } from '../buckets/support.js';

@@ -6,7 +6,7 @@ import type { FieldPath } from '../types.js';
 export interface Start {
   readonly target: Target;
   readonly file: ProvisioningFile;
-  /** True for the errors after which the caller repeats the run. */
+  /** True for a temporary error. It skips no entry: the server applies the whole file again instead. */
   readonly isTemporary: (error: unknown) => boolean;
 }
 
