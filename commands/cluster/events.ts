@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Flags } from '@oclif/core';
 import { errorMessage, escapeControls, shell, UsageError } from '../../src/shared/base/index.js';
-import { isUnknownAdminCall } from '../../src/shared/client/index.js';
+import { isS3Error, isUnknownAdminCall } from '../../src/shared/client/index.js';
 import {
   EVENT_KINDS,
   EVENTS_MAX,
@@ -54,7 +54,7 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     { description: 'Why were uploads slow at night?', command: '<%= config.bin %> cluster events local' },
     {
       description: 'Who deleted invoices/2024?',
-      command: '<%= config.bin %> cluster events --bucket invoices/2024 local',
+      command: '<%= config.bin %> cluster events --bucket invoices/2024/ local',
     },
     {
       description: 'Who made the bucket photos public?',
@@ -71,20 +71,29 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     const targets = await this.givenNonEmpty(1, this.flags.local ? Infinity : 1);
     const [target = ''] = targets;
     const query = this.#query(Date.now());
-    const response = this.flags.local
-      ? await (await import('../../src/cli/offline/index.js')).localHistory(targets, query)
-      : await this.#fetch(target, query, this.signal);
+    const read = async (wanted: HistoryQuery): Promise<HistoryResponse> =>
+      this.flags.local
+        ? (await import('../../src/cli/offline/index.js')).localHistory(targets, wanted)
+        : this.#fetch(target, wanted, this.signal);
+    const response = await read(query);
     if (response.isTruncated)
       this.warnOf(`Only the newest ${EVENTS_MAX} events were read. Use --until or a filter to see older ones.`);
     if (this.flags.watch) return this.#watch(target, query, response);
     await this.#show(response.events);
-    const { gapText } = await loadEventsView();
+    const { gapText, crashesText } = await loadEventsView();
+    // A filter hides the crashes, each of which can have lost the very event that the user is looking for.
+    if (query.user !== undefined || query.bucket !== undefined || query.kinds?.includes('node') === false) {
+      const { events } = await read({ sinceMs: query.sinceMs, untilMs: query.untilMs, kinds: ['node'] });
+      const crashes = events.filter((event) => event.kind === 'node' && event.action === 'unclean-end');
+      if (crashes.length > 0) this.warnOf(crashesText(crashes.length));
+    }
     for (const gap of response.unreachable) this.warnOf(gapText(gap));
     if (response.unreachable.length > 0) process.exitCode = EXIT.failed;
+    const none = `No matching events${query.bucket === undefined ? '' : ` for the bucket \`${query.bucket}\``}`;
     this.sayIfEmpty(
       query.sinceMs === undefined
-        ? 'No matching events.'
-        : `No matching events since ${formatTime(new Date(query.sinceMs))}. Use --since to look further back.`,
+        ? `${none}.`
+        : `${none} since ${formatTime(new Date(query.sinceMs))}. Use --since to look further back.`,
     );
   }
 
@@ -116,6 +125,8 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
         `Use \`${shell`mts cluster events --bucket ${path} ${alias}`}\`.`,
       );
     return admin.history(query, signal).catch((error: unknown) => {
+      if (isS3Error(error, 'AccessDenied'))
+        throw new Failure('Unable to get the history, which needs the permission admin:ConsoleLog.', error);
       if (!isUnknownAdminCall(error)) throw new Failure('Unable to get the history.', error);
       throw new UsageError(
         `\`${alias}\` has no history, because it runs MinIO or an older mts.`,
@@ -129,7 +140,7 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     const prefix = this.flags.bucket?.replace(/^[^/]*\/?/, '') ?? '';
     for (const event of events.filter((one) => mayConcern(one, prefix))) {
       if (this.flags.json) this.document(eventObject(event));
-      else this.print(eventLine(event, this.paint));
+      else this.print(eventLine(event, this.paint, prefix));
       await this.outputReady();
     }
     this.flushOutput();

@@ -86,7 +86,7 @@ describe('with a server', () => {
 
   it('refuses a user without the permission of admin logs', async () => {
     const { code, stdout, stderr } = await mtsOn({ url: server.url, ...cleaner }, ['cluster', 'events']);
-    expect([code, stdout, stderr]).toEqual([1, '', expect.stringMatching(/Unable to get the history.*denied/i)]);
+    expect([code, stdout, stderr]).toEqual([1, '', expect.stringMatching(/admin:ConsoleLog.*denied/i)]);
   });
 
   it('says in `cluster space` that the forecast needs more samples', async () => {
@@ -116,6 +116,17 @@ describe('with a server', () => {
     const local = linesOf((await runMts([...flags, '--local', drive], {})).stdout);
     expect(local.at(-1)).toMatch(/^node .* stopped$/);
     expect(linesOf(stdout)).toEqual(local.slice(0, -1));
+  });
+
+  it('says that a sum may not include the given prefix, and warns of a crash that the filter hides', async () => {
+    const search = (): Promise<Ended> => mtsOn(server, ['cluster', 'events', '--bucket', 'invoices/2024/untouched/']);
+    await server.start();
+    const { stdout, stderr } = await search();
+    expect(stdout).toContain('below invoices/2024/ (may or may not include the given prefix)');
+    expect(stderr).not.toContain('clean stop');
+    await server.end('SIGKILL');
+    await server.start();
+    expect((await search()).stderr).toContain('without a clean stop 1 time');
   });
 });
 

@@ -1,4 +1,5 @@
 /** The events of the history as lines and JSON objects, for `cluster events` and the dashboard. */
+import { plural } from '../../../shared/base/index.js';
 import { eventText } from '../../../shared/health/status/history/sentences.js';
 import type { HistoryEvent } from '../../../shared/history/index.js';
 import type { Palette } from '../output/terminal.js';
@@ -43,11 +44,17 @@ function toneOf(event: HistoryEvent): EventRow['tone'] {
   return event.kind === 'job' && event.state === 'failed' ? 'bad' : 'plain';
 }
 
-export function eventLine(event: HistoryEvent, paint: Palette): string {
+/** @param wanted the prefix that the user searches for; a sum under a shorter prefix need not include any of its keys */
+export function eventLine(event: HistoryEvent, paint: Palette, wanted = ''): string {
   const { time, kind, text, tone } = eventRow(event);
   const painted = tone === 'plain' ? kind : (tone === 'bad' ? paint.bad : paint.size)(kind);
-  return `${paint.time(time)}  ${painted}  ${text}`;
+  const isUncertain = event.kind === 'objects' && !(event.prefix ?? '').startsWith(wanted);
+  return `${paint.time(time)}  ${painted}  ${text}${isUncertain ? ' (may or may not include the given prefix)' : ''}`;
 }
+
+export const crashesText = (count: number): string =>
+  `A node ended without a clean stop ${plural(count, 'time')} in this period, so the events of its last seconds ` +
+  'may be missing. `--kind node` shows when.';
 
 /** Has the exact names, and the sentence as `message`. */
 export function eventObject(event: HistoryEvent): object {

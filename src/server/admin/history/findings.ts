@@ -26,7 +26,9 @@ export function findingsIn(info: ServerInfo, nowMs: number): ProblemFacts[] {
       const drive = DRIVE_CHECKS.includes(check) ? drives.get(subject) : undefined;
       const condition = conditionOf(problem);
       const isSlow = condition === 'slow' && drive?.latencyMs !== undefined;
-      const detail = isSlow ? `${Math.round(drive.latencyMs)} ms per call` : problem.detail.slice(0, DETAIL_LENGTH_MAX);
+      // A drive's remark has advice after a semicolon, which is outdated once the problem has ended.
+      const reason = drive === undefined ? problem.detail : problem.detail.replace(/; .*/s, '');
+      const detail = isSlow ? `${Math.round(drive.latencyMs)} ms per call` : reason.slice(0, DETAIL_LENGTH_MAX);
       const about = drive ? { drive: subject, node: drive.node } : NODE_CHECKS.includes(check) && { node: subject };
       return { kind: 'problem', check, subject, severity, condition, cause: phraseText(cause), detail, ...about };
     });
