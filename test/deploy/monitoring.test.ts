@@ -286,6 +286,33 @@ it('every health check of the server raises an alert if it keeps failing, and a 
   expect(ruleFailures(tests, '1m')).toBe('');
 });
 
+it('a set without tolerance raises no alert while a node of it is cordoned, but a lost quorum does', () => {
+  const series = {
+    mts_erasure_set_write_tolerance: '0x40',
+    mts_erasure_set_degraded: '1x40',
+    mts_erasure_set_in_maintenance: '1x20 0x20',
+    minio_cluster_health_erasure_set_status: '1x10 0x5 1x25',
+  };
+  const alertsAt = (time: string, names: readonly string[]): object => ({
+    expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+    eval_time: time,
+    exp_samples: names.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+  });
+  const test = {
+    interval: '1m',
+    input_series: Object.entries(series).map(([name, values]) => ({
+      series: `${name}{job="j",pool="0",set="0"}`,
+      values,
+    })),
+    promql_expr_test: [
+      alertsAt('9m', []),
+      alertsAt('15m', ['MtsWriteQuorumLost']),
+      alertsAt('30m', ['MtsNoDriveTolerance']),
+    ],
+  };
+  expect(ruleFailures([test], '1m')).toBe('');
+});
+
 /** Runs `promtool test rules` on the shipped alerts. */
 function ruleFailures(tests: readonly object[], interval: string): string {
   const file = join(prometheus.folder, 'recorded.yml');

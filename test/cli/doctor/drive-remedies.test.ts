@@ -44,6 +44,15 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
+/** Without `-l`, the unmount fails if the server still has a file open. */
+async function replaceDisk(path: string): Promise<void> {
+  await server.mts('drive', 'offline', '--yes', 'srv', path);
+  await expectProblem(server, 'warning drives', /^1 DEGRADED .* is out of service: .* `mts drive online srv /);
+  sh(`umount ${path}`);
+  mountEmpty(path);
+  await server.mts('drive', 'online', 'srv', path);
+}
+
 it('the remedy of the space check works when an unrelated file fills a drive to 93%, and then completely', async () => {
   const dump = join(drive(1), 'core.dump');
   const fill = (fraction: number): void => {
@@ -111,8 +120,7 @@ it('the remedy of the drive-errors check works when a disk has had twelve corrup
     /^0 WARNING .*drive2 had 12 corrupt shards\..* --scan deep srv`, then `mts drive offline srv \S+drive2`\. Replace the disk/,
   );
   await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
-  sh(`umount -l ${drive(2)}`);
-  mountEmpty(drive(2));
+  await replaceDisk(drive(2));
   await expect.poll(() => sh(`find ${drive(2)} -name part.1 -path '*/files/*' | wc -l`).trim(), WAIT).toBe('12');
   await expectHealthy(server);
 });
@@ -154,11 +162,11 @@ it('the remedies of the file-system and drives checks work when a drive on merge
   expect(slow).toMatchObject({
     check: 'drives',
     subject: drive(4),
-    advice: expect.stringContaining('replace') as unknown,
+    advice: expect.stringContaining(`mts drive offline srv ${drive(4)}`) as unknown,
   });
   // A loop device has no SMART data, so the function only checks that the command names a device.
   await runFix(server, slow, { prelude: 'smartctl() { test -b "$2"; }' });
-  sh('umount -l drive4');
-  mountEmpty(drive(4));
+  await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
+  await replaceDisk(drive(4));
   await expectRebuilt();
 });

@@ -7,7 +7,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
+import { expectHealthy, expectProblem, statusOf } from '../../support/clients/health-checks.js';
 import { doctor, mtsOn, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { otherRelease } from '../../support/servers/other-release.js';
@@ -62,6 +62,22 @@ it('the remedies of the nodes and quorum checks work when one node is offline, a
   await second.kill();
   await expectProblem(first, 'critical quorum', /^3 CRITICAL .* 2 nodes are offline.* Start the nodes/);
   for (const node of [second, last]) node.launch();
+  await expectHealthy(first);
+});
+
+it('a cordoned node that is down is a warning, which the metric leaves out', async () => {
+  const mts = (...words: string[]) => mtsOn(first, [...words, '--insecure']);
+  await expect.poll(() => mts('node', 'cordon', '--yes', 'srv', last.host), WAIT).toMatchObject({ code: 0 });
+  await last.kill();
+  await expect.poll(() => statusOf(first), WAIT).toMatch(/^1 DEGRADED .* is cordoned: \S+ announced .* It is offline/);
+  const { stdout } = await mts('admin', 'prometheus', 'metrics', 'srv');
+  expect(stdout).toMatch(/^mts_erasure_set_in_maintenance\{.*\} 1$/m);
+  expect(stdout).not.toMatch(/^mts_health_check\{.*\} 1$/m);
+  const { findings, summary } = await doctor(first, ['--insecure']);
+  expect(summary.filter((one) => one.endsWith(' nodes'))).toEqual(['warning nodes']);
+  last.launch();
+  await last.ready(START_MS);
+  await runFix(first, findings[summary.indexOf('warning nodes')]!, { prelude: 'export MC_INSECURE=true' });
   await expectHealthy(first);
 });
 

@@ -123,7 +123,8 @@ describe('doctor, for a server on four file systems,', () => {
     loop.freeze();
     try {
       await server.mts('cp', file, 'srv/files/while-frozen');
-      const status = /1 drive offline.*data is not responding\..* Disk: \/dev\/loop\d+.* `fsfreeze -u /;
+      const status =
+        /1 drive offline.*data is not responding\..* Disk: \/dev\/loop\d+.* `mts drive offline .* `fsfreeze -u /;
       // Already the first status with an offline drive must name the hang, or an operator would replace a sound disk.
       const first = await until(async () => /.*1 drive offline.*/.exec(await statusOf(server))?.[0]);
       expect(first).toMatch(status);

@@ -14,7 +14,7 @@ export const drivePage = pageOf<DriveView>({
     { name: 'rebuilt', of: ({ healing }) => healing?.percent, ...PERCENT, tone: 'good' },
     { name: 'latency', of: ({ latencyMs }) => latencyMs, show: formatCallTime, tone: 'warn' },
     { name: 'used', of: ({ usedBytes }) => usedBytes, show: formatSize, tone: 'accent' },
-    { name: 'errors', of: errorCount, show: String, tone: 'bad' },
+    { name: 'errors', of: (drive) => errorCount(drive) || undefined, show: String, tone: 'bad' },
   ],
   history: (drive) => ({ drive }),
   command: (endpoint, alias) => shell`mts drive info ${alias} ${driveName({ endpoint })}`,

@@ -31,7 +31,7 @@ export function refusalText({ obstacles }: PlannedChange): string | undefined {
   if (obstacles.length === 0) return undefined;
   const kinds = new Set(obstacles.map(({ kind }) => kind));
   const reasons = reasonsText(obstacles.map(({ reason }) => reason));
-  if (kinds.has('release')) return `${reasons}. Upgrade all nodes first.`;
+  if (kinds.has('release')) return `${reasons}.`;
   if (kinds.has('layout')) return `That would cause an outage: ${reasons}.`;
   const isPassing = obstacles.every(({ kind }) => kind === 'rebuild' || kind === 'missed-writes');
   return `That could cause an outage: ${reasons}. Retry ${isPassing ? 'when healing has ended' : 'after that is resolved'}.`;
