@@ -33,7 +33,7 @@ export class Activity {
     };
   }
 
-  /** Like `changing`, but for background work, which does not mark the store as busy. */
+  /** Wraps a call of background work. Each invocation counts as a change, but does not mark the store as busy. */
   working<Args extends readonly unknown[], Result>(call: (...args: Args) => Result): (...args: Args) => Result {
     return (...args) => {
       this.#changes++;

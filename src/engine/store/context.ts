@@ -1,4 +1,9 @@
-/** The context shared by all store operations, and object lookup: pool, set, path and lock. */
+/**
+ * The context shared by all store operations, and object lookup: pool, set, path and lock.
+ *
+ * Objects move out of a pool in a decommission or a rebalance. A version is "marked as superseded" if another pool may
+ * have a newer copy, because a move or an overwrite has written one there and the old copy is not removed yet.
+ */
 import {
   StorageError,
   isStorageError,
@@ -48,7 +53,9 @@ export interface HealNotices {
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
   /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. Only jobs set `scan`. */
   healNow(set: ErasureSet, volume: string, path: string, scan?: 'normal' | 'deep'): Promise<void>;
-  /** A write to another pool has replaced the key's null version in this set. See `pools/replaced-copies.ts`. */
+  /**
+   * Reports that a write to another pool has replaced the key's null version, so that the old one in `set` is removed.
+   */
   replaced?: ((set: ErasureSet, bucket: string, key: string) => void) | undefined;
 }
 
@@ -96,7 +103,7 @@ export interface StoreContext {
   readonly recentInfo?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Overrides the length of a day in lifecycle rules. */
   readonly lifecycleDayMs?: number | undefined;
-  /** No lifecycle rule is applied, and deletions in tiers stay pending. */
+  /** True if the server must not delete data on its own: it applies no lifecycle rule and deletes nothing on tiers. */
   readonly isIsolated?: boolean | undefined;
   /** undefined if tiered objects cannot be read. */
   readonly tiers?: Tiers | undefined;

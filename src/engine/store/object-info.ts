@@ -17,7 +17,10 @@ function replacedNs({ version, metas }: FoundVersion): bigint {
   return versions?.[index - 1]?.header.modTimeNs ?? version.modTimeNs;
 }
 
-/** The found version as an object. Throws delete-marker if it is one, or is pending delete replication. */
+/**
+ * The found version as an object. Throws delete-marker if it is a delete marker, or if a client has deleted it and it
+ * is kept only until that deletion is replicated.
+ */
 export function objectInfo(ref: ObjectRef, found: FoundVersion): ObjectInfo {
   const info = versionInfo(ref, found);
   if (info.kind === 'object' && !isPurged(info.metaSys)) return info;

@@ -1,5 +1,8 @@
 /**
  * Combines the responses of a set's drives into one outcome, by the thresholds of cluster/quorum.ts. Pure functions.
+ *
+ * A drive's slot is its position in the set. A version's record is its entry in a drive's xl.meta, and the signature is
+ * a hash of that record. A free version is a hidden record of data on a tier that awaits deletion.
  */
 import {
   errorMessage,

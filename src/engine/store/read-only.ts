@@ -64,7 +64,7 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
   return {
     ...guarded,
     under: () => guarded,
-    // An FS drive has no versions.
+    // The default is for a drive without erasure coding, which has no versions. `readOnlyStore` keeps the real reads.
     records: {
       ofKey: () => Promise.resolve([]),
       find: () => Promise.resolve(undefined),

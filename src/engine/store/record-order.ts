@@ -1,5 +1,6 @@
 /**
- * Chooses between the records that drives hold of one version, after some of them missed a change in place
+ * Chooses between the records (entries in xl.meta) that drives hold of one version, after some of them missed a change
+ * in place, such as of tags or retention. mts gives each such change a higher revision number; MinIO writes none
  * (docs/internals/reads.md).
  */
 import { groupBy, unlessStorageError } from '../../shared/base/index.js';

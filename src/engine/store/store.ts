@@ -115,7 +115,10 @@ export interface Store extends ObjectStore {
   addScanHook(hook: ScanHook): void;
   /** Invalidates a bucket's cached state after another server changed it. */
   forgetBucket(bucket: string): void;
-  /** Takes the changes and damage that another process on the same drives reports, to drive background work. */
+  /**
+   * Receives the changes and the damage that another process on the same drives reports. They trigger this process's
+   * background work.
+   */
   readonly reported: HealNotices & { changed(): void };
   /** Removes uploads initiated longer ago than this, and returns their number. */
   expireUploads(olderThanMs: number): Promise<number>;

@@ -1,4 +1,9 @@
-/** The interface of the store. It throws only StorageErrors with object-level codes, never those of a single drive. */
+/**
+ * The interface of the store. It throws only StorageErrors with object-level codes, never those of a single drive.
+ *
+ * "Lock" has two meanings here. A callback that runs "under the lock" runs while no one else can write the key. A
+ * version's lock (`VersionLock`, object-locked) is its S3 retention and legal hold.
+ */
 import type { FeedProgress } from '../../shared/base/index.js';
 import type { BucketSettings, ReplicaUpdate, VersionLock, Versioning } from '../../shared/bucket/index.js';
 import type { DigestName, RangeOwner } from '../../shared/hash/index.js';
@@ -34,7 +39,10 @@ export interface ByteRange {
   readonly length: number;
 }
 
-/** The bytes to store, which may be the client's, and the digests to compute while streaming them. */
+/**
+ * The bytes to store, and the digests to compute while streaming them. They are the client's bytes, unless the server
+ * encrypts or compresses them.
+ */
 export interface Body {
   /** Exact length, or undefined if the client did not declare it. Fewer or more bytes fail with size-mismatch. */
   readonly size: number | undefined;
@@ -43,7 +51,7 @@ export interface Body {
   readonly stream: AsyncIterable<Uint8Array>;
   /** Digests of the bytes to compute (the MD5 for the etag is one of them). */
   readonly digests: readonly DigestName[];
-  /** Signed chunks, which a digest thread hashes along with the digests. */
+  /** For a body of signed chunks: the chunks' ranges, which a digest thread hashes along with the digests. */
   readonly ranges?: RangeOwner | undefined;
   /** If the server encrypts or compresses the stream: the client's bytes, once they are being read. */
   readonly input?: () => FeedProgress | undefined;
@@ -189,7 +197,7 @@ export interface DeleteOptions {
   readonly isLocal?: boolean;
   /** With `isLocal`: the deletion came from another server, and other sites may still need it. */
   readonly isReplicated?: boolean;
-  /** With `versionId`: the version goes to the quarantine, with this reason. */
+  /** With `versionId`: the version is kept in the quarantine, from where it can be restored, with this reason. */
   readonly quarantineReason?: string | undefined;
   /** The deletion of a version is replicated even if the version is not here. */
   readonly replicatesIfAbsent?: boolean;
@@ -406,5 +414,5 @@ export interface ObjectStore {
   abortUpload(bucket: string, key: string, uploadId: string): Promise<void>;
 }
 
-/** The changes that can depend on a lock of their caller. */
+/** The changes that a caller can tie to a cluster lock that it holds. */
 export type GuardedChanges = Pick<ObjectStore, 'makeBucket' | 'updateBucket' | 'deleteBucket' | 'put' | 'delete'>;

@@ -3,12 +3,13 @@ import type { Clock } from '../../shared/base/index.js';
 import { fromMedian } from '../../shared/health/status/checks/clocks.js';
 import type { Peer } from '../../shared/net/index.js';
 
+/** A larger jump of the wall clock against the monotonic clock means that the clock was set. */
 const STEP_MS = 1000;
 /** After this node's clock was set, the measured offsets are wrong until all older pings have been replaced. */
 const REMEASURED_MS = 30_000;
 
 export class ClusterTime {
-  /** What the monotonic clock lacks to this node's wall clock, and to the cluster's. */
+  /** What must be added to the monotonic clock to get this node's wall clock, and the cluster's time. */
   #ownBaseMs: number | undefined;
   #baseMs = 0;
   #heldUntilMs = -Infinity;

@@ -1,4 +1,4 @@
-/** The files of the history on one drive. */
+/** The files of the history on one drive. Each file holds one segment of an in-memory log (entry-log.ts). */
 import { crc32 } from 'node:zlib';
 import { HungCallError, LocalDrive, type Drive } from '../../engine/drive/index.js';
 import { orUndefined, scheduleByTimers } from '../../shared/base/index.js';

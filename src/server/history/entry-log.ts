@@ -1,6 +1,7 @@
 /**
  * The entries of one kind, in memory, divided into the segments that become files. The log has a fixed size, and drops
- * its oldest segment. Each day has an allowance, beyond which entries are summed, so a flood cannot push out last week.
+ * its oldest segment. Each day may use only a part of it, its allowance, so a flood cannot push out last week. Beyond
+ * that, entries are merged into sums: single entries that count many occurrences.
  */
 import { crc32 } from 'node:zlib';
 import { getOrInsert, sum } from '../../shared/base/index.js';
@@ -19,7 +20,9 @@ const KIB = 1024;
 const SEGMENT_BYTES = 32 * KIB;
 /** A day may fill this share of the log with single entries, and half as much with sums. So 40 days of floods fit. */
 const DAY_SHARE = 1 / 64;
-/** Of the day's allowance, for entries with one `sumKey`. A drive that flaps leaves room for other problems. */
+/**
+ * The share of the day's allowance for entries with one `sumKey`. So a drive that flaps leaves room for other problems.
+ */
 const KEY_SHARE = 1 / 4;
 
 const LOG_BYTES: Readonly<Record<EntryKind, number>> = {
@@ -49,7 +52,7 @@ export class Segment {
     readonly number: number,
   ) {}
 
-  /** Of `encode()`. It tells whether a drive has the current content. */
+  /** The checksum of `encode()`. It tells whether a drive has the current content. */
   get checksum(): number {
     return (this.#checksum ??= crc32(this.encode()));
   }

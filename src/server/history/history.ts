@@ -1,4 +1,7 @@
-/** This node's entries. Recording changes only memory; `Storage` saves it shortly afterwards. */
+/**
+ * This node's entries. Recording changes only memory; `Storage` saves it shortly afterwards. When too many entries
+ * arrive in a day, similar ones are merged into a sum (entry-log.ts).
+ */
 import type { JobStatus } from '../../engine/jobs/index.js';
 import { sum, type Random } from '../../shared/base/index.js';
 import {
@@ -16,7 +19,10 @@ import { BatchingRecorder, deletionsKey, limited, type Batch, type Deletions } f
 import { Storage, type StorageOptions } from './storage.js';
 
 const DAY_MS = 86_400_000;
-/** Deletions extend the entry of the same user and bucket, unless it has paused or lasted this long. */
+/**
+ * Further deletions extend the entry of the same user and bucket, unless they have paused for the first of these times
+ * or the entry has lasted for the second.
+ */
 const DELETION_GAP_MS = 5 * 60_000;
 const DELETION_SPAN_MS = 3_600_000;
 /** Of the problems that have ended, the admin info gets only the latest. */
@@ -129,7 +135,8 @@ export class History {
   }
 
   /**
-   * Records that a job runs or has ended, unless that is known. Another node may record the other half.
+   * Records that a job runs or has ended, unless that is recorded already. Its start and its end may be recorded by
+   * different nodes.
    * @param run identifies this attempt of the job
    */
   job(run: string, status: JobStatus, subjects: Pick<JobFacts, 'user' | 'drive' | 'node'>): void {
@@ -161,7 +168,10 @@ export class History {
     this.add({ ...ended, startMs, links: [run] });
   }
 
-  /** Keeps the first sample of each day. One without buckets is replaced when the scanner has counted them. */
+  /**
+   * Keeps the first sample of used space of each day. One without buckets is replaced when the scanner has counted
+   * them.
+   */
   sample(sample: DailySample): void {
     const facts = { kind: 'sample', ...sample } as const;
     const dayOf = (ms: number): number => Math.floor(ms / DAY_MS);

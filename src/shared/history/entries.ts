@@ -26,7 +26,7 @@ export interface Entry {
   readonly sum?: 'similar' | 'rest' | undefined;
   /** Entries are one event if one links to the ID of the other, or both have the same link. */
   links?: readonly string[] | undefined;
-  /** Of deletions. Each becomes an event. */
+  /** Only for deletions: their counts by folder. Each folder becomes an event. */
   folders?: FolderSum[] | undefined;
   /**
    * Only in the entry of a node's start: the ID of that run of the node. It is kept until the run's end has been

@@ -1,4 +1,4 @@
-/** Requests the restore of objects from their tiers, and waits for the copies. */
+/** Requests the restore of objects from their remote tiers, and waits until each restore has finished. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../shared/base/index.js';
 import { isS3Error, md5Header } from '../../../shared/client/index.js';
@@ -18,7 +18,7 @@ interface RestoreOptions {
   readonly onFailure: (version: Version, error: unknown) => void;
 }
 
-/** Throws what `versions` throws. */
+/** Passes the failure of a single restore to `onFailure`. Only an error of the listing, `versions`, is thrown. */
 export async function restoreObjects(
   versions: AsyncIterable<Version>,
   { days, skipsLocal, signal, onFailure }: RestoreOptions,

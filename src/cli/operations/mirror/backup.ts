@@ -183,7 +183,10 @@ export class Backup {
   }
 }
 
-/** Resolves to false if the file must be copied: to another file system, or with its metadata file. */
+/**
+ * Moves a file by renaming it. Resolves to false if the caller must copy it instead: the backup directory is on another
+ * file system, or the file has a metadata file (the headers and tags that `--metadata-files` stores beside it).
+ */
 async function renamed(from: string, to: string): Promise<boolean> {
   if ((await readMetadataFile(from)) !== undefined) return false;
   try {

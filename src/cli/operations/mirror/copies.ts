@@ -1,4 +1,7 @@
-/** The copy stage of a mirror: turns each decision into a copy or an outcome, and each result of a copy into an outcome. */
+/**
+ * The copy stage of a mirror. Each step holds the decision about one name, and either leads to a copy or is recorded at
+ * once as an outcome, such as `equal` or `conflict`. The result of each copy is recorded as an outcome too.
+ */
 import { Readable } from 'node:stream';
 import { errorCode, isErrno } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
@@ -48,7 +51,8 @@ export async function copySteps(
       facts.excludedBy === 'nothing' && decision !== 'refused' && facts.isValidName && !facts.isObstructed;
     if (isPossible && from && !from.obstacle && !to?.obstacle) tree.use(name);
     if (options.followsLinks && from?.obstacle instanceof BrokenLink) brokenLinks.add(name);
-    // The attributes of a local directory are stored at the end of the run, unless its folder object has them already.
+    // A folder object (the empty object `dir/`) holds the attributes of a local directory. `tree` stores them at the
+    // end of the run, so tell it to skip a folder object that has them already.
     if (decision === 'ignored' || (decision === 'update' && isFolder(from) && source.kind === 'local')) {
       if (to?.etag && facts.hasSameProperties) tree.skip(name);
     } else if (decision === 'remove') {
@@ -77,8 +81,8 @@ export async function copySteps(
     const isNew = step.decision === 'create' || step.decision === 'displace';
     return {
       ...copyItemFor(mirror, step.source as MirrorEntry),
-      // A rollback never changes a version in place. It copies instead, which adds a version with the earlier
-      // properties.
+      // A rollback (a mirror of a bucket's earlier state onto that bucket) never changes a version in place. It copies
+      // instead, which adds a version with the earlier properties.
       ...(typeof update === 'function' && !isRollback && { update, sizeBytes: 0 }),
       ages: isRollback ? undefined : agesOf(options),
       place: { tree, name },
@@ -116,7 +120,8 @@ export async function copySteps(
     // Check that the entries in the way are gone. A local directory would refuse the copy, but MinIO would accept it.
     if (step.decision === 'displace' && transfer.dryRun === undefined) await hidden.refuse(location);
     if (backup === undefined) return;
-    // No backup if the target is only completed, or only its mode or time changes: no content is lost.
+    // Make no backup if no content is lost: the target is only the beginning of the source (`complete`), or only its
+    // mode or time changes.
     if (step.decision === 'complete' || (update !== undefined && source.kind === 'local')) return;
     // Refuse a symbolic link in the path before the backup could read through it.
     if (transfer.dryRun === undefined) await tree.prepare(step.name);

@@ -1,4 +1,9 @@
-/** What `mirror` and `diff` conclude about one name. The conclusion follows from facts alone, by the table below. */
+/**
+ * What `mirror` and `diff` conclude about one name. The conclusion follows from facts alone, by the table below.
+ *
+ * An obstacle is an entry that is special or unreadable (see `Kind`). Properties are file attributes, metadata and
+ * tags. A watch is a run of `mirror --watch`. A rollback mirrors a bucket's earlier state onto that bucket.
+ */
 
 /**
  * The state of a name on one side. `special` holds no data, as a pipe or a broken link. `covered` lies below an entry that

@@ -1,6 +1,9 @@
 /**
  * Caches the pairs that earlier runs copied or found equal, so that their files are not read again. Each entry is an
  * 8-byte digest of the source and target states, stored in `<config directory>/mirrors/`.
+ *
+ * A pair is a source entry and the target entry of the same name. A state is a string that changes whenever the content
+ * may have changed: an object's ETag, or a file's size, times and inode.
  */
 import { hash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
@@ -42,7 +45,10 @@ export class KnownPairs {
     this.#hasAdded = true;
   }
 
-  /** After a complete run, drops the entries that were not seen. A failed write only slows the next run. */
+  /**
+   * Writes the cache. If the run has listed everything (`isWhole`), the entries that it did not use are dropped. A
+   * failed write only slows the next run.
+   */
   async save(isWhole: boolean): Promise<void> {
     if (!isWhole) for (const digest of this.#before.values()) this.#now.add(digest);
     const [earlier, kept] = [this.#before, this.#now];

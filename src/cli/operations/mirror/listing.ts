@@ -29,7 +29,7 @@ export interface MirrorEntry {
   readonly isLink?: boolean;
   /** Why the entry cannot be read or written. If the name ends with a slash, its contents are unknown. */
   readonly obstacle?: Error;
-  /** Set if it is not simply the current version. */
+  /** Set if the entry is one specific version of the object, as with `--rewind` and `--versions`. */
   readonly versionId?: string;
   /** With `--rewind`: when the key last changed. */
   readonly changedMs?: number;
@@ -88,7 +88,8 @@ export async function* listNames(
   });
   let last: string | undefined;
   for await (const { first, rest } of started) {
-    // Several names can be below the same obstacle.
+    // Several names can be below the same unreadable directory or link. Each of them yields that entry, so skip
+    // repeats.
     if (first.done === true || first.value.name === last) continue;
     last = first.value.name;
     yield first.value;

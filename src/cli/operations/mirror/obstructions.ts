@@ -35,7 +35,10 @@ export class Obstructions {
     [this.#spellings, this.#hidden] = [new ExactNames(target.text), new HiddenKeys(signal)];
   }
 
-  /** Call it for every pair, in key order. The result looks up the obstruction of that pair's name. */
+  /**
+   * Call it for the source and target entries of every name, in key order. The function that it returns looks up what
+   * is in the way of that name.
+   */
   next(pair: Pair, isSelected: boolean): () => Promise<Obstruction | undefined> {
     const [name, { target }] = [nameOf(pair), this];
     this.#files = this.#files.filter(({ path }) => precedesEnd(name, path));
@@ -46,7 +49,8 @@ export class Obstructions {
   }
 
   /**
-   * What is at the path of `name` in a local target. A link there is listed under another name, with the link suffix.
+   * The entry at the path of `name` in a local target, if any. With `--links`, a link `a` is listed as `a.rclonelink`,
+   * so the listings do not show that it has the same path as a file `a`.
    */
   async occupantOf(name: string): Promise<BigIntStats | undefined> {
     return this.target.kind === 'local' ? lookAt(pathOf(childLocation(this.target, name))) : undefined;

@@ -32,7 +32,7 @@ export interface MirrorOptions extends NamePatterns, WalkOptions, AgeLimits {
   readonly backupDir?: Location | undefined;
   readonly excludeBuckets: readonly string[];
   readonly excludeStorageClasses: readonly string[];
-  /** Directory for the cache of equal pairs. */
+  /** The directory of the cache that records which files earlier runs have copied or found equal. */
   readonly memoryDir?: string | undefined;
   readonly signal: AbortSignal;
 }
@@ -52,7 +52,7 @@ export class MirrorFilter {
     this.#buckets = mirror.options.excludeBuckets.map(compilePattern);
   }
 
-  /** Why a pair is excluded. The source's entry is tested, and the target's only if the source has none. */
+  /** Why a name is excluded. The source's entry is tested, and the target's only if the source has none. */
   excludedBy({ source: from, target: to }: Pair): Facts['excludedBy'] {
     const { options } = this.mirror;
     const [entry, side] = from === undefined ? [to as MirrorEntry, 'target' as const] : [from, 'source' as const];

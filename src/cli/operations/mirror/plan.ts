@@ -28,7 +28,7 @@ export interface Step extends Pair {
   readonly name: string;
   readonly decision: Decision;
   readonly facts: Partial<Facts>;
-  /** The change of properties, or the reason why nothing can be written. */
+  /** How to give the target the source's attributes and metadata, or an Error that says why it cannot be written. */
   readonly update: Update;
 }
 
@@ -147,7 +147,8 @@ async function examine(
     }
     if (fact === 'hasSameContent') return content.areEqual(from, to);
     if (fact === 'isFragment') return content.isPrefix(from, to);
-    // Only a folder object has properties. A directory gets its attributes at the end of the run.
+    // In the target, only a folder object (the empty object `dir/`) has properties to compare. A local directory gets
+    // its attributes at the end of the run.
     const isDirectory = isFolder(from) && (to.etag === '' || isBucket(source, name));
     if (fact === 'isWritable') update = (to.obstacle ?? to.isLink) ? await overwriteError(target, to) : undefined;
     else update = isDirectory ? undefined : await properties?.updateFor(from, to);

@@ -196,7 +196,7 @@ export class Removals {
     }
   }
 
-  /** @param names the name of each key */
+  /** @param names by object key: the name relative to the target, under which the outcome is recorded */
   async #removeObjects(bucket: string, names: ReadonlyMap<string, string>): Promise<void> {
     const [{ s3 }, { signal }] = [this.mirror.target as RemoteLocation, this.mirror.options];
     const items = [...names.keys()].map((key) => ({ key }));
@@ -254,7 +254,8 @@ async function hasTwin(source: Location, target: Location, name: string, options
       (target.keepsLinks === true || (await look(lstat, target, name))?.isSymbolicLink() === true) &&
       (await isThere(source, twin, options)) !== false
     );
-  // A run without --links skips a link that leads to no file, and must not remove its backup.
+  // A run without --links skips a source link that leads to no file. The object `a.rclonelink`, which a run with
+  // --links has stored for that link, must not be removed for that reason.
   if (source.kind !== 'local' || source.keepsLinks === true || options.followsLinks === true || !hasLinkSuffix(name))
     return false;
   return (

@@ -21,7 +21,10 @@ import { PropertyComparison } from './same-properties.js';
 interface WatchScope extends PlanScope, RemovalScope {
   readonly known: KnownPairs;
   readonly isNew: (outcome: Outcome) => boolean;
-  /** Returns true if it leaves the removals to a complete comparison, which it then schedules. */
+  /**
+   * Returns true if this comparison must remove nothing. The watch then schedules a comparison of all names, which
+   * makes the removals.
+   */
   postpones(): boolean;
 }
 

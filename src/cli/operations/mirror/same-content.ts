@@ -2,6 +2,8 @@
  * Compares the content of source and target entries. Modification times are never compared, because clocks differ.
  * Entries are equal if cached as equal, if their ETags match, or if the ETag computed from a file matches the object's.
  * If ETags cannot decide, as under SSE-KMS and SSE-C, both entries are read up to the first difference.
+ *
+ * The cache identifies an entry by its state: an object's ETag, or a file's size, times and inode.
  */
 import { resolve } from '../../../shared/platform/index.js';
 import { UsageError } from '../../../shared/base/index.js';

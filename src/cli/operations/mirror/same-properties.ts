@@ -1,4 +1,9 @@
-/** Compares the attributes and metadata of two entries with equal content, and updates them without a transfer. */
+/**
+ * Compares the attributes and metadata of two entries with equal content, and updates them without a transfer.
+ *
+ * An object's protection is its encryption, retention and legal hold. A metadata file holds the headers and tags of a
+ * downloaded object (`--metadata-files`). `known` caches the results of earlier runs.
+ */
 import { isErrno } from '../../../shared/base/index.js';
 import {
   activeLock,
@@ -50,7 +55,9 @@ export type Update = (() => Promise<void>) | 'copy' | Error | undefined;
 export const differingMetadata = (a: VersionDescription, b: VersionDescription): string[] =>
   differingFields(compareFieldsOf(a), compareFieldsOf(b)).filter((name) => name === 'tags' || isDescriptive(name));
 
-/** Returns the protection that `original` has and `copy` lacks. The copy is not requested if there is none. */
+/**
+ * Returns the protection that `original` has and `copy` lacks. If `original` has none, no request is sent for `copy`.
+ */
 export async function missingProtection(
   original: ObjectSource,
   copy: ObjectSource,
@@ -121,7 +128,8 @@ export class PropertyComparison {
    */
   async #ofProtection(from: MirrorEntry, to: MirrorEntry, original: ObjectSource, copy: ObjectSource): Promise<Update> {
     const { target, options } = this.mirror;
-    // A rollback does not copy locks, so only missing encryption counts.
+    // A rollback, which restores a bucket's earlier versions in place, does not copy locks. So only missing encryption
+    // counts.
     if (options.isRollback) return (await missingProtection(original, copy)) === 'encryption' ? 'copy' : undefined;
     const name = locationName(childLocation(target, to.name));
     const pair = [to.name, `protection ${from.state} ${from.modifiedMs}`, `${to.state} ${to.modifiedMs}`] as const;

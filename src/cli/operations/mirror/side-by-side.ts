@@ -1,4 +1,8 @@
-/** Two listings in key order, merged by name. */
+/**
+ * Two listings in key order, merged by name.
+ *
+ * An obstacle is an entry that cannot be read or is not a regular file, such as an unreadable directory or a pipe.
+ */
 import { compareKeys, errorMessage } from '../../../shared/base/index.js';
 import { NoFile } from '../transfer/walk.js';
 import type { Kind } from './decide.js';

@@ -128,7 +128,10 @@ async function mirrorBucket(mirror: BucketMirror): Promise<void> {
   if (transfer.dryRun === undefined) await known.save(false);
 }
 
-/** The times of the copies. Those that a listing shows as equal are a nanosecond apart, which keeps their order. */
+/**
+ * The modification time for the copy of each version. Listings show only milliseconds, so versions with the same listed
+ * time get times that are a nanosecond apart, which keeps their order in the target.
+ */
 function timesOf(versions: readonly VersionEntry[]): string[] {
   let [lastMs, ns] = [0, 0];
   return versions.map(({ modifiedAt }) => {
@@ -253,7 +256,10 @@ class HistoryCopier {
     });
   }
 
-  /** A version is reported once it is stored, because an attempt with its ID may be denied. */
+  /**
+   * Runs a write and counts it. It is reported only after it has succeeded, because a write that keeps the version ID
+   * may be denied and then repeated without the ID, which would report the version twice.
+   */
   async #perform(item: CopyItem, work: () => Promise<void>): Promise<void> {
     const { options, outcomes, listener } = this.mirror;
     const { totals } = outcomes;
@@ -263,7 +269,8 @@ class HistoryCopier {
       else totals.movedBytes += item.sizeBytes ?? 0;
     } catch (error) {
       totals.unplan(item.sizeBytes);
-      // The version is stored, so the later ones can follow.
+      // The version is stored, but lacks its lock or encryption. Record the failure, and continue with the later
+      // versions.
       if (error instanceof Unprotected) return fail(this.mirror, item.source, error);
       throw error;
     }

@@ -1,6 +1,8 @@
 /**
  * `mirror --watch`: compares source and target completely at the start, periodically, and after every failure or gap in
  * the events. An event only causes the same comparison to run sooner, for the names that it concerns.
+ *
+ * A gap is a period whose changes may not have been reported or applied, so that only a complete comparison finds them.
  */
 import { backoffMs, monotonicMs } from '../../../shared/base/index.js';
 import type { TransferContext } from '../transfer/context.js';

@@ -29,7 +29,7 @@ const MOVE_REMEDY = 'The source is kept. To do without that, use `mts cp` and th
 /** The properties that a copy should have. `loss` is an error to throw once the copy is stored. */
 export type Wanted = VersionDescription & { readonly checksum?: string | undefined; readonly loss?: Error | undefined };
 
-/** A description without each property that a bucket may refuse. */
+/** For each property that a bucket may refuse: the fields that remove it from `Wanted`. */
 const WITHOUT: Partial<Record<Feature, Partial<Wanted>>> = {
   tags: { tags: '' },
   [LOCK_PROPERTY]: { lock: undefined },
@@ -50,7 +50,7 @@ export interface Acceptance {
   readonly isMove: boolean;
   /** Also check that the content headers have been stored. */
   readonly inspectsHeaders: boolean;
-  /** The tags of a flag, which the copy must get. */
+  /** The value of `--tags`. Unlike the tags of the source, these are never left out: the copy fails without them. */
   readonly givenTags: string | undefined;
 }
 
@@ -131,7 +131,7 @@ export async function storeTags(
   }
 }
 
-/** By bucket and header: whether the first copy with that header has lacked it. */
+/** By bucket and header name: true if the first copy that was sent with that header did not have it when read back. */
 const inspections = new WeakMap<S3, Map<string, Promise<boolean>>>();
 
 /** Some services ignore what they do not support, so the first copy with each header is read back. */

@@ -25,7 +25,7 @@ export type OnLoss = (property: string, name: string, reason: string) => void;
 export interface TransferContext extends ReadContext {
   readonly onLoss: OnLoss;
   readonly sessions: SessionStore;
-  /** Ranges in flight over all objects. */
+  /** Limits the byte ranges that are transferred at once, over all objects, to `SLOT_COUNT`. */
   readonly slots: Slots;
   readonly bufferedUploads: Slots;
   readonly partSizeBytes: number;

@@ -1,4 +1,7 @@
-/** Opens the source and the sink of one planned copy, and starts again if the source changes or arrives corrupted. */
+/**
+ * Opens the source and the sink (the writer of the target) of one planned copy, and starts again if the source changes
+ * or arrives corrupted.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import type { TransferContext } from './context.js';
 import { passesAge, type CopyItem } from './copy-plan.js';
@@ -37,7 +40,7 @@ export interface CopyOptions extends PropertyOptions {
   readonly keepsNewer?: boolean | undefined;
 }
 
-/** Snapshots of one source that are tried. */
+/** How often a copy is attempted, each time with the source as it is then. */
 const ATTEMPTS_MAX = 3;
 
 /** Calls `attempt` again after a Repeatable failure, as long as `mayRepeat` allows it. */
@@ -115,8 +118,8 @@ export async function copyItem(
     }
   };
   try {
-    // Do not repeat after output has begun, or with a given description, which fits only the planned state of the
-    // source.
+    // Do not repeat after bytes were written to a pipe or device. Nor if the caller has given the copy's headers and
+    // tags (`description`), because they fit only the source as it was when the copy was planned.
     return await repeating(attempt, () => held.stream?.hasOutput !== true && options.description === undefined);
   } finally {
     await held.stream?.close();

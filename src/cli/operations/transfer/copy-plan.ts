@@ -44,7 +44,7 @@ export interface CopyItem extends ObjectState {
   readonly source: Location;
   /** Set to copy a version other than the latest. */
   readonly versionId?: string | undefined;
-  /** Set if it was selected by age, which a later state must have too. */
+  /** Set if the item was selected by age. If the source changes before the copy, it must still pass these limits. */
   readonly ages?: AgeLimits | undefined;
   readonly target: Location;
   /** Why the item cannot be copied. Reported in order; the other items are still copied. */
@@ -53,7 +53,10 @@ export interface CopyItem extends ObjectState {
   readonly place?: { readonly tree: TreeCopy; readonly name: string } | undefined;
   /** The ID and time that the copy keeps. */
   readonly origin?: VersionOrigin | undefined;
-  /** Set by a mirror, which has compared the two sides. A target that was `missing` is kept if it has appeared since. */
+  /**
+   * Set by a mirror, which has compared the two sides. If the target was `missing` but has appeared since, it is not
+   * overwritten.
+   */
   readonly finding?: 'missing' | 'equal' | 'different' | undefined;
   /** Set if the target has the content already. It runs instead of the copy. */
   readonly update?: (() => Promise<void>) | undefined;
@@ -63,7 +66,10 @@ export interface CopyPlanOptions extends AgeLimits, WalkOptions {
   readonly isRecursive: boolean;
   /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
   readonly isMove?: boolean;
-  /** Returns the tree whose names are relative to `source` and to the target; without `source`, one for single files. */
+  /**
+   * Returns the `TreeCopy` that creates the target's directories and sets their attributes, for the names below
+   * `source`. Without `source`, it returns the one that all single files share.
+   */
   readonly openTree?: (source?: Location, omitsRoot?: boolean) => TreeCopy;
   readonly filter?: Selection | undefined;
   readonly versionId?: string | undefined;

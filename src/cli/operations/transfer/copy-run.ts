@@ -42,7 +42,10 @@ export class CopyRun {
     );
   }
 
-  /** The files that are not copied, as filters name them. Undefined unless they are all known and below one source. */
+  /**
+   * The files that are not copied, relative to their source, as a list for a retry would name them. Undefined unless
+   * they are all known and below one source.
+   */
   get remainingNames(): readonly string[] | undefined {
     const [root, ...others] = this.remainingSources;
     if (root === undefined || others.length > 0 || !this.plan.isRecursive) return undefined;

@@ -1,11 +1,11 @@
 /** The failures of a transfer that are not those of a request or a system call. */
 
-/** Nothing was committed, and the transfer may succeed with a new snapshot of its source. */
+/** Nothing was committed, and the transfer may succeed if it opens its source again and starts over. */
 export class Repeatable extends Error {
   override readonly name: string = 'Repeatable';
 }
 
-/** The source is no longer in the state of the snapshot. */
+/** The source has changed since the transfer opened it. */
 export class SourceChanged extends Repeatable {
   override readonly name = 'SourceChanged';
 

@@ -6,7 +6,10 @@ import { chmod, chown, utimes } from './quick-files.js';
 
 /** Where mc keeps file attributes. */
 export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
-/** MinIO and mts keep no versions of a folder object. When one is replaced, this header keeps the time of the first. */
+/**
+ * The time at which a folder object (the empty object `dir/`) was first written. MinIO and mts keep no versions of such
+ * an object, so without this header a replacement would lose that time.
+ */
 export const FIRST_WRITE_HEADER = 'x-amz-meta-mts-first-write';
 /** Where rclone keeps the modification time, and `--update` does too. */
 export const TIME_HEADER = 'x-amz-meta-mtime';

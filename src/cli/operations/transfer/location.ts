@@ -30,7 +30,7 @@ export type Location = LocalLocation | RemoteLocation;
 /** As in rclone, a symbolic link is stored as an object with this suffix, whose content is the link's destination. */
 export const LINK_SUFFIX = '.rclonelink';
 
-/** The bookkeeping of a local directory, which listings and copies leave out. */
+/** Holds what mts stores about the files of a local directory, such as their headers. Listings and copies skip it. */
 export const METADATA_DIRECTORY = '.mts-metadata';
 
 export const hasLinkSuffix = (name: string): boolean =>

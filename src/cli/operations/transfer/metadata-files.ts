@@ -1,4 +1,7 @@
-/** `--metadata-files`: the headers and tags of the object behind `DIR/NAME` are kept as JSON in `DIR/.mts-metadata/NAME`. */
+/**
+ * `--metadata-files`: for an object that is downloaded to `DIR/NAME`, the headers and tags are kept as JSON in the
+ * metadata file `DIR/.mts-metadata/NAME`.
+ */
 import { readdir, readFile, rm, rmdir } from 'node:fs/promises';
 import { decodeText, errorMessage, UsageError } from '../../../shared/base/index.js';
 import { encodeTags, isDescriptive, type VersionDescription } from '../../../shared/client/index.js';
@@ -37,7 +40,8 @@ export async function readMetadataFile(path: string): Promise<VersionDescription
     // Other headers could grant access to the object or lock it.
     const other = Object.keys(headers).find((name) => !isDescriptive(name));
     if (other !== undefined) throw new Error(`${other} is not a content header or user metadata in lower case`);
-    // The caller reports a file that cannot be read.
+    // If the data file itself cannot be read, keep the headers as they are. The caller reports that error when it reads
+    // the file.
     return { headers: await applicableHeaders(path, headers, content).catch(() => headers), tags: encodeTags(tags) };
   } catch (error) {
     throw new UsageError(
@@ -70,7 +74,7 @@ export async function syncMetadataFile(path: string): Promise<void> {
   if ((await hasDirectory(path)) && (await lstatIfPresent(fileFor(path)))) await syncPath(directoryFor(path));
 }
 
-/** Like `rmdir`, also for a directory in which only bookkeeping is left. */
+/** Like `rmdir`, but also removes a directory in which only `.mts-metadata` is left. */
 export async function removeDirectory(path: string): Promise<void> {
   const [first, ...others] = await readdir(path, { withFileTypes: true }).catch(() => []);
   if (first?.name === METADATA_DIRECTORY && first.isDirectory() && others.length === 0)

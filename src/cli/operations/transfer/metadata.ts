@@ -1,4 +1,4 @@
-/** Describes the source of a copy, whether it is an object or a file. */
+/** Determines the description of a copy's source, whether it is an object or a file: its headers, tags and lock. */
 import type { BigIntStats } from 'node:fs';
 import { contentTypeOf } from '../../../shared/base/index.js';
 import {
@@ -30,7 +30,7 @@ export interface PropertyOptions extends CopyChanges {
   readonly isPreserving?: boolean | undefined;
   /** The source will be removed, so its tags are requested even if its headers do not count any. */
   readonly isMove?: boolean | undefined;
-  /** The copy gets no lock. Set for a backup, where the locked version itself stays in the target. */
+  /** The copy gets no lock. Set for a copy to `mirror --backup-dir`: the locked version itself stays in its bucket. */
   readonly omitsLock?: boolean | undefined;
   /** Downloads keep their headers and tags in metadata files. */
   readonly writesMetadataFiles?: boolean | undefined;

@@ -7,7 +7,7 @@ import { PART_NUMBER_MAX } from '../../../shared/base/index.js';
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
 /** Objects up to this size are transferred in memory, without streams. */
 export const SMALL_BYTES_MAX = 128 * 1024;
-/** Parts of one object that are transferred concurrently; as many as MD5 has SIMD lanes. */
+/** Parts of one object that are transferred concurrently. The MD5 code hashes this many streams at once, with SIMD. */
 export const PART_PARALLEL_DEFAULT = 8;
 /** S3: the least size of all parts but the last. */
 export const PART_SIZE_MIN = 5 * 1024 * 1024;

@@ -1,4 +1,7 @@
-/** Hands one range of a source to a sink, and counts and hashes what passes. A sink reads again to repeat a request. */
+/**
+ * Hands one byte range of a source to a sink (the writer of the target), and counts and hashes the bytes that pass. To
+ * retry a request, the sink reads the range again.
+ */
 import { assert, toError } from '../../../shared/base/index.js';
 import type { DigestName } from '../../../shared/hash/index.js';
 import { Blocks } from './blocks.js';

@@ -16,7 +16,10 @@ import { TransferTotals } from './totals.js';
 import type { Evidence } from './transfer.js';
 import { NoFile } from './walk.js';
 
-/** Concurrent objects that are not small, unless `--max-workers` is set. Eight fill the MD5 lanes while others start or end. */
+/**
+ * Concurrent objects that are not small, unless `--max-workers` is set. The MD5 code hashes eight streams at once, and
+ * two more objects keep it busy while others start or end.
+ */
 const LARGE_PARALLEL_DEFAULT = 10;
 /** Items planned ahead of the work, so that totals are known early. */
 const PLAN_AHEAD_MAX = 10_000;

@@ -1,4 +1,7 @@
-/** Copies a source into a local file or link, with its attributes and its metadata file. */
+/**
+ * Copies a source into a local file or link, with its attributes and its metadata file, which holds an object's headers
+ * and tags (`--metadata-files`).
+ */
 import { contentTypeOf } from '../../../shared/base/index.js';
 import { activeLock, describeHead, type VersionDescription } from '../../../shared/client/index.js';
 import { describesContent } from '../objects/content-headers.js';
@@ -50,7 +53,8 @@ export async function copyToFile(
   const { keepsExisting, isPreserving, isLink } = options;
   const metadata = isLink ? undefined : await metadataFileOf(source, options);
   const storedMode = storedAttributes(metadata?.headers ?? {})?.mode;
-  // The backup of a private file is private too.
+  // Even without --preserve, a download takes the mode from the object's metadata if that is known here, so that a file
+  // that was private when it was uploaded does not become readable for others.
   const attributes = isPreserving
     ? await sourceAttributes(source)
     : {

@@ -1,4 +1,7 @@
-/** Copies a source into an object with its description. A property that the bucket refuses is left out and reported. */
+/**
+ * Copies a source into an object, with its headers, tags and other properties. A property that the bucket refuses is
+ * left out and reported.
+ */
 import { PUT_SIZE_MAX, shell, UsageError } from '../../../shared/base/index.js';
 import {
   checksumAlgorithmOf,
@@ -75,7 +78,8 @@ export async function copyToObject(
       const properties = isPreserved
         ? { description: wanted, checksum: wanted.checksum }
         : { encryption: wanted.encryption };
-      // Other services get their tags afterwards.
+      // Only MinIO, mts and Amazon S3 get the tags with the copy request. For other services, `writeAccepted` sets them
+      // afterwards.
       const copy = new ServerCopy(
         object,
         target,

@@ -1,4 +1,7 @@
-/** Moves the bytes of one source into one sink, for every command, and returns the evidence that the copy is complete. */
+/**
+ * Moves the bytes of one source into one sink (the writer of a file, object or stream), for every command, and returns
+ * the evidence that the copy is complete.
+ */
 import { assert, forEachParallel } from '../../../shared/base/index.js';
 import { isTransient } from '../../../shared/client/index.js';
 import type { Segment } from './body-digest.js';
@@ -31,7 +34,7 @@ class Evidence<S extends Source = Source> {
     this.#source = source;
   }
 
-  /** The snapshot that the target equals. */
+  /** The source, in the state that the target now equals. */
   get source(): S {
     return this.#source;
   }
@@ -42,7 +45,7 @@ export type { Evidence };
 export interface TransferOptions {
   /** Reports moved bytes; a negative count means that they must be moved again. */
   readonly onBytes?: (count: number) => void;
-  /** Read a source that has no stored digest twice. */
+  /** If the source has no stored digest to verify the bytes by, read it a second time and compare. */
   readonly requiresDigest?: boolean;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The directories of a recursive copy. With `--preserve`, their attributes are stored in folder objects. They are set after
- * the last file, because writing a file changes the time of its directory and needs permission for it.
+ * The directories of a recursive copy. With `--preserve`, their attributes are copied too; on a server they are the
+ * metadata of a folder object, the empty object `dir/`. They are set after the last file, because writing a file
+ * changes the time of its directory and needs permission for it.
  */
 import type { BigIntStats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
@@ -48,7 +49,9 @@ export interface TreeOptions {
   readonly isExact?: boolean;
   /** The source's root is only the parent of what is copied. */
   readonly omitsRoot?: boolean;
-  /** The source is an earlier state, whose folder objects may be gone. */
+  /**
+   * True with `--rewind`: the source is read as of an earlier time, and its folder objects of that time may be gone.
+   */
   readonly isRewound?: boolean;
   /** Local directories stay writable for their owner, so that they can be pruned. */
   readonly staysWritable?: boolean;

@@ -1,4 +1,8 @@
-/** Compares what was read from a source with the digests that are stored with it. */
+/**
+ * Compares what was read from a source with the digests that are stored with it.
+ *
+ * A segment is a byte range that was read, with the digest of its bytes. The sink is the writer of the target.
+ */
 import { randomInt } from 'node:crypto';
 import { assert, forEachParallel } from '../../../shared/base/index.js';
 import type { CrcName, DigestName } from '../../../shared/hash/index.js';

@@ -84,7 +84,7 @@ export interface WalkOptions {
   readonly isOneFileSystem?: boolean | undefined;
 }
 
-/** @param targets see `LinkTrail.open` */
+/** @param targets where the command writes; a walk that follows links must not enter these directories */
 export async function walkSettings(
   root: Location,
   { followsLinks, isOneFileSystem }: WalkOptions,

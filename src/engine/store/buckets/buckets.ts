@@ -75,7 +75,8 @@ export class Buckets {
       for (const set of sets) await createDirectories(set, bucket, lock);
       throw new StorageError('bucket-exists', `The bucket ${bucket} already exists`, { bucket });
     }
-    // Remove what an earlier bucket of this name left: its deletion may have been interrupted, and MinIO keeps uploads.
+    // Remove what an earlier bucket of this name left: its deletion may have been interrupted, and MinIO does not
+    // remove the multipart uploads of a deleted bucket.
     await this.#removeSettings(sets, bucket, lock);
     const newestUploadMs = await removeUploads(context, bucket);
     if (newestUploadMs !== undefined) await recordEarlierUploads(context, bucket, newestUploadMs, lock);
@@ -356,7 +357,10 @@ async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<
   });
 }
 
-/** Records in the heal journal of the drives that applied a bucket change which other drives of the set missed it. */
+/**
+ * Adds an entry to the heal journal (each drive's list of changes that other drives missed) for the drives that did not
+ * create or delete the bucket, so that they are brought up to date later.
+ */
 async function journalMissed(
   set: ErasureSet,
   outcomes: readonly DriveOutcome<unknown>[],

@@ -16,8 +16,8 @@ export async function bucketCapacity(
   bucket: string,
   { documents }: BucketSettings,
 ): Promise<BucketCapacity> {
-  // During a resize, count only the pools of the new layout: the old and the new layout can be on the same disks, whose
-  // space would be counted twice.
+  // During a resize (a move to another layout of drives), count only the pools of the new layout: the old and the new
+  // layout can be on the same disks, whose space would be counted twice.
   const pools = deployment.pools.filter(({ isAdded = false }) => isAdded === isResizing(deployment));
   const [count, sets] = await Promise.all([
     readLastCount(objects),

@@ -1,4 +1,8 @@
-/** Whether a set has a bucket, from the directories on its drives. */
+/**
+ * Whether a set has a bucket, from the directories on its drives.
+ *
+ * The heal journal is each drive's list of the changes that other drives of its set have missed.
+ */
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';

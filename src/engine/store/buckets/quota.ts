@@ -21,7 +21,10 @@ export interface QuotaLedger {
   uploadEnded(uploadId: string): void;
 }
 
-/** A node has one ledger for each bucket with a quota. Its request workers use those of the main process. */
+/**
+ * A node has one ledger for each bucket with a quota. Its request workers, the additional processes that serve S3
+ * requests, use the ledgers of the main process.
+ */
 export interface QuotaLedgers {
   /** Throws read-quorum. */
   open(bucket: string, quota: number, createdMs: number): Promise<QuotaLedger>;

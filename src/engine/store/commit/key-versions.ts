@@ -8,7 +8,8 @@ export async function keyVersions(context: StoreContext, ref: ObjectRef): Promis
   const sets = setsOf(context, ref);
   const read = (): Promise<readonly XlVersionEntry[]> => tracked(context, versionsInSets(sets, ref.bucket, ref.key));
   const versions = await read();
-  // Read again if the null version is marked as superseded by a copy in another pool. A concurrent deletion removes
-  // both copies, and this read may have seen the old copy before its removal and the newer one's pool afterwards.
+  // After an overwrite in another pool, the old null version stays for a while, marked as superseded. If the result has
+  // such a version, read again: a concurrent deletion removes both, and this read may have seen the old one before its
+  // removal and the newer one's pool afterwards.
   return sets.length > 1 && hasMarkedNullVersion(versions) ? read() : versions;
 }

@@ -6,6 +6,10 @@
  * A transaction that is committed on some drive, or whose result shows on drives that have already settled it, may have
  * been acknowledged, so it is committed on the drives that staged it. Any other is dropped, once it is certain that it
  * was not acknowledged.
+ *
+ * A transaction is one change of one object. Each drive stages it (writes the new xl.meta to `tmp`), commits it
+ * (renames that into place) and settles it (removes the rest from `tmp`). Leftovers are the files of an unsettled
+ * transaction.
  */
 import { errorMessage, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet, type Held } from '../../cluster/index.js';

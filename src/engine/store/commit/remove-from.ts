@@ -70,7 +70,8 @@ export async function replaceWithMarker(
 }
 
 /**
- * The changes of `replaceWithMarker`, each for its own transaction. If all drives are up to date, there is only one.
+ * The changes of `replaceWithMarker`, each for its own transaction. There is normally one. If an existing marker is
+ * changed in place while drives lag or are offline, its current record is first written again (see `revisionSteps`).
  */
 export function markerSteps(found: FoundVersion | undefined, marker: DeleteMarker): OneChange[] {
   const records =

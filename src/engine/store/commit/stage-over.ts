@@ -1,4 +1,7 @@
-/** Staging on a drive where another server may have an abandoned or in-progress change of the same object. */
+/**
+ * Stages a change on a drive, which means writing the object's new xl.meta to `tmp`, ready for the commit. Another
+ * server may have staged an abandoned or in-progress change of the same object there.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive, StageResult, VersionChange } from '../../drive/index.js';
 

@@ -1,6 +1,10 @@
 /**
- * One change of one object on all drives of its set: stage, commit, settle (docs/internals/writes.md). The caller holds the
- * object's write lock from before `runTransaction` until it resolves.
+ * One change of one object on all drives of its set (docs/internals/writes.md). Each drive stages the change (writes
+ * the new xl.meta to `tmp`), commits it (renames that into place) and settles it (removes the rest from `tmp`). The
+ * caller holds the object's write lock from before `runTransaction` until it resolves.
+ *
+ * A slot is a drive's position in the set. A drive that misses the change is entered in the heal journal of the others,
+ * so that it is healed later.
  */
 import { errorMessage, isStorageError, StorageError, type Log } from '../../../shared/base/index.js';
 import { majorityOf, type Guard } from '../../cluster/index.js';

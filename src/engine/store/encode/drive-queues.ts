@@ -78,7 +78,9 @@ export class DriveQueues {
     return outcomes;
   }
 
-  /** Resolves when the volume's current changes have ended, or after five seconds, because a drive may hang. */
+  /**
+   * Resolves when the changes in progress in this bucket have ended, or after five seconds, because a drive may hang.
+   */
   async settled(drives: readonly (Drive | undefined)[], volume: string): Promise<void> {
     const inFlight = drives.flatMap((drive) => (drive === undefined ? [] : [...this.#driveQueue(drive).last]));
     await withLimit(

@@ -13,7 +13,8 @@ export class RunningUploads {
   }
 
   /**
-   * Call this after the upload has failed or committed. From the commit on, the heal journal lists the skipped drives.
+   * Call this after the upload has failed or committed. The commit records the skipped drives as having missed the
+   * write, and the health report then finds them there.
    */
   delete(writers: ShardWriters): void {
     this.#sets.delete(writers);

@@ -45,7 +45,10 @@ export class ShardWriters {
     });
   }
 
-  /** Completes the files; staging or keeping them makes them durable. Throws write-quorum, storage-full. */
+  /**
+   * Closes the files. They are synced later, when the write is staged or the part is added to its upload. Throws
+   * write-quorum, storage-full.
+   */
   async close(): Promise<void> {
     if (!this.#isClosed) await this.#onEach((writer) => writer.close());
   }
@@ -88,7 +91,8 @@ export class ShardWriters {
   #drop(slot: number, outcome: Outcome<void> | undefined): void {
     const endpoint = this.options.drives[slot]?.endpoint;
     const error = outcome?.ok === false ? outcome.error : undefined;
-    // Part files have internal names until they are staged, so a name error says nothing about the client's key.
+    // Until the commit, the part files are in `tmp` under generated names. So an error about a name means a faulty
+    // drive, and must not be reported as a problem of the client's key.
     if (isStorageError(error, 'file-exists', 'file-access-denied', 'file-name-invalid'))
       this.#failures[slot] = new StorageError('drive-faulty', error.message, { drive: endpoint, cause: error });
     else

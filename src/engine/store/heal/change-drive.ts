@@ -1,4 +1,6 @@
-/** A change of an object on a single drive, outside a transaction of its set. */
+/**
+ * Changes an object's xl.meta on a single drive, as a heal does. Ordinary writes change all drives of the set together.
+ */
 import type { Held } from '../../cluster/index.js';
 import type { Drive, VersionChange } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';

@@ -5,6 +5,9 @@
  *
  * It heals the queued buckets and the uploads in progress. It then compares the drive's listing of all buckets and
  * system objects with those of the other drives, and heals what still differs.
+ *
+ * A drive is "complete" if it is online and not marked for a rebuild. The heal journal is each drive's list of objects
+ * that other drives have missed; its entries are retried in the background.
  */
 import {
   errorMessage,

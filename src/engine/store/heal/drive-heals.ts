@@ -1,4 +1,7 @@
-/** Finds drives that need a rebuild and rebuilds the local ones, one per set at a time. Keeps all healing trackers. */
+/**
+ * Finds drives that need a rebuild and rebuilds the local ones, one per set at a time. Keeps the last state of each
+ * drive's healing tracker, the file on the drive that records the progress of its rebuild.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import { allSets, isKnownHealing, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';

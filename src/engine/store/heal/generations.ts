@@ -6,6 +6,9 @@
  * from it proves nothing.
  *
  * MinIO does not know these numbers, so a drive that it replaced and healed has none although it is complete.
+ *
+ * The heal journal lists the writes that a drive missed while it was offline. It cannot list those that a drive lost by
+ * being replaced with an older copy of itself.
  */
 import { orUndefined, StorageError, sum, type Clock, type Log } from '../../../shared/base/index.js';
 import { isBucketName } from '../../../shared/bucket/index.js';

@@ -1,4 +1,7 @@
-/** A drive rebuild in the form of a job. Its checkpoint and counters are those of the drive's healing tracker. */
+/**
+ * Presents a drive rebuild as the status of a job. The position and the counters come from the healing tracker, the
+ * file on the drive that records the progress of its rebuild.
+ */
 import { jobStatus, newRecord, type JobStatus, type TaskRecord } from '../../jobs/index.js';
 import type { DriveHealStatus } from './types.js';
 

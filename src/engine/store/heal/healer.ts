@@ -1,6 +1,10 @@
 /**
  * Heals one object or bucket, for all callers. Records drive failures, starts a rebuild of drives that lost data, and
  * handles dangling versions.
+ *
+ * A version is dangling if too few drives have it to read it; its remains are the files on those drives. It is removed
+ * only if it is known to be deleted. Otherwise it stays, or is moved to the quarantine, a directory from which it can
+ * be restored. The heal journal is each drive's list of the changes that other drives have missed.
  */
 import { allSets, halfOf, isKnownHealing, type ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';

@@ -58,7 +58,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly context: StoreContext;
   /** Receives the damage that operations detect. */
   readonly notices: DamageNotices;
-  /** Removes the copies that overwrites in another pool have replaced. */
+  /** Removes the old null version of a key from its pool after an overwrite has gone to another pool. */
   readonly replacedCopies?: { readonly add: DamageNotices['replaced']; close(): Promise<void> } | undefined;
   /** Throws read-quorum. */
   readonly listBuckets: () => Promise<readonly { readonly name: string; readonly createdMs: number }[]>;
@@ -75,7 +75,8 @@ const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
 const PRUNE_PAUSE_MS = 3_600_000;
 /**
- * How often the drives' generation numbers are raised. A restored copy of a drive is detected if it is older than this.
+ * How often the counter on each drive (its generation) is raised. A drive that is replaced with an older copy of itself
+ * then has too low a number, and is detected if that copy is older than this interval.
  */
 const GENERATION_INTERVAL_MS = 60_000;
 /** The scanner pauses at most once for this many keys. */
@@ -98,7 +99,9 @@ export class StoreHealing implements Healing {
   readonly #driveHeals: DriveHeals;
   readonly #journal: Journal;
   readonly #rounds: readonly PeriodicTask[];
-  /** The lost buckets of each set whose objects this process has listed. */
+  /**
+   * For each set: the buckets that most of its drives have lost, and whose objects this process has already checked.
+   */
   readonly #vanished = new Map<ErasureSet, readonly string[]>();
   #boot: Promise<void> | undefined;
 

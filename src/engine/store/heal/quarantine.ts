@@ -1,7 +1,11 @@
 /**
- * The quarantine of dangling versions, and of those that site replication has dropped. Each drive gets the directory
- * `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data dir, and `about.json`. The id is derived
- * from the version's name and mod time, so that a retry after a crash resumes. MinIO ignores this directory.
+ * The quarantine keeps versions that are taken out of their bucket, but may be the only copy of their data. These are
+ * dangling versions, which too few drives have to read them, and versions that site replication has dropped because
+ * another site deleted them.
+ *
+ * For each entry, a drive gets the directory `.minio.sys/mts/quarantine/<id>` with the version's own xl.meta, its data
+ * dir, and `about.json`. The id is derived from the version's name and mod time, so that a retry after a crash resumes.
+ * MinIO ignores this directory.
  */
 
 import {
@@ -49,7 +53,10 @@ import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
 import { dataDirsBeside } from '../repair/unreadable.js';
 import { moveWritten } from '../transfer/move-key.js';
 
-/** Two checks at least this far apart must agree, on a version at least this old. */
+/**
+ * A background heal quarantines a version only if two checks at least `RECHECK_MS` apart have found it dangling, and it
+ * is at least `AGE_MIN_MS` old.
+ */
 const RECHECK_MS = 10 * 60_000;
 const AGE_MIN_MS = 60 * 60_000;
 /** The most dangling versions remembered between checks; forgotten ones only wait longer. */

@@ -15,7 +15,7 @@ export interface SetCount {
   readonly bytesTotal: number;
 }
 
-/** Lists one complete drive of the set. Returns undefined if that fails or is aborted. */
+/** Lists one drive of the set that is not being rebuilt. Returns undefined if that fails or is aborted. */
 export async function countSet(
   set: ErasureSet,
   listBuckets: () => Promise<readonly string[]>,

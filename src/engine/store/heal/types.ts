@@ -1,6 +1,10 @@
 /**
  * The store's healing interface: requested heals, background status, missed writes, the quarantine and data usage. The
  * admin API defines their wire format.
+ *
+ * A rebuild heals a whole drive, and records its progress in a file on that drive, the healing tracker. The journal
+ * lists the writes that drives have missed. The quarantine is a directory on each drive for versions that are taken out
+ * of their bucket but can be restored.
  */
 
 import type { HealingTracker } from '../../../shared/format/index.js';

@@ -176,8 +176,9 @@ async function walkPage(
 }
 
 /**
- * Reads a key whose null version is marked as superseded by a copy in another pool. A concurrent deletion removes both
- * copies, and the listing may have seen the old copy before its removal and the newer one's pool afterwards.
+ * Reads a key again whose null version is marked as superseded: an overwrite has gone to another pool, and the old
+ * version is not removed yet. A concurrent deletion removes both, and the listing may have seen the old one before its
+ * removal and the newer one's pool afterwards.
  */
 async function readAgain({ pools }: Deployment, bucket: string, entry: SetEntry): Promise<SetEntry> {
   const sets = pools.map((pool) => setFor(pool, encodeObjectPath(entry.key)));
@@ -191,7 +192,10 @@ function skipRolledUp(from: string, prefix: string, delimiter: string): string {
   return end < 0 ? from : keyAfterPrefix(from.slice(0, end + delimiter.length));
 }
 
-/** The key's latest version. Free versions are skipped; a record in brief form is always an ordinary object. */
+/**
+ * The key's latest version; free versions are skipped. A brief record, which has only the fields that ListObjects
+ * shows, is always an ordinary object.
+ */
 function latestOf(entry: SetEntry): XlVersionEntry | undefined {
   const [first] = entry.versions;
   if (first !== undefined && isBrief(first.record)) return first;

@@ -20,7 +20,7 @@ const LATE_MS = 2000;
 export interface SetEntry {
   readonly key: string;
   readonly isPrefix: boolean;
-  /** Newest first; empty for a prefix. Records may be in brief form if that was requested. */
+  /** Newest first; empty for a prefix. With `isBrief`, a record may have only the fields that ListObjects shows. */
   readonly versions: readonly XlVersionEntry[];
 }
 

@@ -1,5 +1,6 @@
 /**
- * Walks the keys of a job's erasure set, continuing at the task's checkpoint.
+ * Walks the keys of one erasure set for a task, which is that set's part of a background job. The walk continues after
+ * the task's checkpoint, the last key that it has finished.
  *
  * A free version is a hidden record of data on a tier that awaits deletion.
  */

@@ -1,7 +1,7 @@
 /**
- * Finds out whether a client has deleted a lost version. Its absence does not show that, because it may be in the
- * quarantine. So each drive gets a mark file for the version, and renames the file when it stages a deletion
- * (drive/lost-mark.ts).
+ * Finds out whether a client has deleted a lost version, one that no heal can restore. Its absence does not show that,
+ * because a heal may have moved its remaining files to the quarantine directory. So each drive gets a small file for
+ * the version, its mark, and renames that file when it receives a deletion of the version (drive/lost-mark.ts).
  */
 import { encodeObjectPath, NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { lostMarkOf, type Drive } from '../../drive/index.js';

@@ -1,4 +1,10 @@
-/** The list of lost versions. Every heal reports to it, and a version leaves it when it is restored or acknowledged. */
+/**
+ * The list of lost versions. Every heal reports to it, and a version leaves it when it is restored or acknowledged.
+ *
+ * A version is lost if no heal can restore it; its remains are the files that some drives still have. Each loss has a
+ * stored record, which is `open`, `deleted` (the remains are probably from a deletion) or `closed` (acknowledged by an
+ * operator, or replaced). The remains of a deletion or of a failed write are harmless, and no loss.
+ */
 import { mapInOrder, withLimit } from '../../../shared/base/index.js';
 import {
   decodeObjectPath,
@@ -40,7 +46,10 @@ type ListedState = 'open' | 'deleted';
 
 const listOf = ({ isProbablyDeleted }: LossRecord): ListedState => (isProbablyDeleted === true ? 'deleted' : 'open');
 
-/** True if an unreadable version need not be kept: it was acknowledged or restored, or is derived. Throws read-quorum. */
+/**
+ * True if an unreadable version need not be kept: its loss was acknowledged or made up for, or it is a document that is
+ * written again anyway (`DERIVED`). Throws read-quorum.
+ */
 export async function isLossSettled(
   context: StoreContext,
   { bucket, path, versionId = '' }: ObjectRef,
@@ -106,15 +115,15 @@ export class LossList implements Losses {
       const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
       const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
-      // A loss mark makes reads of a system document fail. Write none for a user or policy that MinIO may simply have
-      // deleted, because the failing read would lock out all other users too.
+      // The file `mark` makes reads of a lost system document fail, so that it does not look deleted. Write none for a
+      // user or policy that MinIO may simply have deleted, because the failing read would lock out all other users too.
       if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
       await onEachDrive(subject.set, (drive) =>
         state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
       );
     }
-    // Record that these remains are harmless. The heal journal entry or the rebuild that proves it will be gone before
-    // they are quarantined, and they would then look like a loss.
+    // Record that these remains are harmless. The proof (a drive is listed as having missed the change, or is being
+    // rebuilt) will be gone before a heal moves the remains away, and they would then look like a loss.
     const keep = async (versionIds: ReadonlySet<string>): Promise<void> => {
       for (const record of isDerived ? [] : harmless.values())
         if (record !== undefined && versionIds.has(record.versionId))

@@ -1,4 +1,9 @@
-/** Finds the server's documents that are lost, for callers that must not take a loss for a deletion. */
+/**
+ * Finds the server's documents that are lost, for callers that must not take a loss for a deletion.
+ *
+ * Documents are the objects below `.minio.sys`, such as users and policies. One is lost if no heal can restore it; its
+ * remains are the files that some drives still have. A loss record is its entry in the stored list of lost versions.
+ */
 import { getOrInsert, isStorageError, orUndefined, withLimit } from '../../../shared/base/index.js';
 import { isHidden, NULL_VERSION_ID, SYSTEM_VOLUME, type XlVersionEntry } from '../../../shared/format/index.js';
 import { allSets, setFor } from '../../cluster/index.js';
@@ -87,8 +92,8 @@ export class LostDocuments {
   }
 
   /**
-   * The tags of the documents under a prefix, by path. The tag is empty where the drives disagree, or only a record
-   * remains. Throws read-quorum.
+   * The documents under a prefix: for each path a tag that changes with every write. The tag is empty where the drives
+   * disagree, or only a loss record is left. Throws read-quorum.
    *
    * @param isRefresh the caller has listed the prefix before, and checks each document that has disappeared since. The
    * search for further remains then ends at a hung drive.

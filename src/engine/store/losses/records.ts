@@ -1,7 +1,7 @@
 /**
- * The stored list of lost versions. Each record is a system object, so it is healed and moved like any other. A record
- * is `closed` once the loss was acknowledged, restored or found harmless, which keeps its remains from being listed
- * again.
+ * The stored list of lost versions, which no heal can restore. Each record is a system object, so it is healed and
+ * moved like any other. A record is `closed` once the loss was acknowledged, restored or found harmless. That keeps the
+ * version's remains, the files that some drives still have, from being listed as a loss again.
  */
 import { isStorageError, keyAfter, mapInOrder, orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';

@@ -1,4 +1,7 @@
-/** Compares the record of a lost version with what its key holds now. */
+/**
+ * Compares the record of a lost version, one that no heal could restore, with what its key holds now. The result is the
+ * version's `Standing`. Its remains are the files that some drives still have.
+ */
 import { sum, unlessStorageError } from '../../../shared/base/index.js';
 import {
   decodeVersion,
@@ -28,8 +31,8 @@ import { tierLocationOf } from './tier-check.js';
 export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unknown';
 
 /**
- * Only objects up to this size are verified for a status. Larger ones with bitrot stay listed until they are replaced
- * or acknowledged.
+ * Only objects up to this size are read in full to see whether their bitrot is gone. Larger ones stay listed until they
+ * are replaced or acknowledged.
  */
 const VERIFIED_BYTES_MAX = 16 * 1024 ** 2;
 
@@ -64,8 +67,8 @@ export async function standingOf(
       responses.filter(lacksBucket).length >= majorityOf(responses.length),
   );
   if (isBucketGone && !(await mayHaveSettings({ context, volume }))) return { standing: 'replaced', hasRemains };
-  // A drive's mark shows that a client has deleted the version. Trust it only if no quorum has the version any more,
-  // because a deletion that failed sets the mark too.
+  // Each drive notes in a file when a client deletes a lost version. Trust that only if no quorum has the version any
+  // more, because a deletion that failed is noted too.
   if (!same.some(({ state }) => state.kind === 'agreed') && (await isMarkedDeleted(context, record)))
     return { standing: 'replaced', hasRemains };
   // Only the data on the tier was lost, and the record on the drives was intact. If the record is gone now, the version
@@ -84,7 +87,8 @@ export async function standingOf(
 
 /**
  * True if release 0.5 recorded this version as lost although MinIO probably deleted it. That release did not tell the
- * two apart, so this checks the version's remains, on the drives or in the quarantine.
+ * two apart, so this checks the version's remains: in its bucket, or in the quarantine directory if a heal has moved
+ * them.
  */
 export async function isMisfiledDeletion(context: StoreContext, record: LossRecord): Promise<boolean> {
   if (record.isProbablyDeleted !== undefined || !record.reason.endsWith(DOUBT)) return false;

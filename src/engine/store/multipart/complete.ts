@@ -1,4 +1,7 @@
-/** CompleteMultipartUpload: the upload's record gets its parts, and its data dir becomes the object's. */
+/**
+ * CompleteMultipartUpload: the upload's record (its xl.meta) gets the list of parts and becomes the object's version,
+ * and its data directory becomes the object's.
+ */
 import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
 import { writeQuorum, type Held } from '../../cluster/index.js';

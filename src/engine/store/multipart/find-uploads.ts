@@ -45,7 +45,10 @@ export async function* uploadsOfSet(context: StoreContext, set: ErasureSet): Asy
   yield* uploadsIn(context, set, await directoriesIn(context, set, MULTIPART_FOLDER));
 }
 
-/** The union of the drives' responses to `Drive.findUploads`. Throws read-quorum. */
+/**
+ * The directories in `.minio.sys/multipart` that may hold uploads of this bucket and prefix, merged from at least half
+ * of the drives. Throws read-quorum.
+ */
 export async function findFolders(
   context: StoreContext,
   set: ErasureSet,

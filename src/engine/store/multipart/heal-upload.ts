@@ -1,6 +1,6 @@
 /**
- * Heals a multipart upload in progress: its record like an object, then each part that a read quorum agrees on. A part
- * is rebuilt without a lock, and added only if the client has not replaced it meanwhile.
+ * Heals a multipart upload in progress: its record (its xl.meta) like an object, then each part that a read quorum
+ * agrees on. A part is rebuilt without a lock, and added only if the client has not replaced it meanwhile.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
@@ -60,7 +60,10 @@ export async function healUpload(
   return [withParts(record, lacking, failures, isDryRun)];
 }
 
-/** Applies what drives missed of an upload: its creation, parts or removal. Throws as `healUpload` does. */
+/**
+ * Applies what drives missed of an upload: its creation, parts or removal. `confirm` then removes the entries from the
+ * heal journal, the list of missed changes, except for the slots that it is given. Throws as `healUpload` does.
+ */
 export async function healMissedUpload(
   context: StoreContext,
   { set, path: directory, slots }: MissedObject,

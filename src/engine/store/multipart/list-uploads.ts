@@ -160,7 +160,8 @@ export async function expireUploads(
   let count = 0;
   for await (const { set, directory, name, version, isUnreadable } of allUploads(context)) {
     if (isUnreadable) continue;
-    // Legacy uploads never expire; their owner must abort them.
+    // Uploads that MinIO began before 2021, and the uploads that continue them in the current format, never expire.
+    // Their owner must abort them.
     if (version?.dataDir === LEGACY_DATA_DIR || (version !== undefined && isSuccessorName(name))) continue;
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
     if (startedNs === undefined) continue;

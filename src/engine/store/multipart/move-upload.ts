@@ -1,6 +1,7 @@
 /**
  * Moves an open multipart upload to another pool; its ID stays valid. The parts are copied first, into a directory that
- * has no record and is therefore invisible. The record follows under the upload's lock, and then the source is removed.
+ * has no record (xl.meta) and is therefore invisible. The record follows under the upload's lock, and then the source
+ * is removed.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import { withCurrentDrives, type ErasureSet, type Held, type SetChooser } from '../../cluster/index.js';

@@ -1,6 +1,7 @@
 /**
- * Prepares an upload that a MinIO release before 2021 began for a move to another pool: its parts are rewritten into its
- * successor (multipart/resume.ts), which then stands alone under the same upload ID.
+ * Prepares an upload that a MinIO release before 2021 began for a move to another pool. Its parts are rewritten into
+ * its successor, an upload in the current format with the same upload ID (multipart/resume.ts). The old upload is then
+ * removed, and only the successor moves.
  */
 import { posix } from 'node:path';
 

@@ -13,8 +13,8 @@ import { unshared, type Held } from '../../cluster/index.js';
 
 /**
  * Call it before the commit. Removes the drive's files of the requested parts, unless they are proven to be from the
- * upload that the client named. Returns false if none of the parts is left. Throws drive errors; the drive must then be
- * left out.
+ * UploadPart whose ETag the client named. Returns false if none of the parts is left. Throws drive errors; the drive
+ * must then be left out.
  */
 export async function removeOutdatedParts(
   { driveQueues }: StoreContext,

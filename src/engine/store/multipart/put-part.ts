@@ -33,7 +33,7 @@ export async function putPart(
     }
     const upload = await resumedUpload(context, await findUpload(context, bucket, key, uploadId), options.versioning);
     if (hasRebuildingDrive(upload.set) && isHealableUpload(upload.version)) {
-      // A drive takes a part only if it has the upload's record, so first heal the record onto the drives being
+      // A drive takes a part only if it has the upload's xl.meta, so first heal that file onto the drives being
       // rebuilt.
       const record = { context, set: upload.set, volume: SYSTEM_VOLUME, path: upload.directory };
       await withLimit(outcomeOf(healObject(record, { isDryRun: false, scan: 'normal' })), LONG_GRACE.graceMaxMs);

@@ -1,6 +1,9 @@
 /**
  * An upload in progress: a directory in the object's set, `.minio.sys/multipart/<SHA-256 of bucket/key>/<name>`, whose
  * xl.meta is the future object (without parts) and whose data dir holds the parts. MinIO uses the same layout.
+ *
+ * That xl.meta is called the upload's record. An upload that MinIO began before 2021 has an older format, and is
+ * continued in a second upload with the same ID, its successor. A decommission moves uploads to another pool.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica, type Versioning } from '../../../shared/bucket/index.js';

@@ -4,8 +4,8 @@ import { onEachDrive } from '../outcomes.js';
 import type { MoveContext } from './set-drain.js';
 
 /**
- * Gives unused pools the bucket directories that exist now, because those pools miss the creation and deletion of
- * buckets. Only empty directories are removed.
+ * Gives unused pools (decommissioned, or added for a resize that has not begun) the bucket directories that exist now,
+ * because those pools miss the creation and deletion of buckets. Only empty directories are removed.
  */
 export async function alignBuckets(context: MoveContext, unused: readonly Pool[]): Promise<void> {
   const buckets = new Set((await context.listBuckets()).map(({ name }) => name));

@@ -1,5 +1,7 @@
 /**
- * The job that empties pools. `pool.bin` holds the state that MinIO shares; the job holds checkpoints and counters.
+ * The job that empties pools. It has one task for each erasure set. `pool.bin` holds the state that MinIO shares; the
+ * job holds checkpoints and counters. A resize, the move to another layout of drives, is a decommission of the old
+ * layout.
  *
  * Once every process knows that a pool takes no new objects, a write that still lands there moves its version to
  * another pool before it is acknowledged. Uploads are moved before keys, so an upload that is completed in the pool

@@ -1,4 +1,7 @@
-/** During a resize, a disk can hold a version twice until it has moved. This keeps concurrent moves from filling it. */
+/**
+ * A resize moves all objects to another layout of drives, which may be on the same disks. A disk then holds a version
+ * twice until its move is complete. This keeps concurrent moves from filling the disk.
+ */
 import { allSets, isResizing } from '../../cluster/index.js';
 import { movingPools, type StoreContext } from '../context.js';
 import type { SetKey } from '../list/set-keys.js';

@@ -12,12 +12,13 @@ import { decodedVersions, keysToMove, rangesToMove } from './pool-contents.js';
 import type { MoveContext } from './set-drain.js';
 import type { MovePlan, PoolCapacity } from './types.js';
 
-/** Placement leaves this share of each drive free. */
+/** The choice of a pool for new data leaves this share of each drive free. */
 export const RESERVED_SHARE = 0.01;
 /** A directory and an xl.meta take at least one block each, on every drive of a set. */
 export const KEY_OVERHEAD_BYTES = 2 * 4096;
 /**
- * The time limit for counting objects in a dry run, and in a start if the drives' usage suggests that they do not fit.
+ * The time limit for counting objects. It applies to a dry run, and to the start of a decommission if the drives' used
+ * space suggests that the objects do not fit.
  */
 export const COUNTING_MS = 20_000;
 /** A pool whose share of free space is this close to the average is balanced. */

@@ -1,6 +1,9 @@
 /**
  * MinIO's records of the pools. `.minio.sys/pool.bin` has the drive arguments and the decommission state of each pool,
  * and every pool has a copy. `.minio.sys/rebalance.bin` is in the first pool only.
+ *
+ * A resize moves all objects from one layout of drives to another. Meanwhile the deployment has the pools of both
+ * layouts, and those of the new one have `isAdded`.
  */
 import { unlessStorageError, assert, isStorageError, orUndefined } from '../../../shared/base/index.js';
 import { isResizing, LocalLocker, type Pool, type PoolList, type Held } from '../../cluster/index.js';
@@ -29,7 +32,7 @@ export const POOL_LIST_PATH = 'pool.bin';
 const POOL_LIST_LOCK = `${SYSTEM_VOLUME}/${POOL_LIST_PATH}.lock`;
 export const REBALANCE_PATH = 'rebalance.bin';
 
-/** The copy of a pool that is not being served yet; undefined if it has none, or none that can be read. */
+/** Reads a pool's copy of `pool.bin` before the store is open; undefined if it has none, or none that can be read. */
 export async function readPoolList(
   pool: Pool,
   tools: Pick<StoreContext, 'clock' | 'random' | 'log'>,

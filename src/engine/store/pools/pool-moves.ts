@@ -177,7 +177,8 @@ async function cancelDecommission(context: MoveContext, index: number): Promise<
     const canceled = await context.jobs.cancel(job.id).catch(ifConflict);
     return canceled === undefined ? cancelDecommission(context, index) : undefined;
   }
-  // Reopening a pool changes the order in which requests read the pools, which a running move depends on.
+  // A pool whose decommission is canceled takes objects again. That changes the order in which requests read the pools,
+  // which the running decommission of another pool depends on.
   if (before.some((other) => other.index !== index && isRunning(other)) && job !== undefined)
     throw new PoolError('not-allowed', `Job ${job.id} is running; cancel its decommission first`);
   const lastUpdateNs = msToNs(context.clock.now());

@@ -1,6 +1,9 @@
 /**
  * Which pools objects are being moved out of, as this process knows it. Reads and writes depend on it, so a job moves
  * nothing until every process has confirmed the state or its cached copy has expired.
+ *
+ * A resize moves all objects from one layout of drives to another, by decommissioning the pools of the first. It can be
+ * reversed, which puts decommissioned pools back in use ("reopens" them).
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import { isResizing, type Deployment } from '../../cluster/index.js';
@@ -44,7 +47,7 @@ export class PoolStates {
     return { ...deployment, pools: deployment.pools.filter(({ index }) => this.#known.get(index) !== 'emptied') };
   }
 
-  /** Runs a listing, which reads the given pools before the others. */
+  /** Runs a listing, and gives it the pools that objects are moving out of, which it must read before the others. */
   async listing<T>(list: (readFirst: readonly number[]) => Promise<T>): Promise<T> {
     if (this.context().deployment.pools.length === 1) return list([]);
     return this.track(this.current().then((leaving) => list(movingPools(leaving))));

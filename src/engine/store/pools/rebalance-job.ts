@@ -1,6 +1,8 @@
 /**
  * The job that evens out the pools' free space. As in MinIO, the amount to move is fixed at the start and progress is
  * counted in `rebalance.bin`, so either server can continue where the other stopped.
+ *
+ * The job has one task for each erasure set of a source pool. Raw bytes are bytes on the drives, including parity.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import {

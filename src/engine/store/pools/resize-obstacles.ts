@@ -1,4 +1,7 @@
-/** What would stop the move of a resize, or stay behind, apart from a lack of space in the new layout. */
+/**
+ * What would stop a resize (the move of all objects to another layout of drives), or stay behind on the old drives,
+ * apart from a lack of space in the new layout.
+ */
 import { formatSize, orUndefined, plural } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME, targetOf } from '../../../shared/format/index.js';
 import { exhausted } from '../../../shared/health/index.js';

@@ -1,4 +1,7 @@
-/** Plans and starts a resize, which decommissions the pools of one layout. Its state is that of the pool list. */
+/**
+ * Plans and starts a resize: the move of all objects from one layout of drives to another. Both layouts are served as
+ * pools of one deployment, and the pools of one are decommissioned. The only stored state is the pool list, `pool.bin`.
+ */
 import { formatSize, groupBy, orUndefined, plural, sum } from '../../../shared/base/index.js';
 import { markDrives, setChooser, type ErasureSet, type Pool, type SetChooser } from '../../cluster/index.js';
 import {
@@ -184,8 +187,9 @@ export function startResize(context: MoveContext, request: ResizeRequest, moves:
 }
 
 /**
- * Lets pools take new objects. First, every copy of the pool list must require these pools and every process must read
- * from them. They are therefore first recorded as a failed decommission, which has both effects.
+ * Lets decommissioned pools take new objects. Before that, every copy of the pool list must require these pools and
+ * every process must read from them. So they are first recorded as a failed decommission, which has both effects but
+ * still keeps writes out, and then as a canceled one.
  */
 async function openPools(context: MoveContext, pools: readonly Pool[]): Promise<void> {
   const states = await statesOf(context, pools);

@@ -107,7 +107,10 @@ export function drainKey(
 
 interface Attempts {
   readonly attempts: number;
-  /** Retry if the destination is full. On disks that serve both layouts of a resize, other moves free space. */
+  /**
+   * Retry if the destination is full. In a resize, the old and the new layout of drives can be on the same disks, so
+   * that other moves free space.
+   */
   readonly awaitsSpace?: boolean;
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,4 +1,7 @@
-/** The API of pool decommission and rebalance. See docs/internals/pools.md. */
+/**
+ * The API of pool decommission and rebalance, and of a resize, which moves all objects from one layout of drives to
+ * another. See docs/internals/pools.md.
+ */
 import type { Deployment } from '../../cluster/index.js';
 import type { DecommissionRecord, Rebalance } from '../../../shared/format/index.js';
 import type { DriveInfo } from '../../drive/index.js';

@@ -30,7 +30,10 @@ export async function startParityUpgrade(
   return jobs.start({ kind: KIND, params, description, exclusive: 'pools', startedBy });
 }
 
-/** A task's state is the parity that its checkpoint was reached with. */
+/**
+ * The job has one task for each erasure set. A task's state is the parity that it has been upgrading to; if the setting
+ * changes, the task starts its set again.
+ */
 export function upgradeParityJob(context: MoveContext): JobKind<Required<ParityScope>, number> {
   return {
     paramsSchema: (v) => v.openFields({ bucket: v.string(), prefix: v.string() }),

@@ -64,7 +64,9 @@ export class BlockMemory {
     if (--this.#pending === 0 && this.#isReleased) this.release();
   }
 
-  /** See `Lease.tryPin`. */
+  /**
+   * Asks to keep the memory for as long as a socket write takes. If that is refused, the caller must copy the bytes.
+   */
   tryPin(): boolean {
     return this.#leases.every((lease) => lease.tryPin());
   }

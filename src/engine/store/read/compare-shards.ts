@@ -2,6 +2,8 @@
  * Finds shards that pass their bitrot hashes but belong to another write, such as an earlier upload of the same part.
  * The ETag decides where it can. A majority is not reliable, because a heal that read a wrong shard has derived further
  * shards that agree with it (docs/internals/healing.md).
+ *
+ * A group is a set of shards that agree with each other, and k is the number of data shards.
  */
 import { createHash, type Hash } from 'node:crypto';
 import type { StoredVersion } from './drive-shard.js';

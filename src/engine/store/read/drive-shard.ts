@@ -2,6 +2,8 @@
  * One drive's shard of a version, as that drive's own record describes it. Drives can store one version in different,
  * equally valid forms: inline on one and in part files on another, under different data directories, with frame or
  * whole-file hashes, with the true shard index or the slot number. Read, heal, verify and rescue all use this model.
+ *
+ * A record is the version's entry in a drive's xl.meta. A drive's slot is its position in the erasure set.
  */
 import { unlessStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';

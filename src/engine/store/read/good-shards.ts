@@ -1,4 +1,7 @@
-/** The shards of one block: reads any k intact ones, and reconstructs missing ones from them. */
+/**
+ * The shards of one block: reads any k intact ones, where k is the number of data shards, and reconstructs missing ones
+ * from them.
+ */
 import { erasureCodec } from '../../../shared/erasure/index.js';
 import type { ErasureLayout } from '../../../shared/format/index.js';
 import type { Latency } from './latency.js';

@@ -1,6 +1,8 @@
 /**
  * A version stripe by stripe with every intact shard, however few: the basis for comparing data with parity, for
  * identifying shards, and for saving the readable ranges of a lost object.
+ *
+ * A stripe is one block of the object with its parity. Each shard has one piece of it.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';

@@ -1,8 +1,9 @@
 /**
- * Which shard each drive holds. Normally its record names the shard of its slot. Two things break that:
+ * Which shard each drive holds. The version's record in the drive's xl.meta names a shard index. Normally that is the
+ * shard which belongs to the drive's slot, its position in the erasure set. Two things break that:
  *
- * - When MinIO rewrites only metadata (a copy in place, a restore from a tier), it records the slot number as the
- *   shard index and leaves the data alone. A later heal records the true index on the healed drive only.
+ * - When MinIO rewrites only metadata (a copy in place, a restore from a tier), it records the slot number as the shard
+ *   index and leaves the data alone. A later heal records the true index on the healed drive only.
  * - An object's directory is moved or copied to another drive. Its bitrot hashes stay valid.
  *
  * The records of the two cases can be identical, so mixed records are resolved by decoding the data.

@@ -1,4 +1,7 @@
-/** Verifies one frame of an inline shard. */
+/**
+ * Verifies one frame of a shard that is stored inline in xl.meta. A frame is a bitrot hash followed by its piece of
+ * data.
+ */
 import { FRAME_HASH_SIZE } from '../../../shared/erasure/index.js';
 import { highwayHash256 } from '../../../shared/hash/index.js';
 import { sameBytes } from '../same-version.js';

@@ -1,7 +1,9 @@
 /**
- * The outcome of a transaction that lost its writer, for recovery and for the reads that cannot wait for it.
+ * The outcome of a transaction that lost its writer, for crash recovery and for the reads that cannot wait for it.
  *
- * A free version is a hidden record of data on a tier that awaits deletion.
+ * A transaction is one change of one object. Each drive stages it (writes the new xl.meta to `tmp`), commits it
+ * (renames that into place) and settles it (removes the rest from `tmp`). A free version is a hidden record of data on
+ * a tier that awaits deletion.
  */
 import { groupBy, isStorageError } from '../../../shared/base/index.js';
 import { majorityOf, type ErasureSet } from '../../cluster/index.js';

@@ -35,7 +35,7 @@ export function lossMarkOf({ volume, path }: ChangedName, modTimeNs: bigint): st
 
 /**
  * Changes a drive's response to `unknown` if the drive may have lost a version of the object: its rebuild failed for
- * this object, or it has the mark of a loss. A drive that merely missed a write keeps its response.
+ * this object, or it has the file of `lossMarkOf`. A drive that merely missed a write keeps its response.
  */
 export async function withoutUnhealed(
   reports: readonly DriveVersions[],

@@ -31,7 +31,10 @@ export function checkStripe(shards: readonly (Uint8Array | undefined)[], dataSha
   return { kind: 'unclear' };
 }
 
-/** An offset at which one of these shards is not what the first k of them reconstruct. Missing shards are ignored. */
+/**
+ * An offset at which one of these shards is not what the first `dataShards` of them reconstruct. Missing shards are
+ * ignored.
+ */
 export function firstMismatch(
   shards: readonly (Uint8Array | undefined)[],
   among: readonly number[],

@@ -1,4 +1,7 @@
-/** How long the shard reads of each drive take at present, so that a hedged read goes only to a drive that is faster. */
+/**
+ * How long the shard reads of each drive take at present. If a read is late, another shard is requested instead, but
+ * only from a drive that is faster.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 

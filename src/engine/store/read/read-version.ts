@@ -1,6 +1,9 @@
 /**
  * Resolves which version of an object a set holds. A read quorum of drives (at least half) decides if it agrees;
  * otherwise all are queried (docs/internals/reads.md).
+ *
+ * A drive's slot is its position in the set. A record is a version's entry in a drive's xl.meta. For a key with many
+ * versions, a drive returns only an excerpt of that file, which a `VersionSelection` chooses.
  */
 import { StorageError, isStorageError, withLimit } from '../../../shared/base/index.js';
 import { halfOf, hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
@@ -279,9 +282,9 @@ class VersionLookup {
     if (hasNewer) this.query.onDamage?.(reports.flatMap((report, slot) => (typeof report === 'string' ? [] : slot)));
     const decision = verified.kind === 'unknown' ? verified : decided;
     const isOpen = decision.kind === 'unknown' || (hasNewer && skipsListedVersion(reports, versionId, decision));
-    // With a `split`, the lookup is repeated, because a commit may be under way. A lookup for a change holds the key's
-    // lock, so no other commit is running. It is repeated only if it has no result, which lets `acrossCommits` complete
-    // a commit that a crash interrupted.
+    // A `split` describes how the drives disagree, and makes `acrossCommits` repeat the lookup, because a commit may be
+    // under way. A lookup for a change holds the key's lock, so no other commit is running. It is repeated only if it
+    // has no result, which lets `acrossCommits` complete a commit that a crash interrupted.
     const split = (isForChange === true ? decision.kind === 'unknown' : isOpen)
       ? splitOf(reports, versionId)
       : undefined;

@@ -1,7 +1,8 @@
 /**
  * Buffers the blocks of one download between the drives and the client. It reads ahead as far as the client's speed
- * justifies and memory allows. Each block is in a slab of the shared transfer memory. If a slow client's slabs are
- * taken back, the rest of the current block is copied aside ("parked"), and the other blocks are read again later.
+ * justifies and memory allows. Each block is in a slab, a buffer of the memory that all transfers share. If a slow
+ * client's slabs are taken back, the rest of the current block is copied aside ("parked"), and the other blocks are
+ * read again later.
  */
 import { allocateBytes, copyBytes, skipBytes, StorageError, totalLength } from '../../../shared/base/index.js';
 import { shardSize, transferMemory, type Lease } from '../../../shared/erasure/index.js';

@@ -26,7 +26,10 @@ export class ShardReader {
   readonly #own: ObjectVersion;
   readonly #outdatedParts: DriveShard['outdatedParts'];
 
-  /** Pins the part files until `close`. For `isDeferrable`, see `Drive.openData`. */
+  /**
+   * Keeps the part files readable until `close`, even if the object is replaced. With `isDeferrable`, a remote drive
+   * may be asked for that later, to save a message (see `Drive.openData`).
+   */
   constructor({ drive, own, inline, outdatedParts }: DriveShard, volume: string, path: string, isDeferrable = false) {
     const onlyPart = own.parts.length === 1 ? own.parts[0]?.number : undefined;
     this.#reader =

@@ -16,8 +16,8 @@ export interface ShardSourceOptions {
   /** Called once per kind of damage. */
   readonly onDamage: (damage: Damage) => void;
   /**
-   * Reads the drive's record before its data. Resolves with another reader where the record describes another form of
-   * the shard, and rejects where the drive cannot be used.
+   * Reads the version's entry in the drive's xl.meta before its data. Resolves with another reader if that shows the
+   * shard to be inline or in another data directory, and rejects if the drive cannot be used.
    */
   readonly checkRecord?: (() => Promise<ShardReader | undefined>) | undefined;
 }

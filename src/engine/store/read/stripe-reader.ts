@@ -1,6 +1,6 @@
 /**
- * Reads a version from its shards. Every frame is verified, and missing, corrupted or
- * late shards are reconstructed from the others.
+ * Reads a version from its shards. Every piece is verified by its bitrot hash, and missing, corrupted or late shards
+ * are reconstructed from the others.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
@@ -48,7 +48,7 @@ export class StripeReader {
   readonly #window: ReadWindow;
   #isClosed = false;
 
-  /** Pins the version's data on every drive that may have it. */
+  /** Opens the version's data on every drive that may have it, so that it stays readable if the object is replaced. */
   constructor(stored: StoredVersion, latency: Latency, { onDamage, set, lookupMs = 0 }: StripeReaderOptions = {}) {
     const { version, volume, path } = stored;
     this.#onDamage = onDamage;
@@ -172,8 +172,9 @@ export class StripeReader {
   }
 
   /**
-   * Reads the record of a drive whose shard was only assumed. Rejects if the record names another shard, which bitrot
-   * hashes would not reveal. If the record is unreadable, the assumption stands.
+   * For a drive that the lookup did not query, the shard index was assumed from the drive's position. This reads the
+   * drive's xl.meta, and rejects if that names another shard, which bitrot hashes would not reveal. If the file is
+   * unreadable, the assumption stands.
    */
   async #checkRecord(assumed: DriveShard): Promise<ShardReader | undefined> {
     const { drive, source, index } = assumed;

@@ -1,4 +1,8 @@
-/** Pure functions that decide the heal action for a version from its state on the drives. */
+/**
+ * Pure functions that decide the heal action for a version from its state on the drives.
+ *
+ * A version is dangling if too few drives have it, or too few of its shards are intact, to read it.
+ */
 import type { VersionResult } from './heal-items.js';
 import { driveState } from './object-state.js';
 import type { AgreedState, Survey, SurveyedVersion } from './survey.js';

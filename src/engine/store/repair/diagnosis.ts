@@ -1,4 +1,9 @@
-/** Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write. */
+/**
+ * Decides which unreadable versions of a key are lost, and which are the remains of a deletion or a failed write.
+ *
+ * Remains are the files of a version that too few drives have. A drive's slot is its position in the set. The heal
+ * journal is each drive's list of the changes that other drives have missed.
+ */
 import { isStorageError, unlessStorageError } from '../../../shared/base/index.js';
 import {
   decodeVersion,

@@ -16,7 +16,10 @@ export async function batchSize(drives: Iterable<Drive | undefined>, count: numb
   return count > 1 && (await takesSeveral([...drives])) ? SEVERAL_MAX : 1;
 }
 
-/** Stages and commits. The caller settles the transaction. Throws what the drive throws. */
+/**
+ * Applies the changes to the drive's xl.meta. The caller then calls `drive.settle`, which removes the transaction's
+ * temporary files. Throws what the drive throws.
+ */
 export async function changeVersions(
   { set, volume, path, onLostBucket }: HealSubject,
   drive: Drive,
@@ -41,7 +44,7 @@ export interface StaleVersion {
   readonly versionId: string;
   /** Slots that missed its removal. */
   readonly holders: readonly number[];
-  /** Why it is dangling. */
+  /** Why the version cannot be read, for the message if its removal fails. */
   readonly reason: string;
 }
 

@@ -1,6 +1,8 @@
 /**
  * Heals the versions of one object of a set: writes what the quorum agrees on to every online drive where it is
- * missing, outdated or corrupted. Nothing readable is ever deleted here: dangling versions are passed to `onDangling`.
+ * missing, outdated or corrupted. Nothing readable is ever deleted here. A dangling version, which too few drives have
+ * to read it, is passed to `onDangling`. That may move its remains (the files on those drives) to the quarantine, a
+ * directory from which they can be restored.
  */
 import { inSlices, orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type Held } from '../../cluster/index.js';

@@ -1,4 +1,9 @@
-/** The options and callbacks of an object heal. */
+/**
+ * The options and callbacks of an object heal.
+ *
+ * A slot is a drive's position in the set. The remains of a version are the files that too few drives have to read it.
+ * A version that no heal can restore is a loss, and goes on the stored list of lost versions.
+ */
 import type { Held } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
 import type { VersionResult } from './heal-items.js';
@@ -21,12 +26,12 @@ export interface ObjectHealOptions {
     | undefined;
   /** Handles a dangling version, which can never be read again. The caller holds the object's lock. */
   readonly onDangling?: ((dangling: DanglingVersion) => Promise<DanglingAction>) | undefined;
-  /** Handles a deletion's remnant. The caller holds the object's lock. */
+  /** Handles an unreadable xl.meta of an object that the other drives lack. The caller holds the object's lock. */
   readonly onRemnant?: ((remnant: Remnant) => Promise<Pick<VersionResult, 'outcome' | 'reason'>>) | undefined;
 }
 
 export interface DanglingAction extends Pick<VersionResult, 'outcome' | 'reason' | 'failures'> {
-  /** The heal is to remove the version from its holders, together with the other stale ones. */
+  /** The drives that hold the version have missed its deletion, so the heal is to remove it from them. */
   readonly isStale?: true;
 }
 

@@ -1,4 +1,7 @@
-/** Buckets whose whole directory is gone from a drive. The drive is healed, and its missing objects prove nothing. */
+/**
+ * Finds buckets whose whole directory is gone from a drive. Such a drive must be rebuilt, because otherwise the objects
+ * that it lacks would look deleted.
+ */
 import { isBucketName } from '../../../shared/bucket/index.js';
 import { halfOf, type ErasureSet, type Guard } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
@@ -18,8 +21,8 @@ export async function createMissingDirectory(
   lock: Guard,
 ): Promise<void> {
   if (onLost !== undefined) {
-    // Report no loss if the heal journal shows that the drive missed the bucket's creation. The journal then also lists
-    // every object that the drive lacks.
+    // Report no loss if another drive has recorded that this one missed the bucket's creation. Every object that the
+    // drive lacks is then recorded as missed too, and will be healed.
     const journals = await onEachDrive(set, (drive) => drive.missedBy({ volume: bucket, path: '' }));
     if (!journals.some(({ value }) => value?.includes(slot))) await onLost(set, slot, bucket);
   }

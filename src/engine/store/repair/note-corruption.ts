@@ -1,6 +1,7 @@
 /**
- * Reports corrupt shards to the records of their drives. Reads, scans and rebuilds all hand a damaged object to a heal.
- * Only that heal reports it, because it holds the object's lock: a read can find a shard that has just been repaired.
+ * Adds corrupt shards to the health statistics of their drives. Reads, scans and rebuilds all hand a damaged object to
+ * a heal. Only that heal reports it, because it holds the object's lock: a read can find a shard that has just been
+ * repaired.
  */
 import { decodeObjectPath } from '../../../shared/format/index.js';
 import type { HealSubject, Survey } from './survey.js';
@@ -20,8 +21,8 @@ export function noteCorruption({ set, volume, path }: HealSubject, before: Surve
   let byVersion: ReadonlyMap<string, HealItem> | undefined;
   for (const { state, shards } of before.versions)
     for (const { source, own, hasBitrot } of shards) {
-      // Skip a drive without the current record: its files may be from a write that it missed in part, which is not
-      // bitrot.
+      // Skip a drive whose xl.meta is not up to date: its files may be from a write that it missed in part, which is
+      // not bitrot.
       if (hasBitrot !== true || state.kind !== 'agreed' || state.metas[source] !== 'ok') continue;
       const item = (byVersion ??= new Map(items.map((one) => [one.versionId, one]))).get(state.versionId);
       note(source, `${own.versionId} ${own.modTimeNs}`, item === undefined ? [] : [item]);

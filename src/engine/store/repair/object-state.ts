@@ -24,7 +24,7 @@ export type VersionState = {
   readonly metas: readonly HealDriveState[];
 } & (
   | { readonly kind: 'agreed'; readonly agreed: AgreedVersion }
-  /** Too few hold it, and all others are known to lack it. `entry` is the newest of theirs. */
+  /** Too few drives hold it, and all others are known to lack it. `entry` is the newest entry on those drives. */
   | { readonly kind: 'dangling'; readonly entry: XlVersionEntry }
   /** Undecided until more drives respond. */
   | { readonly kind: 'undecided'; readonly entry: XlVersionEntry; readonly reason: string }

@@ -1,4 +1,7 @@
-/** The files of a quarantine entry, and the move of an intact version into one. */
+/**
+ * The files of a quarantine entry, and the move of an intact version into one. The quarantine is a directory on each
+ * drive for versions that are taken out of their bucket but may be the only copy, so that an operator can restore them.
+ */
 import { createHash } from 'node:crypto';
 import { errorMessage, StorageError } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -22,7 +25,8 @@ import type { HealFailure } from './types.js';
 
 export const DIRECTORY = 'mts/quarantine';
 /**
- * The prefix of the entry IDs of versions that site replication has dropped. It lets them be counted without a read.
+ * The prefix of the entry IDs of versions that site replication has removed because another site deleted them. It lets
+ * them be counted without a read.
  */
 export const DROPPED_PREFIX = 'site-';
 

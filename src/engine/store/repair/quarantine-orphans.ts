@@ -1,4 +1,7 @@
-/** Quarantine entries of orphaned data. They have a data dir and `about.json`, but no xl.meta. */
+/**
+ * Moves orphaned data, a data directory that no xl.meta names, into the quarantine directory of its drive and back.
+ * Such an entry has the data directory and `about.json`, but no xl.meta.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import { encodeObjectPath, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
@@ -8,7 +11,7 @@ import { DIRECTORY, entryInfoDocument, hashOf, INFO_FILE, type EntryInfo } from 
 
 type OrphanInfo = Omit<EntryInfo, 'versionId'> & { readonly dataDir: string };
 
-/** The action that moves a drive's copy into its entry. A retry continues the same entry. */
+/** The action that makes a drive move its data directory into the entry. A retry continues the same entry. */
 export function quarantineAction(set: ErasureSet, info: OrphanInfo): Parameters<Drive['handleOrphan']>[2] {
   const id = `orphan-${hashOf([set.id, info.bucket, info.object, info.dataDir].join('\0'))}`;
   const record = Buffer.from(entryInfoDocument.encode({ ...info, versionId: '' })).toString();

@@ -44,8 +44,8 @@ interface Stripe {
 }
 
 /**
- * Writes `<dataDir>/part.N` of every part into the transaction on all targets; staging makes the files durable. Throws
- * read-quorum if too few shards are intact, aborted.
+ * Writes `<dataDir>/part.N` of every part into the transaction's temporary directory on all targets. The files are
+ * synced later, when the caller commits the version. Throws read-quorum if too few shards are intact, aborted.
  */
 export async function rebuildParts(job: RebuildJob): Promise<Rebuilt> {
   const { version, volume, path, sources, targets } = job;

@@ -1,4 +1,10 @@
-/** Surveys one object on the drives of a set: its metadata, and whether its data is present and intact. */
+/**
+ * Surveys one object on the drives of a set: its metadata, and whether its data is present and intact.
+ *
+ * A record is a version's entry in a drive's xl.meta, and a slot is a drive's position in the set. A version is
+ * dangling if too few drives have it to read it. A copy in place is a CopyObject onto itself, which rewrites only the
+ * record.
+ */
 import { StorageError, inSlices, isStorageError, withLimit } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -86,7 +92,8 @@ async function queryMeta(
   only: VersionSelection | undefined,
 ): Promise<MetaResponse> {
   if (drive?.state !== 'online') return { kind: 'offline', reason: `the drive is ${drive?.state ?? 'missing'}` };
-  // Without its tracker, the drive's response cannot be judged: what it lacks is lost if it is new, and deleted if not.
+  // It is unknown whether this drive is being rebuilt, so its response cannot be judged. A version that it lacks may be
+  // deleted, or just not rebuilt yet.
   if (set.isHealingUnknown(drive)) return { kind: 'unknown', reason: 'its healing tracker could not be read' };
   const busy = context.driveQueues.pendingChange(drive, `${volume}/${path}`);
   if (busy !== undefined) {

@@ -1,4 +1,9 @@
-/** The options and results of healing one object or bucket. The admin API defines their wire format. */
+/**
+ * The options and results of healing one object or bucket. The admin API defines their wire format.
+ *
+ * A version is dangling if too few drives have it to read it. A background heal moves such a version to the quarantine,
+ * a directory from which it can be restored, but only after a second check some minutes later agrees.
+ */
 import type { StorageErrorCode } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import type { ChangedName } from '../../drive/index.js';

@@ -1,4 +1,7 @@
-/** Replaces the records of versions in one set. Inline data is written again with its record. */
+/**
+ * Replaces the records (entries in xl.meta) of versions in one set, as for a change of tags. Inline data is written
+ * again with its record.
+ */
 import { assert, inSlices, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { deleteQuorum, writeQuorum, type Held } from '../../cluster/index.js';
 import { together, type Drive, type OneChange } from '../../drive/index.js';
@@ -85,7 +88,8 @@ type Step = readonly (OneChange | StorageError)[];
 
 /**
  * Writes the records of versions from one lookup in one transaction, or in up to three if a drive is behind. Unlike
- * `writeInPlace`, it heals nothing first. More than one version requires `takesSeveral`. Throws what a transaction throws.
+ * `writeInPlace`, it heals nothing first. For more than one version, the caller must have checked with `takesSeveral`
+ * that no drive is on a node of an older release. Throws what a transaction throws.
  */
 export async function writeRecords(
   context: StoreContext,

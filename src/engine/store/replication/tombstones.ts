@@ -7,7 +7,10 @@ import { versionRecords } from './version-records.js';
 
 const PAGE = 1000;
 
-/** Removes those that no target waits for. Throws bucket-not-empty if a deletion has yet to be replicated. */
+/**
+ * Removes the tombstones that no replication target waits for. Throws bucket-not-empty if a deletion has yet to be
+ * replicated.
+ */
 export async function settleTombstones(context: StoreContext, bucket: string, settings: BucketSettings): Promise<void> {
   if (settings.versioning === 'unversioned') return;
   const records = versionRecords(context);

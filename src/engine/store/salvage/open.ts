@@ -27,8 +27,8 @@ export async function* readSalvaged(
 }
 
 /**
- * What to try where a version does not decode to the original bytes: the other assignments that its records allow,
- * then the shards without each one, then without each pair, as long as enough are left.
+ * What to try where a version does not decode to the original bytes: the other ways to number the drives' shards that
+ * their metadata allows, then the shards without each one, then without each pair, as long as enough are left.
  */
 export function* alternativeShards(stored: StoredVersion): Generator<readonly DriveShard[], void> {
   const { shards } = stored;

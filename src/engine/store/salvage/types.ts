@@ -10,7 +10,7 @@ import type { DriveShard } from '../read/drive-shard.js';
 /** One drive of the set, or a second copy of one. */
 export interface SalvageSource {
   readonly drive: Drive;
-  /** The drive's 0-based slot according to most of its objects; undefined if there is no evidence. */
+  /** The drive's 0-based position in the set, according to most of its objects; undefined if there is no evidence. */
   readonly homeSlot: number | undefined;
   /** False for a drive that was wiped or was being healed: data missing on it proves nothing. */
   readonly isComplete: boolean;

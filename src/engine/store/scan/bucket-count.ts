@@ -42,7 +42,7 @@ export interface BucketCount {
   /** By slot: the space that the drive has measured up to the key `through`, or to the end. Only in a checkpoint. */
   measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
   /**
-   * The disk space of the whole set. A task's state is only a list of counts, so the task stores this in an extra count
+   * The disk space of the whole set. The scan of a set saves only a list of counts, so it stores this in an extra count
    * for `.minio.sys` at the end of the list.
    */
   readonly space?: SpaceCount | undefined;
@@ -74,7 +74,7 @@ export function emptyCount(bucket: string): BucketCount {
 }
 
 /**
- * Adds a key and returns its share. Free versions do not count.
+ * Adds a key to the count, and returns its number of versions and its bytes. Free versions do not count.
  * @param items the result of the key's heal, if any; it is used where the drives disagree
  */
 export function countKey(

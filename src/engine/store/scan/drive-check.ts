@@ -34,7 +34,7 @@ export interface DriveCheckOptions {
     scan: HealScan,
     signal: AbortSignal,
   ) => Promise<HealItem[]>;
-  /** Rebuilds a drive that lacks many objects although the heal journal has no entries for them. */
+  /** Starts the rebuild of a drive that lacks many objects although it is not known to have missed any writes. */
   readonly onLosses: (set: ErasureSet, slot: number) => Promise<void>;
 }
 
@@ -62,7 +62,7 @@ export class DriveCheck {
     return ((crc32(key) % DEEP_STEPS) - firstDeep + DEEP_STEPS) % DEEP_STEPS < deepCount;
   }
 
-  /** Tells the drives' records that every key that was due has been verified. */
+  /** Notes in each drive's health statistics that the bitrot hashes of every key that was due have been verified. */
   noteVerified(): void {
     const { firstDeep: first, deepCount: count } = this.plan;
     for (const drive of count === 0 ? [] : this.set.drives)

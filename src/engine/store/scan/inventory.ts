@@ -15,8 +15,8 @@ export interface SetInventory {
   /** When the count began. Later changes may be missing from it. */
   readonly countedMs: number;
   /**
-   * The first entry of the parity history (parity-history.ts) that applies to versions written after this count began.
-   * Those versions may have the parity of this entry or of any later one.
+   * An index into the history of the parity setting (parity-history.ts). Versions that were written after this count
+   * began may have the parity of this entry or of any later one.
    */
   readonly parityFrom: number;
   readonly buckets: readonly BucketCount[];

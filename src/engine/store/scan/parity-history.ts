@@ -44,7 +44,7 @@ export class ParityHistory {
 
   /** Appends the current setting if it is new. Never rejects, because the scanner repeats it. */
   async record(): Promise<void> {
-    // Take the parity of the first pool that takes new objects. During a resize, that need not be the first pool.
+    // Take the parity of the first pool that takes new objects, because pool 1 may be in a decommission.
     const leaving = await outcomeOf(this.context.leavingPools());
     const set = this.context.deployment.pools.find(({ index }) => !leaving.ok || !leaving.value.has(index))?.sets[0];
     if (set === undefined || set.size === 1) return;

@@ -16,7 +16,10 @@ export interface RunningCycle {
   readonly doubtMs?: number | undefined;
   /** The pools' drive arguments. Checkpoints do not apply to other pools. */
   readonly layout: string;
-  /** `SetInventory.parityFrom`. Absent if a node of release 0.4 began the cycle. */
+  /**
+   * The first entry in the history of the parity setting that can apply to versions written during this cycle. Absent
+   * if a node of release 0.4 began the cycle.
+   */
   readonly parityFrom?: number | undefined;
 }
 
@@ -24,7 +27,10 @@ export interface ScanState {
   readonly cycle: number;
   /** 0 before the first cycle. */
   readonly finishedMs: number;
-  /** The time up to which bitrot checks have been done, and their next step. */
+  /**
+   * Bitrot checks cover one share of the keys per hour. `deepMs` is the time up to which they have been done, and
+   * `deepStep` is the number of the next share.
+   */
   readonly deepMs: number;
   readonly deepStep: number;
   /** Until this time the clock is not trusted. */

@@ -1,6 +1,9 @@
 /**
  * Scan cycles. One node, the leader, decides when a cycle is due and publishes its result. Each erasure set is a task
  * (set-scan.ts) that any node can run and that continues at its checkpoint after an interruption.
+ *
+ * The change mark (change-mark.ts) is a value that differs after a write. Comparing it with the last cycle's tells
+ * whether there is anything new to scan.
  */
 import { isStorageError, pause, StorageError, type Random } from '../../../shared/base/index.js';
 import { allSets, type Held } from '../../cluster/index.js';

@@ -1,4 +1,7 @@
-/** The scanner's task: one erasure set in one cycle. Each key is checked, passed to the hooks, and counted. */
+/**
+ * The scanner's task: one erasure set in one cycle. Each key is checked, counted, and passed to the hooks, through
+ * which other features, such as replication, act on the keys that the scanner visits.
+ */
 import { errorMessage, isStorageError, type Clock } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Task } from '../../jobs/index.js';

@@ -75,7 +75,10 @@ export async function countSpace(
   };
 }
 
-/** The directories in a drive's root that hold drives of the other layout of a resize. Those are counted separately. */
+/**
+ * The directories in a drive's root that are drives themselves. During a resize (a change of the number of drives), the
+ * old and the new layout exist together, and each is counted separately.
+ */
 function nestedDrives({ endpoint }: Drive, deployment: Deployment): string[] {
   const pathOf = (name: string): string => name.replace(/^\w+:\/\/[^/]*/, '').replaceAll('\\', '/');
   const root = pathOf(endpoint).replace(/\/*$/, '/');
@@ -83,7 +86,7 @@ function nestedDrives({ endpoint }: Drive, deployment: Deployment): string[] {
   return paths.flatMap((path) => (path.startsWith(`${root}.`) ? path.slice(root.length).split('/', 1) : []));
 }
 
-/** What the inventory keeps of a task's last checkpoint. */
+/** What the inventory (the stored result of a scan cycle) keeps of the last checkpoint of a set's scan. */
 export function countsToKeep(
   counts: readonly BucketCount[],
   existing: ReadonlySet<string>,

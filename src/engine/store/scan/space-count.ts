@@ -70,7 +70,10 @@ export function divided({ objects, ...tally }: SpaceTally, shares: SpaceTally): 
   };
 }
 
-/** Runs a sweep to its end, and adds its steps to `tally`. Throws the drive's errors, and those of `between`. */
+/**
+ * Runs a sweep (a drive's pass over its files outside the buckets) to its end, and adds its steps to `tally`. Throws
+ * the drive's errors, and those of `between`.
+ */
 export async function sweepInto(
   tally: SpaceTally,
   drive: Drive,

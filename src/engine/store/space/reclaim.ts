@@ -1,6 +1,8 @@
 /**
- * Frees the space that nothing uses. It decides on the drives' current state, never on the inventory. It stores no
- * progress, so it works on full drives; another run continues an interrupted one.
+ * Frees the space that nothing uses. It decides on the drives' current state, never on the scanner's last count. It
+ * stores no progress, so it works on full drives; another run continues an interrupted one.
+ *
+ * An orphan is data that no xl.meta refers to. It is moved to the quarantine, from where it can still be restored.
  */
 import { isStorageError, orUndefined, plural, StorageError, sum } from '../../../shared/base/index.js';
 import {

@@ -1,4 +1,7 @@
-/** Resolves the entries of the tier journal, whichever node wrote them. */
+/**
+ * One pass (a sweep) over the tier journal, which resolves its entries, whichever node wrote them. The journal lists
+ * the tier work that must survive a crash: uploads to a tier, the remote objects of deleted buckets, and restores.
+ */
 import { isStorageError, mapInOrder } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { unshared, type Guard } from '../../cluster/index.js';

@@ -1,4 +1,6 @@
-/** Replaces a version with a record that has no data on the drives. The same transaction removes the old data. */
+/**
+ * Replaces a version with an xl.meta record that has no data on the drives. The same transaction removes the old data.
+ */
 import type { Held } from '../../cluster/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import type { ObjectRef, StoreContext } from '../context.js';

@@ -1,4 +1,9 @@
-/** Deletes remote data that no version names any more. Every decision is made from all drives, under the key's lock. */
+/**
+ * Deletes remote data that no version names any more. Every decision is made from all drives, under the key's lock.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion. The journal (journal.ts) is the stored list
+ * of tier work that has no record in xl.meta.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import { allSets, deleteQuorum, type ErasureSet } from '../../cluster/index.js';
 import {

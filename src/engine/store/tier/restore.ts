@@ -91,7 +91,10 @@ export async function copyFromTier(
   }
 }
 
-/** Removes an expired copy, or the mark of a restore that failed. The data on the tier stays. */
+/**
+ * Removes a restored copy that has expired, or the `ongoing` state of a restore that failed. The data on the tier
+ * stays.
+ */
 export function dropRestore(context: StoreContext, ref: VersionRef, kind: 'ongoing' | 'restored'): Promise<void> {
   return withLock(context, lockName(ref), async (lock) => {
     const found = await requireLocated(context, ref, { inline: false, isForChange: true });

@@ -1,4 +1,7 @@
-/** Schedules tier work: for keys that requests or the scanner name, and for the journal. */
+/**
+ * Schedules tier work: for keys that requests or the scanner name, and for the journal. The journal (journal.ts) is the
+ * stored list of tier work that must survive a crash; a sweep is one pass over it.
+ */
 import { setMaxListeners } from 'node:events';
 import { errorMessage, isStorageError, type Schedule } from '../../../shared/base/index.js';
 import { transitionsAtOnce } from '../../../shared/bucket/index.js';

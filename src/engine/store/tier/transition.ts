@@ -1,6 +1,7 @@
 /**
- * Moves the stored bytes of a version to a tier. The upload runs without the object's lock, so clients are not
- * delayed. The journal names the remote object beforehand, so a crash leaves no orphan.
+ * Moves the stored bytes of a version to a tier. The upload runs without the object's lock, so clients are not delayed.
+ * The remote object's name is first written to the tier journal (journal.ts), so that it can be found and deleted after
+ * a crash.
  */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { Held } from '../../cluster/index.js';

@@ -50,7 +50,7 @@ export interface RecallRequest {
 /** The background work of tiering on one node. */
 export interface Tiering {
   start(): void;
-  /** Queues the work that a key needs. An empty key stands for the journal. */
+  /** Queues the work that a key needs. An empty key requests a pass over the tier journal (journal.ts) instead. */
   notify(bucket: string, key: string): void;
   /**
    * Moves the data of a key's versions from a tier to the drives permanently, and deletes it from the tier. Throws

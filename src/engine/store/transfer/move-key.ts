@@ -5,6 +5,9 @@
  * The newest version goes first. New writes then follow it to the destination, and a delete marker is never the only
  * version left in the source, where MinIO would drop it. `move-marks.ts` keeps the older versions from being read as
  * the latest meanwhile.
+ *
+ * A free version is a hidden record of data on a tier that awaits deletion. A mark is the "superseded" flag in a
+ * version's metadata: another pool may have a newer version of the key.
  */
 import { StorageError, inSlices, isStorageError, sum } from '../../../shared/base/index.js';
 import { halfOf, withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';

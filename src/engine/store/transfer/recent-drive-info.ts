@@ -3,7 +3,8 @@ import type { Clock } from '../../../shared/base/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 
 /**
- * How long a report is reused. Small versions cannot use up the space that placement leaves free in so short a time.
+ * How long a report is reused. The choice of a pool leaves some space free, and small versions cannot use that up in so
+ * short a time.
  */
 const AGE_MAX_MS = 250;
 

@@ -1,4 +1,4 @@
-/** Writes one part of a transfer into the work area of a set's drives and verifies it there. */
+/** Writes one part of a version that is being copied to `.minio.sys/tmp` on a set's drives, and verifies it there. */
 import { StorageError } from '../../../shared/base/index.js';
 import { halfOf, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { FRAME_HASH_SIZE, framedFileSize, shardSize } from '../../../shared/erasure/index.js';

@@ -67,8 +67,8 @@ export class StagedCopy {
 
   /**
    * Writes and verifies the stored bytes. Delete markers, free versions and versions whose data is only on a tier have
-   * none. More than one version requires `takesSeveral`. Throws write-quorum, storage-full, aborted and what a source
-   * throws.
+   * none. Pass several versions only if `takesSeveral` is true for the set's drives. Throws write-quorum, storage-full,
+   * aborted and what a source throws.
    */
   static async stage(
     context: StoreContext,

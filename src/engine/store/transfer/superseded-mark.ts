@@ -1,4 +1,9 @@
-/** Writes the mark that another pool may have a newer version of the key. The caller holds the key's lock. */
+/**
+ * Writes the "superseded" mark: a flag in a version's metadata that says that another pool may have a newer version of
+ * the key. A read that finds it needs all pools to respond. The caller holds the key's lock.
+ *
+ * A version's revision number rises when its metadata is changed in place, and tells which of two copies is newer.
+ */
 import { isStorageError, Slots } from '../../../shared/base/index.js';
 import {
   mayBeSuperseded,
@@ -34,7 +39,10 @@ export function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id:
   });
 }
 
-/** Marks versions that one lookup has found with their data. More than one requires `takesSeveral`. */
+/**
+ * Marks versions that one lookup has found with their data. Pass several only if `takesSeveral` is true for the set's
+ * drives.
+ */
 export function markFound(context: StoreContext, key: LockedKey, versions: readonly FoundVersion[]): Promise<void> {
   return inTurnIfFull(() => rewrite(context, key, versions.map(marking)));
 }

@@ -110,7 +110,10 @@ async function restoreIfSplit(context: StoreContext, safety: KeyInSet, lock: Hel
   await removeSafetyCopy(context, safety);
 }
 
-/** The version's current record, unless it was deleted or overwritten, or all drives are known to agree on its parity. */
+/**
+ * The version's current record, if the drives may disagree on its parity. Undefined if they are known to agree, or the
+ * version was deleted or overwritten.
+ */
 async function splitRecord(
   { ref, set }: KeyInSet,
   { versionId, modTimeNs }: Pick<Version, 'versionId' | 'modTimeNs'>,

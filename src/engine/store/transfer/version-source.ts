@@ -1,4 +1,7 @@
-/** The read side of a transfer: a version's complete record and its stored bytes, still encrypted and compressed. */
+/**
+ * The source from which a version is copied: its complete xl.meta record and its stored bytes, still encrypted and
+ * compressed.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Version } from '../../../shared/format/index.js';
 import type { ByteRange, ObjectStore, VersionInfo } from '../types.js';

@@ -1,4 +1,7 @@
-/** Marks a change for replication in the commit that makes it, and reports it afterwards. */
+/**
+ * Records in a version's metadata that a change must be replicated, in the commit that makes the change, and reports it
+ * afterwards. A target is a server that the bucket replicates to; a site is a peer in site replication.
+ */
 import type { Clock } from '../../../shared/base/index.js';
 import {
   afterCreation,

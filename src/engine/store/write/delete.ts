@@ -1,4 +1,9 @@
-/** DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning. */
+/**
+ * DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning.
+ *
+ * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated. "Marker" always
+ * means a delete marker; the "superseded" mark is explained in superseded.ts.
+ */
 import { orUndefined } from '../../../shared/base/index.js';
 import { isExpiryMarker } from '../../../shared/bucket/index.js';
 import type { Held } from '../../cluster/index.js';

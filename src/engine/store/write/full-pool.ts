@@ -27,7 +27,8 @@ function becomesLatest({ versionId, modTimeNs }: Origin = {}, latest: FoundVersi
 }
 
 /**
- * If no pool has space, the key stays in its set, where the write may still fit into the 1% that placement leaves free.
+ * If no pool has space, the key stays in its set. The write may still fit there, because the choice of a pool leaves 1%
+ * free.
  */
 async function setWithRoom(
   context: StoreContext,

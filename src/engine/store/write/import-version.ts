@@ -18,7 +18,8 @@ export interface ImportOptions {
   readonly signal?: AbortSignal | undefined;
   /**
    * Rewrites a version that the store already has, in its own pool: a restore from a tier. Called under the key's lock
-   * with the current record; returns the metadata to store, or throws to refuse. Object lock allows this and is kept.
+   * with the current record; returns the metadata to store, or throws to refuse. A retention or legal hold does not
+   * prevent the rewrite, and is kept.
    */
   readonly inPlace?: (current: ObjectInfo) => VersionMetadata;
 }

@@ -150,7 +150,7 @@ interface Written {
   readonly bodyMetadata: BodyMetadata;
   /** Shard streams by shard index, where the data is inline. */
   readonly inline?: readonly Uint8Array[];
-  /** By slot: why a drive has no part file. */
+  /** By position in the set: why a drive has no part file. */
   readonly failures?: readonly (StorageError | undefined)[];
   /** Called when the transaction takes ownership of the part files. */
   readonly onStaging?: () => void;
@@ -217,8 +217,8 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
   };
   const [info, { missed, unreachable }] = await withLock(context, lockName(ref), work, options.signal);
   const version = { set, ref, erasure: put.shape.erasure, lacking: missed };
-  // If the version has no spare shard, heal the drives that were only briefly unreachable before responding. Drives
-  // that are full or failing are not retried, which would slow every write in vain.
+  // If the version would not survive the loss of one more shard, heal the drives that were only briefly unreachable
+  // before responding. Drives that are full or failing are not retried, which would slow every write in vain.
   if (!hasSpareShard(version) && unreachable.some((slot) => isHealable(context, set, slot)))
     await restoreRedundancy(context, version);
   return info;

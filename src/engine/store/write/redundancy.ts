@@ -13,7 +13,7 @@ export interface WrittenVersion {
   readonly set: ErasureSet;
   readonly ref: ObjectRef;
   readonly erasure: ObjectVersion['erasure'];
-  /** Slots without a complete shard. */
+  /** The positions in the set of the drives without a complete shard. */
   readonly lacking: readonly number[];
 }
 
@@ -27,7 +27,7 @@ export function isHealable({ driveQueues }: StoreContext, set: ErasureSet, slot:
   return drive?.state === 'online' && !driveQueues.isOverdue(drive);
 }
 
-/** The caller must not hold the object's lock. If the heal fails, the heal journal repeats it. */
+/** The caller must not hold the object's lock. If the heal fails, it is repeated in the background. */
 export function restoreRedundancy({ notices }: StoreContext, written: WrittenVersion): Promise<void> {
   const { set, ref } = written;
   const waitMs = hasSpareShard(written) ? HEAL_WAIT_MS : NO_SPARE_WAIT_MS;

@@ -1,4 +1,4 @@
-/** PutObjectRetention and PutObjectLegalHold: a metadata update that the existing lock must allow. */
+/** PutObjectRetention and PutObjectLegalHold: a metadata update that the current retention must allow. */
 import { afterLocalChange, changedLock, lockOf, withLock, type VersionLock } from '../../../shared/bucket/index.js';
 import { msToNs } from '../../../shared/format/index.js';
 import type { StoreContext } from '../context.js';

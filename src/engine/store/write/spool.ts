@@ -17,7 +17,7 @@ import { chargeUpload, stripedNeeds } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
 
-/** The body may become encrypted objects, so it is stored under a key that exists only in memory. */
+/** The body may become encrypted objects, so it is encrypted with a key that exists only in memory. */
 const CIPHER = 'aes-256-ctr';
 
 /** Throws size-mismatch, aborted, write-quorum, storage-full, and what the body throws. */

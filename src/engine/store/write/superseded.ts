@@ -1,6 +1,7 @@
 /**
- * Marks the versions that a write to another pool supersedes. A lookup that finds a marked version fails unless all pools
- * respond, so it never returns old data while the pool with the new data is offline. See docs/internals/pools.md.
+ * Marks the versions that a write to another pool supersedes. The mark is a flag in the version's metadata. A lookup
+ * that finds a marked version fails unless all pools respond, so it never returns old data while the pool with the new
+ * data is offline. See docs/internals/pools.md.
  *
  * Every function requires the key's lock.
  */

@@ -1,4 +1,4 @@
-/** Metadata of a version replaced in place: its data stays where it is, inline data is written again with the record. */
+/** Replaces a version's metadata in place. Its data stays where it is; inline data is written again with the record. */
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import { lockName, objectRef, requireLocated, withLock, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
@@ -20,7 +20,7 @@ export async function updateMetadata(
     const found = await requireLocated(context, ref, { inline: true, isForChange: true });
     const current = objectInfo(ref, found);
     const { metaUser, metaSys, modTimeNs } = await change(current);
-    // A new time comes after the old one, whatever the clock of this node says.
+    // Make a new modification time later than the old one, even if this node's clock is behind.
     const laterNs = modTimeNs !== undefined && modTimeNs <= current.modTimeNs ? current.modTimeNs + 1n : modTimeNs;
     const changed: ObjectVersion = { ...current, metaUser, metaSys, modTimeNs: laterNs ?? current.modTimeNs };
     const version = (await options.recorder?.updated(current, changed)) ?? changed;

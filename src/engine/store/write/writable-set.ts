@@ -7,7 +7,7 @@ import { setForNewVersion } from './full-pool.js';
 import { shapeFor } from '../commit/shape.js';
 
 const MEASUREMENT_AGE_MAX_MS = 1000;
-/** A drive that responds later is no reason for a refusal; the write itself decides. */
+/** How long to wait for a drive's free space. A slower drive is assumed to have room; the write itself decides. */
 const DRIVE_WAIT_MS = 250;
 /** How many of the received bytes may still be in memory, and so do not show in the drives' free space yet. */
 const BUFFERED_BYTES = 4 * BLOCK_SIZE_BYTES;

@@ -1,4 +1,8 @@
-/** Writes a temporary file, which is synced and renamed at the commit. A later run can resume its ranges. */
+/**
+ * Downloads into a temporary file, which is synced and renamed at the commit. A session (a small file in the config
+ * directory) records the finished ranges, so that a later run can resume. Its stamp identifies the source and the
+ * ranges, and is empty if the download cannot be resumed.
+ */
 import { constants } from 'node:fs';
 import { copyFile, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -131,7 +135,7 @@ export class FileSink implements Sink {
     const owner = temporaryOwner(handle, this.target.path);
     if (owner === undefined) return [];
     try {
-      // An owner that may still be running keeps its own file.
+      // Copy the file if the process that wrote it may still be running, as on another machine. Otherwise take it over.
       await (owner === 'unknown' ? copyFile(handle, path, constants.COPYFILE_FICLONE) : rename(handle, path));
       this.#fd = await open(path, constants.O_RDWR | constants.O_NOFOLLOW);
       this.#path = path;

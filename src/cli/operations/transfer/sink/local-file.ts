@@ -62,7 +62,8 @@ export async function publish(temporary: string, path: string, keepsExisting = f
   refuseCaseCollision(temporary, path);
   if (!keepsExisting) return rename(temporary, path);
   try {
-    // Only Linux links a symbolic link itself, instead of its destination.
+    // A hard link fails if `path` exists, which a rename does not. If `temporary` is a symbolic link, use this only on
+    // Linux: other systems would link the file that it leads to.
     if (process.platform === 'linux' || (await lstatIfPresent(temporary))?.isFile() === true) {
       await link(temporary, path);
       return await unlink(temporary).catch(absent);
@@ -70,7 +71,7 @@ export async function publish(temporary: string, path: string, keepsExisting = f
   } catch (error) {
     if (isErrno(error, 'EEXIST')) throw new TargetExists(path);
   }
-  // The file system has no hard links.
+  // No hard link was possible, so check and rename in two steps.
   if ((await lstatIfPresent(path)) !== undefined) throw new TargetExists(path);
   await rename(temporary, path);
 }

@@ -40,7 +40,10 @@ export interface ObjectSinkOptions {
   readonly hasFixedParts?: boolean;
   /** Also take parts of unequal size from the source, so that the ETag stays the same. */
   readonly keepsParts?: boolean;
-  /** The source's checksum is stored if it applies to the requests of this upload. */
+  /**
+   * The parts and the checksum of the source. The checksum is sent only if this upload has the same part sizes, or if
+   * it is one PUT and the checksum covers the whole object.
+   */
   readonly layout?: VersionLayout | undefined;
   /** The ID and time of the new version, on MinIO and mts. An empty ID replaces the object of an unversioned bucket. */
   readonly origin?: VersionOrigin | undefined;

@@ -1,6 +1,7 @@
 /**
- * Tags name the process that owns a temporary file or a session. A process ID means something only in its own PID
- * namespace, so a tag also names that, and is unique among containers and machines that share a directory.
+ * Identifies the process that owns a temporary file or the record of a resumable transfer, by a tag in the file's name.
+ * A process ID means something only in its own PID namespace, so a tag also names that namespace, and is unique among
+ * containers and machines that share a directory.
  */
 import { hash, randomBytes } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';

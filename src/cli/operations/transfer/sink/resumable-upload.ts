@@ -1,4 +1,8 @@
-/** A multipart upload with its session, which lets the next run resume or abort it. */
+/**
+ * A multipart upload with its session: a small local file that records the upload ID and the finished parts, so that
+ * the next run can resume or abort the upload. A session's stamp is a hash of the source, the ranges and the settings.
+ * Only a transfer with the same stamp resumes it, and an empty stamp resumes nothing.
+ */
 import {
   compositeEtag,
   isS3Error,

@@ -5,6 +5,9 @@
  * The format is JSON Lines. The first line describes the transfer (`SessionHead`); each further line is one finished
  * part (`SessionPart`). A line truncated by a crash is ignored. If the directory is read-only or full, transfers
  * work but cannot be resumed.
+ *
+ * A session is one such record. Its owner is the process that runs the transfer, which a tag in the file name
+ * identifies.
  */
 import { hash } from 'node:crypto';
 import * as fs from 'node:fs';

@@ -33,6 +33,6 @@ export interface Sink {
 
 /** A sink on the server of its source, which copies the bytes itself. */
 export interface CopyingSink {
-  /** Copies the snapshot and resolves like `Sink.commit`. */
+  /** Makes the server copy the source, in the state in which it was opened. Resolves like `Sink.commit`. */
   copy(onBytes: (count: number) => void): Promise<string>;
 }

@@ -1,7 +1,7 @@
 /**
- * The temporary files of downloads: `.TARGET.TAG.part.mts` beside the target, with a digest of the target's name and the
- * tag of the owner. No two processes ever write one file. Removing one is safe even if its owner is running, which then
- * copies it from its descriptor.
+ * The temporary files of downloads: `.TARGET.TAG.part.mts` beside the target. TARGET is a digest of the target's name,
+ * and TAG identifies the owner, the process that writes the file. No two processes ever write one file. Removing one is
+ * safe even if its owner is running: the owner then copies the content from its open descriptor into a new file.
  */
 import { lstat, readdir, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from '../../../../shared/platform/index.js';

@@ -7,8 +7,8 @@ import type { ByteRange } from '../parts.js';
 const CHUNK_BYTES = 512 * 1024;
 
 /**
- * Reusable buffers, one for each range that was read concurrently. Each holds two chunks, so that `freeMemory`, called
- * on a single chunk, leaves it alone.
+ * Reusable buffers, one for each range that was read concurrently. Each holds two chunks: the one in use and the one
+ * that is read ahead. A consumer may call `freeMemory` on a chunk, which has no effect on a part of a larger buffer.
  */
 const spare: Buffer[] = [];
 

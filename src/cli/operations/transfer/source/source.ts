@@ -21,7 +21,10 @@ export interface Source {
   open(range: ByteRange): AsyncIterable<Uint8Array>;
   /** All of a small source whose size is known. */
   read(): Promise<Buffer>;
-  /** Throws SourceChanged unless the segments, which cover what was read, belong to one state. */
+  /**
+   * Throws SourceChanged unless all bytes that were read belong to one state. Each segment is a range that was read,
+   * with the digest of its bytes.
+   */
   confirm(segments: readonly Segment[]): Promise<void>;
   close(): Promise<void>;
 }
