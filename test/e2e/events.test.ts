@@ -1,5 +1,6 @@
 // @module-tag long
 /** Bucket notifications are delivered, whichever process changed the object, and also after an outage. */
+import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   CreateBucketCommand,
@@ -12,6 +13,7 @@ import { Client as MinioClient } from 'minio';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
 import type { EventRecord } from '../../src/server/events/index.js';
+import { Operator } from '../support/cluster/maintenance.js';
 import { WebhookReceiver } from '../support/services/webhook-receiver.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
@@ -98,6 +100,24 @@ describe('events of a server with two request workers', () => {
       .toEqual(reported.toSorted());
     await expect.poll(() => heard.slice(-2)).toEqual(['s3:ObjectCreated:Put a+b', 's3:ObjectRemoved:Delete a+b']);
     listener.stop();
+  });
+
+  it('are delivered although the drive with their queue was taken offline and removed', async () => {
+    await web.end();
+    await put('queued/before');
+    using operator = new Operator(server.url);
+    const drive = join(folder.toString(), 'd1');
+    await operator.untilAllowed({ action: 'offline', drive });
+    expect((await operator.calls.apply({ action: 'offline', drive })).files).toBe('released');
+    renameSync(drive, `${drive}.away`);
+    await put('queued/after');
+    await server.end('SIGKILL');
+    await server.start();
+    await web.listen();
+    const queued = (): string[] => web.messages.map(({ Key }) => Key).filter((key) => key.includes('/queued/'));
+    await expect.poll(queued, { timeout: WAIT_MS }).toEqual([`${BUCKET}/queued/before`, `${BUCKET}/queued/after`]);
+    renameSync(`${drive}.away`, drive);
+    await operator.calls.apply({ action: 'online', drive });
   });
 
   it('are delivered after a server kill if they were acknowledged while the webhook was offline', async () => {

@@ -130,6 +130,8 @@ export interface Store extends ObjectStore {
   importVersions(sources: readonly VersionSource[]): Promise<void>;
   /** The endpoints of the drives that an upload in this process is being written without. */
   skippedDrives(): string[];
+  /** Adds drives that were taken offline to the skipped drives of the uploads that are running now. */
+  noteOfflineDrives(endpoints: readonly string[]): void;
   /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
   idle(): Promise<void>;
 }
@@ -255,6 +257,7 @@ export function createStore(options: StoreOptions): Store {
     importVersions: activity.working((sources) => importVersions(context, sources)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     skippedDrives: () => context.uploads.skippedDrives(),
+    noteOfflineDrives: (endpoints) => context.uploads.noteOffline(endpoints),
     idle: () => drivesIdle(context),
   };
 }

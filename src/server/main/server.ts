@@ -196,6 +196,8 @@ async function openServices(
     random,
     log,
   });
+  const { view } = node.maintenance;
+  view.onChange(() => store.noteOfflineDrives(view.offlineDrives));
   await store.recover();
   await history.open();
   const ownOldDrives =

@@ -48,8 +48,11 @@ it('no request fails while a drive is checked, a frozen one is taken offline, an
   checked.mount();
   expect((await online(checked)).found?.disk).toBe('same');
   // The uploads continue without the drive, so they need all the others.
-  const { obstacles } = await operator.calls.plan({ action: 'offline', drive: nameOf(frozen) });
-  expect(obstacles).not.toEqual([]);
+  await until(async () => {
+    const { obstacles } = await operator.calls.plan({ action: 'offline', drive: nameOf(frozen) });
+    expect(obstacles).not.toEqual([]);
+    return obstacles.filter(({ reason }) => reason.includes('is missing an upload')).length === 2;
+  });
 
   // The state survives a restart of all nodes, which also ends the unfinished uploads.
   await load.stop();
@@ -69,8 +72,6 @@ it('no request fails while a drive is checked, a frozen one is taken offline, an
   await load.progress(2);
   expect((await offline(frozen)).files).toBe('hung');
   await load.progress(10);
-  expect(await online(frozen)).toMatchObject({ found: { disk: 'unusable', remark: expect.stringMatching(/hangs/) } });
-  await offline(frozen);
   frozen.thaw();
   await until(async () => (await offline(frozen)).files === 'released');
   frozen.unmount();

@@ -6,10 +6,10 @@ import type { ErasureSet } from '../../cluster/index.js';
 import type { ShardWriters } from './shard-writers.js';
 
 export class RunningUploads {
-  readonly #sets = new Map<ShardWriters, ErasureSet>();
+  readonly #uploads = new Map<ShardWriters, { readonly set: ErasureSet; readonly takenOffline: Set<string> }>();
 
   add(writers: ShardWriters, set: ErasureSet): void {
-    this.#sets.set(writers, set);
+    this.#uploads.set(writers, { set, takenOffline: new Set() });
   }
 
   /**
@@ -17,13 +17,20 @@ export class RunningUploads {
    * write, and the health report then finds them there.
    */
   delete(writers: ShardWriters): void {
-    this.#sets.delete(writers);
+    this.#uploads.delete(writers);
+  }
+
+  /** An upload whose client is pausing has lost its part files on these drives, but notices that only later. */
+  noteOffline(endpoints: readonly string[]): void {
+    for (const { takenOffline } of this.#uploads.values()) for (const endpoint of endpoints) takenOffline.add(endpoint);
   }
 
   /** The endpoints of the drives that at least one running upload does not write to. */
   skippedDrives(): string[] {
-    const endpoints = [...this.#sets].flatMap(([{ failures }, { drives }]) =>
-      drives.flatMap((drive, slot) => (failures[slot] === undefined ? [] : (drive?.endpoint ?? []))),
+    const endpoints = [...this.#uploads].flatMap(([{ failures }, { set, takenOffline }]) =>
+      set.drives.flatMap((drive, slot) =>
+        drive !== undefined && (failures[slot] !== undefined || takenOffline.has(drive.endpoint)) ? drive.endpoint : [],
+      ),
     );
     return [...new Set(endpoints)];
   }

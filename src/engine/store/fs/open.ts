@@ -86,6 +86,7 @@ export function openFsStore(root: string, reason: string): Store {
     forgetBucket: () => undefined,
     reported: { changed: () => undefined, damaged: () => undefined, healNow: () => Promise.resolve() },
     skippedDrives: () => [],
+    noteOfflineDrives: () => undefined,
     idle: () => Promise.resolve(),
   };
 }

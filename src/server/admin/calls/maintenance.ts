@@ -96,7 +96,7 @@ async function planTakingOut(context: AdminContext, subject: MaintenanceSubject)
 function nodeObstacles(outcomes: readonly NodeOutcome[]): Obstacle[] {
   return outcomes.flatMap(({ node, failure }): Obstacle | [] => {
     if (failure?.kind === 'old')
-      return { kind: 'release', reason: `${node} runs an older release, which would ignore this: upgrade it first` };
+      return { kind: 'release', reason: `${node} runs an older release, which would ignore this` };
     if (failure?.kind === 'silent')
       return { kind: 'unknown', reason: `${node} is running but did not report its release (${failure.reason})` };
     return failure === undefined || hasMajority(outcomes) ? [] : { kind: 'node', reason: `${node} is not online` };

@@ -316,6 +316,7 @@ export class RequestWorker implements WorkerCalls {
 
   setOffline(names: readonly string[]): void {
     this.#drives.setOffline(names);
+    this.#store?.noteOfflineDrives(names);
   }
 
   isReleased(name: string): Promise<boolean> {
