@@ -1,4 +1,7 @@
-/** Starts batch jobs, and runs them for the jobs module. */
+/**
+ * Starts batch jobs, and runs them for the jobs module. That module divides a job into tasks, at most one for each
+ * erasure set, and stores their progress.
+ */
 import { isStorageError, redactedUrl, StorageError } from '../../shared/base/index.js';
 import { allSets } from '../../engine/cluster/index.js';
 import { openDocument, sealDocument } from '../../engine/content/index.js';
@@ -18,7 +21,7 @@ import { BatchError, type BatchRunTools, type BatchTools } from './types.js';
 
 export { batchTypeOf, countsOf, jobMetric } from './report.js';
 
-/** The name that the KMS binds a sealed definition to. */
+/** The context in which the KMS encrypts a job's definition. Decryption must name the same one. */
 const SEAL_PATH = 'mts/batch-job';
 
 interface BatchParams {

@@ -31,8 +31,9 @@ interface CopierOptions {
   readonly run: Run<ReplicateDefinition>;
   readonly target: Target;
   /**
-   * False if the copy of a null version always gets a version ID in a versioned target. As on MinIO, that is the case
-   * when an unversioned bucket is pushed.
+   * True if the copy of a null version keeps the ID `null`, where the target has no other null version. If false, the
+   * copy always gets a real version ID in a versioned target. As on MinIO, it is false for a push from an unversioned
+   * bucket.
    */
   readonly keepsNullId: boolean;
   /** The source's key. */
@@ -76,7 +77,7 @@ export class Copier {
         ...object,
         ...(await prepare?.()),
         version: { ...object.version, versionId: versionId ?? NULL_VERSION_ID },
-        // Omit the ETag to overwrite the copy: a server refuses a version whose ID and ETag it already has.
+        // To overwrite a copy that has the same ETag, send none: a server refuses a version whose ID and ETag it has.
         ...(existing?.fields['etag'] === object.etag && { etag: '' }),
       },
     );
@@ -107,8 +108,8 @@ export class Copier {
       throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
     if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');
     await sendMarker(this.#destination, this.#key, { versionId, modTime: nsToRfc3339(marker.modTimeNs) });
-    // Check that the marker arrived. It may be missing if the key has no current version, because MinIO stores no
-    // marker for a key without versions.
+    // Check that the marker arrived. A missing marker is no error if the key has no current version on the target,
+    // because MinIO stores no marker for a key without versions.
     if ((await this.#target.find(this.#key, versionId)) !== 'marker' && (await hasCurrent()))
       throw new Error('the target accepted the delete marker, but does not have it');
   }

@@ -113,7 +113,7 @@ async function requireDoomed(
   if (current?.modTimeNs !== listed.modTimeNs || index < retainedCount(definition, key, latest, startedMs))
     throw new StorageError('precondition-failed', `${key} no longer matches a rule`);
   await starter.require(definition, key, current);
-  // A plain Error makes the job retry, and by then the version may have been replicated.
+  // Throw a plain Error, which the job retries, unlike ItemDenied. The version may be replicated by the next attempt.
   if (await isReplicating(tools, definition, current)) throw new Error(UNREPLICATED);
   if (index === 0 && entries.length > 1) throw new ItemDenied(WOULD_RESURFACE);
 }

@@ -1,4 +1,7 @@
-/** The keyrotate job. Only the sealed key changes: data, time, ETag, tags and locks stay. */
+/**
+ * The keyrotate job. It encrypts each object's own key again, under a new key from the KMS. The object's data, time,
+ * ETag, tags and locks stay as they are.
+ */
 import { errorMessage } from '../../shared/base/index.js';
 import {
   encryptionKind,

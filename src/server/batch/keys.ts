@@ -41,7 +41,8 @@ export async function* byKey<V extends { readonly key: string }>(
 }
 
 /**
- * Visits the keys of a listing, continuing at the task's checkpoint. The checkpoint's `pass` is the index of a prefix.
+ * Visits the keys under each prefix in order. It continues at `task.position`, the progress that the job has saved,
+ * whose `pass` is an index into `prefixes`.
  */
 export async function walkListing<V extends { readonly key: string }>(
   task: Task,

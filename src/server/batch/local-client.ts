@@ -1,6 +1,6 @@
 /**
- * An S3 client for this server's own S3 API, over in-memory connections. Its requests are signed, in a job with the
- * credentials of its starter, so they are authorized, encrypted, compressed and counted against quotas like any upload.
+ * An S3 client for this server's own S3 API, over in-memory connections. A batch job signs its requests as the user who
+ * started it, so they are authorized, encrypted, compressed and counted against quotas like any upload.
  */
 import { createServer } from 'node:http';
 import type { Duplex } from 'node:stream';

@@ -87,7 +87,7 @@ async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Prom
     if (!isS3Error(error) || ![404, 405, 412].includes(error.status)) throw error;
     // Only the listing can show that the version was deleted: a proxy or a damaged source gives the same statuses.
     if (!(await isListed(pulling, entry))) return 'skipped';
-    // An object that was overwritten is copied by the next attempt.
+    // The object may have been overwritten. Throw a plain Error, so that the job retries and copies the new content.
     throw new Error(`the source lists the version, but a request for it failed: ${error.message}`, { cause: error });
   }
 }

@@ -1,4 +1,4 @@
-/** An object on the source of a pull, in the form in which the transfer sends it to this server. */
+/** Reads an object on the other server for a replicate job that copies to this one, and prepares it for upload. */
 import {
   describeMetadata,
   encodeTags,

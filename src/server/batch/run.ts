@@ -1,4 +1,4 @@
-/** One task of a running batch job: its walk, retries and counts. */
+/** One task of a running batch job, for one erasure set or the whole bucket: its walk, retries and counts. */
 import { errorMessage, isRejectionStatus, isStorageError, pause } from '../../shared/base/index.js';
 import { clientSize } from '../../engine/content/index.js';
 import { encodeObjectPath } from '../../shared/format/index.js';
@@ -71,7 +71,8 @@ export class Run<D extends Definition> {
         if (outcome === 'done' && item.isDeleteMarker) task.count('deleteMarkers');
         return;
       } catch (error) {
-        // Without a write quorum the job waits, and continues at this key.
+        // These errors are not about this version, so they end the task instead of counting as a failed item. After a
+        // lost write quorum, the job waits and later continues at this key.
         if (
           task.signal.aborted ||
           error instanceof BatchError ||

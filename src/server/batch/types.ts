@@ -18,7 +18,7 @@ export interface BatchTools {
   readonly authority: Authority;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
-  /** Refuses jobs with a remote bucket, and sends no reports. */
+  /** The server was started with `--isolated`. It then refuses jobs with a remote bucket, and sends no reports. */
   readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -28,7 +28,10 @@ export interface BatchTools {
 export interface BatchRunTools extends BatchTools {
   readonly events: Pick<EventDispatcher, 'publish'>;
   readonly recorder?: Recorder | undefined;
-  /** This server's S3 API, which receives the objects of a pull. Its requests do not count as foreground traffic. */
+  /**
+   * This server's S3 API, to which a replicate job writes the objects that it copies from another server. Its requests
+   * do not count as client traffic, for which background jobs slow down.
+   */
   readonly localS3: () => RequestHandler;
 }
 

@@ -22,7 +22,7 @@ const READ_AT_ONCE = 64;
 const TRANSIENT_RETRY_MS = 250;
 /** After this time, the queue's disk counts as hung. */
 const WRITE_WAIT_MS = 10_000;
-/** A deferred event is written after one to two of these intervals. */
+/** An event that is added with `isDeferred` is written to disk after one to two of these intervals. */
 const DEFER_MS = 100;
 
 /** An entry of a queue. */

@@ -22,7 +22,10 @@ export interface TargetOptions {
   /** Lets `folder` move to another drive. */
   readonly home?: QueueHome;
   readonly authorities: readonly string[];
-  /** Opens no target and no queue, because a `queue_dir` may belong to another server. New events are dropped. */
+  /**
+   * The server was started with `--isolated`, for example on a copy of another server's drives. It opens no target and
+   * no queue, because a `queue_dir` may belong to that other server. New events are dropped.
+   */
   readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly log: Log;

@@ -20,7 +20,7 @@ export interface EventRecord {
       readonly arn: string;
     };
     readonly object: {
-      /** Unencoded for listeners; form-encoded for targets. */
+      /** Unencoded for clients that listen through the S3 API; form-encoded for notification targets. */
       readonly key: string;
       readonly size?: number;
       readonly eTag?: string;

@@ -73,8 +73,9 @@ export class RequestQueue implements Admission {
   }
 
   /**
-   * Frees a slot while a running request waits for other requests, which may need that slot. Afterwards the request
-   * continues at once, even beyond the limit, because its change is already committed.
+   * Frees a request's slot during `wait`, for synchronous replication: the target may send requests to this server
+   * before it responds, and those need slots too. Afterwards the request continues at once, even beyond the limit,
+   * because its change is already committed.
    */
   readonly withoutPlace = async (wait: Promise<unknown>): Promise<void> => {
     const count = this.#runningCount > 0 ? 1 : 0;

@@ -23,7 +23,7 @@ export interface S3Context {
   readonly events: EventDispatcher | undefined;
   /** Called for each bucket policy that is stored. */
   readonly onPolicy?: PolicyListener | undefined;
-  /** Undefined in a request worker, which passes these requests to its node. */
+  /** Undefined in a worker process, which passes requests about replication to its node's main process. */
   readonly replication?: Replication | undefined;
   /** Checks that new rules leave the site replication rules unchanged. */
   readonly sites?: SiteChecks | undefined;
@@ -43,7 +43,8 @@ export interface S3Request<B extends UploadBody = RequestBody> {
   /** Publishes an event to its subscribers. Call it after the action and before the response. */
   publish(name: EventName, about: EventSubject): Promise<void> | undefined;
   /**
-   * Adds a deletion to the history. Call it for each version that was removed, and each delete marker that was added.
+   * Adds a deletion to the cluster's history, the log of who changed what. Call it for each version that was removed,
+   * and each delete marker that was added.
    */
   readonly noteDeletion?: ((key: string, isNewMarker: boolean) => void) | undefined;
   /** Aborted if the client disconnects before the response is complete. */
@@ -75,7 +76,7 @@ export interface S3Response {
   readonly body?: string | Uint8Array | StreamedBody;
   /** For access logs. */
   readonly deletions?: readonly Deletion[];
-  /** What the history says about a change of a bucket, besides its operation. Never a secret. */
+  /** Details of a bucket change for its entry in the cluster's history, such as `force: 'true'`. Never a secret. */
   readonly details?: Readonly<Record<string, string>> | undefined;
 }
 

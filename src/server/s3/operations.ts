@@ -412,7 +412,7 @@ export const operations: readonly (Row & { readonly operation: OperationName })[
 
 const actions = new Map<OperationName, readonly string[]>(operations.map((row) => [row.operation, row.actions ?? []]));
 
-/** The operations that create, configure or remove a bucket. The history records each one that succeeds. */
+/** The operations that create, configure or remove a bucket. Each success is logged in the cluster's event history. */
 export const BUCKET_CHANGES: ReadonlySet<OperationName> = new Set(
   operations.flatMap(({ level, method, operation }) =>
     level === 'bucket' && (method === 'PUT' || method === 'DELETE') ? operation : [],
@@ -425,8 +425,9 @@ export function actionsOf(operation: OperationName): readonly string[] {
 }
 
 /**
- * Sub-resources that have no row above for some method. A request for one must not fall through to the general row:
- * `PUT /bucket?policy` is not CreateBucket, and `DELETE /bucket?lifecycle` is not DeleteBucket.
+ * The query parameters that name a sub-resource. If the table has no row for one with the request's method, the request
+ * must fail instead of matching the row without parameters: `DELETE /bucket?logging` is not DeleteBucket, and
+ * `PUT /bucket?analytics` is not CreateBucket.
  */
 export const SUBRESOURCES: Readonly<Record<Level, ReadonlySet<string>>> = {
   service: new Set(['events']),

@@ -61,7 +61,7 @@ interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAl
   readonly domains?: readonly string[] | undefined;
   /** Default: no limit on concurrent requests. */
   readonly admission?: Admission | undefined;
-  /** Receives deletions and changes of buckets, for the history. Default: none. */
+  /** Logs deletions and bucket changes, with their user, in the cluster's event history. Default: none. */
   readonly recorder?: Recorder | undefined;
   /** Request counters. */
   readonly traffic: Traffic;
@@ -220,9 +220,10 @@ class S3Handler {
   }
 
   /**
-   * Returns a promise if the request must wait for a slot. Two kinds need none: event listeners, which would keep it
-   * forever, and SFTP, which has its own limits and could wait for its own open files. A website request uses one slot
-   * for all of its reads.
+   * Returns a promise if the request must wait for a slot, which is its place among the limited number of concurrent
+   * requests. Two kinds need none: event listeners, which would keep it forever, and SFTP, which has its own limits. An
+   * SFTP client could otherwise wait for slots that its own open files hold. A website request uses one slot for all of
+   * its reads.
    */
   #admit(exchange: Exchange): Promise<void> | undefined {
     const { operation, message, response } = exchange;
@@ -299,7 +300,8 @@ class S3Handler {
     who: Requester | undefined,
     watch: RevocationWatch,
   ): Promise<S3Response> {
-    // These handlers authorize only after parsing the body. Refuse early if no policy could allow an anonymous request.
+    // The handler of an operation without `actionsOf` authorizes the request itself, after it has parsed the body.
+    // Refuse an anonymous request before that if the bucket has no policy that could allow it.
     if (who === undefined && actionsOf(operation).length === 0) {
       const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
       if (policy.statements.length === 0) throw accessDenied('No bucket policy allows anonymous requests.');

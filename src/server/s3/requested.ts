@@ -1,4 +1,4 @@
-/** Who made a request, as the history names them. */
+/** Who made a request, in the form that the cluster's event history stores with each change. */
 import type { IncomingMessage } from 'node:http';
 import type { Requested } from '../../shared/history/index.js';
 import { clientOf } from '../../shared/net/index.js';

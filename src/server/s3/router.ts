@@ -29,7 +29,7 @@ export function route(method: string, target: RequestTarget, headers: IncomingHt
     return row.operation;
   }
   if (candidates.length > 0 || method === 'POST') {
-    // Known to S3, not to this server.
+    // S3 uses this method at this level, but the request's parameters match no operation that is supported here.
     throw new S3Error('NotImplemented');
   }
   throw new S3Error('MethodNotAllowed');

@@ -39,7 +39,7 @@ export interface TrafficReport {
   readonly rejected: Readonly<Record<Rejection, number>>;
   /** Requests refused for lack of each resource. */
   readonly overloaded: Readonly<Record<Resource, number>>;
-  /** Requests that wait for admission, or while the service is frozen. */
+  /** Requests that wait for a slot or for memory, or because an administrator has frozen the S3 API. */
   readonly waiting: number;
 }
 

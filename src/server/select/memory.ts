@@ -22,7 +22,10 @@ const THREAD_OVERHEAD_BYTES = 8 * 1024 * 1024;
 const GROWTH_FACTOR = 1.25;
 /** Smaller allocations are not charged in advance. They are counted with the next batch of rows. */
 const CHARGED_BYTES_MIN = 1024 * 1024;
-/** Before an allocation of this size, a full collection costs little, and frees the previous row group. */
+/**
+ * Before an allocation of this size, garbage is collected instead of asking for more memory at once. That costs little
+ * in comparison, and often frees enough, such as the previous row group of a Parquet file.
+ */
 const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;
 /**
  * A query that needs at most this share of the memory limit will fit once other requests end, so its client may retry.
@@ -100,7 +103,7 @@ export function reserveText(length: number): void {
   reserve(length * BYTES_PER_CHARACTER);
 }
 
-/** Concatenation copies nothing until the result is read, so the check can follow it. */
+/** Joins two strings and checks the size. V8 copies nothing until the result is read, so the check can come second. */
 export function append(text: string, more: string): string {
   const joined = text + more;
   // Checking whenever the length passes a multiple of 64 Ki keeps many small appends cheap.

@@ -1,6 +1,6 @@
 /**
- * The processes of a node share its memory, so only one of them at a time runs a query that needs more than its own
- * part. They take turns in the order of their requests.
+ * The processes of a node share its memory. A query that needs more than its process's share must first get the "turn",
+ * which only one process holds at a time. Processes get it in the order in which they asked.
  */
 
 /** One process's place in that order. */

@@ -12,7 +12,7 @@ export interface Job {
    * The bytes of memory that the query may use, in shared memory. The thread blocks until the server has raised them.
    */
   readonly grant: BigInt64Array;
-  /** See `charges.residentBytesMax`. */
+  /** The most resident memory that the whole process may use. A query that would exceed it is refused. */
   readonly residentBytesMax: number;
 }
 

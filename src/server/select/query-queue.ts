@@ -59,7 +59,8 @@ export class QueryQueue {
   }
 
   /**
-   * True if a query other than this one waits for a thread or for memory, or in another process for this one's turn.
+   * True if another query waits: in this process for a thread or for memory, or in another process for the node's turn
+   * while `query` holds it.
    */
   async hasWaitersBeside(query: Member): Promise<boolean> {
     if ([...this.#waiting, ...this.#growing.keys()].some((other) => other !== query)) return true;
@@ -117,8 +118,8 @@ export class QueryQueue {
       return outcome;
     });
     for (const query of this.#waiting) {
-      // Start no query while running ones wait for more memory. The large query is the exception, because they may be
-      // waiting for it to end.
+      // Start no query while running ones wait for more memory. The exception is a waiting query that is already the
+      // large one, because the running ones may be waiting for it to end.
       if ((this.#growing.size > 0 && query !== this.#large) || this.#running.size >= this.limits.running) break;
       outcomes.push(this.#grant(query, THREAD_BYTES));
       if (outcomes.at(-1) !== 'granted') break;

@@ -94,7 +94,8 @@ class RunningQuery implements Member {
     private readonly queue: QueryQueue,
   ) {
     queue.enter(this);
-    // A waiting query has released its request's slot, so the memory of its SQL text is counted separately.
+    // Count the SQL text against the server's memory for requests. The HTTP request itself is no longer counted
+    // there, and many queries with long texts can be waiting.
     charges.requests.add(2 * request.expression.length);
   }
 

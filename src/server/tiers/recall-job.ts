@@ -32,7 +32,7 @@ export function recallJob(store: RecallStore): JobKind<RecallParams, RecallState
           },
         });
       await walk(0);
-      // A second pass finds objects that a temporary lifecycle rule transitioned after the first pass had visited them.
+      // Walk again: a lifecycle rule that was added and removed meanwhile may have moved visited objects to the tier.
       if (task.state?.hasFailed !== true) await walk(1);
     },
     async finish({ params }, { state }) {
@@ -56,7 +56,7 @@ async function recallKey(
     const onMoved = (bytes: number): void => task.done({ objects: 1, bytes });
     await store.tiering.recall({ bucket, key, tier, signal: task.signal, onMoved });
   } catch (error) {
-    // After these errors the job waits, and continues at this key.
+    // These errors, and an offline tier, are temporary. Throwing them makes the job wait and continue at this key.
     if (!isStorageError(error) || ['aborted', 'write-quorum', 'timed-out'].includes(error.code)) throw error;
     if (error.code === 'tier-away') throw new StorageError('timed-out', error.message);
     if (error.code === 'bucket-not-found') return;

@@ -12,7 +12,7 @@ export interface TierOptions {
   readonly kms: Kms | undefined;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
-  /** Refuses writes and deletions. */
+  /** The server was started with `--isolated`. It may read from tiers, but refuses to write or delete there. */
   readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
 }

@@ -177,7 +177,7 @@ function checkKeys({ AccessKey, SecretKey }: Pick<TierRemote, 'AccessKey' | 'Sec
 function checkRemote(remote: TierRemote): void {
   const invalid = (message: string): TierError => new TierError('config-invalid', message);
   checkKeys(remote);
-  // The text is not repeated: it may contain a password.
+  // The error does not quote the endpoint, which may contain a password.
   if (httpOrigin(remote.Endpoint) === undefined)
     throw invalid('The endpoint must be http://HOST[:PORT] or https://HOST[:PORT], without credentials or a path.');
   if (!isBucketName(remote.Bucket)) throw invalid(`"${shortened(remote.Bucket)}" is not a valid bucket name.`);

@@ -21,7 +21,7 @@ const PARTS_MAX = 10_000;
 /** A repeated request can leave more than one version of a remote object. */
 const VERSIONS_MAX = 32;
 const PROBE_OBJECT = 'probeobject';
-/** S3 limits user metadata to 2 KiB. */
+/** The object's own key is stored as metadata of the remote object, cut to this length to fit in S3's 2 KiB. */
 const NAME_LENGTH_MAX = 1900;
 
 interface Part {

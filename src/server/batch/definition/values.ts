@@ -15,7 +15,7 @@ export function durationMs(text: string): number | undefined {
 
 function timeMs(text: string): number | undefined {
   const day = text.slice(0, 10);
-  // Date.parse takes February 31 for a day in March.
+  // Reject a day that does not exist. JavaScript's Date would take February 31 for a day in March.
   if (!/^\d{4}-\d\d-\d\d$/.test(day) || new Date(day).toJSON()?.startsWith(day) !== true) return undefined;
   const ns = rfc3339ToNs(text === day ? `${day}T00:00:00Z` : text);
   return ns === undefined ? undefined : nsToMs(ns);

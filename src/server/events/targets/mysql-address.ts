@@ -21,7 +21,7 @@ const TLS: Readonly<Record<string, MysqlAddress['tls']>> = {
   ...{ '': 'off', '0': 'off', false: 'off', '1': 'checked', true: 'checked' },
   ...{ 'skip-verify': 'unchecked', preferred: 'unchecked' },
 };
-/** Options of Go's client, which do not affect the stored data. */
+/** Options of Go's client, which do not affect the stored data. Every other parameter is a session variable. */
 const OF_CLIENT = new Set([
   ...['allowAllFiles', 'allowFallbackToPlaintext', 'allowNativePasswords', 'allowOldPasswords', 'charset'],
   ...['checkConnLiveness', 'clientFoundRows', 'collation', 'columnsWithAlias', 'connectionAttributes'],

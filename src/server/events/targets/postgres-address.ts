@@ -8,7 +8,7 @@ interface PostgresAddress {
   readonly host: string;
   readonly port: number;
   readonly user: string | undefined;
-  /** A function, because the client looks for a password file if the password is empty. */
+  /** A function, because the client would take an empty string as a reason to read a password from `~/.pgpass`. */
   readonly password: () => string;
   readonly database: string | undefined;
   readonly application_name: string;

@@ -41,7 +41,7 @@ export class AccessLogBuffer<P> {
 
   constructor(private readonly options: AccessLogBufferOptions<P>) {}
 
-  /** @param name identifies `destination` */
+  /** @param name a key for `destination`; lines with the same name go into the same batch */
   add(name: string, destination: P, source: string, line: string): void {
     if (this.#heldBytes + line.length > HELD_BYTES_MAX) return this.options.onLost();
     const nowMs = this.options.clock.monotonicMs();

@@ -7,7 +7,7 @@ export interface LogDestination {
   readonly bucket: string;
   /** The key prefix. Lines with the same destination share objects. */
   readonly folder: string;
-  /** The date of all its lines, if partitioned by event time: `2026-05-04`. */
+  /** The date of all lines for this destination, such as `2026-05-04`. Set only if partitioned by event time. */
   readonly day: string | undefined;
 }
 

@@ -31,7 +31,7 @@ function timeField(ms: number): string {
   return `[${day}/${MONTHS[Number(month) - 1] ?? ''}/${year}:${time} +0000]`;
 }
 
-/** @param startedMs wall-clock time */
+/** @param startedMs the wall-clock time of the request's start, unlike `exchange.startedMs`, which is monotonic */
 export function accessLine(
   exchange: Exchange,
   target: RequestTarget,

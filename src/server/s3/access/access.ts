@@ -27,7 +27,10 @@ import { creatingHeaders, type UploadDefaults } from './upload-keys.js';
 /** After this many steps of policy evaluation, a request yields to the event loop. */
 const STEPS_PER_TURN = 500_000;
 
-/** The more specific action that AWS requires for this operation, if mts authorizes it as the general `action`. */
+/**
+ * mts authorizes some operations under a more general action than AWS does, for example GetBucketAcl under
+ * s3:GetBucketPolicy. For those, this returns the AWS action, so that policy evaluation can consider it too.
+ */
 function meaningOf(
   action: string,
   bucket: string,
@@ -161,7 +164,7 @@ const tagsIn = (info: ObjectInfo): ReadonlyMap<string, string> =>
   new Map(parseTags(metaValue(info, TAGGING_KEY) ?? ''));
 
 /**
- * True for an action on a bucket, which has `Bucket` in its name. It is decided without the key, even if the request is
- * for an object, as with ACLs.
+ * True for an action on a bucket, which has `Bucket` in its name. Such an action is decided without the key, even if
+ * the request is for an object: GetObjectAcl, for example, needs s3:GetBucketPolicy on the bucket.
  */
 const ofBucket = (action: string): boolean => action.includes('Bucket');

@@ -28,7 +28,7 @@ export interface StoredValues {
   readonly tags?: ReadonlyMap<string, string> | undefined;
   /** The request that created the upload of a part. */
   readonly upload?: { readonly request: RawRequest; readonly nowMs: number };
-  /** Receives the names of the stored keys that were needed. */
+  /** Receives the names of the condition keys that needed `tags` or `upload`, so that the caller can read those. */
   readonly needed: Set<string>;
 }
 
@@ -86,8 +86,9 @@ export class AuthorizationContext {
   ) {}
 
   /**
-   * Runs `decide` with the keys that exist for the action. If it depends on a value that is in doubt, such as the
-   * source address, it runs for every candidate and the strictest result wins.
+   * Runs `decide` with the condition keys that exist for the action. Two keys can have several candidate values: the
+   * source address, if forwarded headers claim addresses that cannot be verified, and the remaining days of a retention
+   * that is being removed. If the decision uses such a key, it runs for every candidate and the strictest result wins.
    */
   evaluate(
     action: string,

@@ -1,5 +1,6 @@
 /**
- * Work that continues after the request that started it, with the permissions that its credentials have at each step.
+ * Delegated work, such as a batch job, continues after the request that started it. Each of its steps is authorized
+ * with the permissions that the request's credentials have at that moment.
  */
 import { isStorageError, type Clock } from '../../../shared/base/index.js';
 import type { Decision } from '../../../shared/policy/index.js';
@@ -47,7 +48,10 @@ export function delegationOf(message: MessageHead, { accessKey, user, userCreate
   return { accessKey, user, userCreatedAt, client, headers: { 'user-agent': userAgent, referer } };
 }
 
-/** The server itself makes the requests of delegated work, so they are local, wherever the original client was. */
+/**
+ * The server itself makes the requests of delegated work, so they count as local, wherever the original client was.
+ * This matters for the default root credentials, which only a local client may use.
+ */
 export const delegatedClient = ({ client }: Pick<Delegation, 'client'>): ClientInfo => ({ ...client, isLocal: true });
 
 interface DelegationTools {

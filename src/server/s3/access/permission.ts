@@ -43,7 +43,7 @@ export const OWNER: Permission = {
 
 export const resourceOf = (bucket: string, key: string): string => (key === '' ? bucket : `${bucket}/${key}`);
 
-/** @param action with its namespace */
+/** @param action with its prefix, such as `s3:GetObject` */
 export const denial = (result: AccessResult, action: string, bucket = '', key = ''): S3Error =>
   accessDenied(explain(result, action, resourceOf(bucket, key)), result.lost && lostDocumentMessage(result.lost));
 

@@ -71,8 +71,8 @@ export async function authorizeOrigin(
 }
 
 /**
- * The part of a metadata change that the requester may make. Sources send the tags with every change, so unchanged ones
- * are dropped instead of refused.
+ * The part of a replicated metadata change that the requester may make. A replication source sends the tags with every
+ * change. If a policy denies tagging and the tags are unchanged, they are left out, so that the rest can be applied.
  *
  * @throws S3Error AccessDenied
  */

@@ -12,7 +12,7 @@ import { header, type RawRequest } from '../request/request.js';
 
 /** Values that a handler has parsed from the request body or the copy source. */
 export interface RequestDetails {
-  /** Replaces the request for one file of an uploaded archive, which can have headers of its own. */
+  /** For a file in an uploaded archive: the request that would upload it alone. Conditions see its headers. */
   readonly request?: RawRequest;
   /**
    * The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one.
@@ -29,7 +29,10 @@ export interface RequestDetails {
   readonly awsAction?: string | undefined;
   /** The object whose ACL the action reads or writes. */
   readonly aclKey?: string | undefined;
-  /** For a simulated request: values that replace those of the request, by condition key without its namespace. */
+  /**
+   * Values that replace those of the request, as the policy simulator needs. They are keyed by condition key without
+   * its namespace: `prefix` for `s3:prefix`. An empty list makes the key absent.
+   */
   readonly given?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 

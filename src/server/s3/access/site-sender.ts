@@ -8,8 +8,8 @@ export interface SenderRefusal {
   /** False if the sender could not be checked. */
   readonly isCertain: boolean;
   /**
-   * True if the reason is that a third site has removed the sender or this site. A call that only announces such a
-   * removal is accepted nevertheless (`mayBeLeaving`).
+   * True if the reason is that a third site has removed the sender or this site from site replication. The call that
+   * announces such a removal must still get through, so its handler passes `mayBeLeaving`.
    */
   readonly isLeaving?: boolean;
 }
@@ -20,15 +20,16 @@ export interface SiteChecks {
   /** Throws policy-invalid if a peer site cannot store the policy of this bucket. */
   checkPolicy(document: unknown, bucket: string): Promise<void>;
   /**
-   * Whether new replication rules leave those of site replication unchanged. Absent in a request worker, which passes
-   * such requests to its node.
+   * Whether new replication rules leave those of site replication unchanged. Absent in a worker process, which passes
+   * requests about replication rules to its node's main process.
    */
   keepsSiteRules?(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean>;
 }
 
 /**
- * Refuses a write from a site that is no longer a member, or from a copy of a member. Reads are not checked: the check
- * itself sends a read to the other site, so two sites would check each other without end.
+ * Refuses a write from a site that is no longer a member, or from a second server that runs on a copy of a member's
+ * drives. Both still know the shared key. Reads are not checked: the check itself sends a read to the other site, so
+ * two sites would check each other without end.
  * @throws S3Error AccessDenied, ServiceUnavailable
  */
 export async function requireMemberSite(

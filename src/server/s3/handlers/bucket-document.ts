@@ -21,7 +21,10 @@ export function getDocument(name: BucketDocumentName, unset: S3ErrorCode): Handl
 export interface SettingsContext extends Pick<S3Context, 'kms' | 'region' | 'onPolicy' | 'sites'> {
   readonly store: Pick<ObjectStore, 'bucketSettings' | 'updateBucket'> & Partial<Pick<ObjectStore, 'configuredTiers'>>;
   readonly events: Pick<EventDispatcher, 'targets'> | undefined;
-  /** The settings are imported from another bucket: parts that only MinIO acts on are preserved for it. */
+  /**
+   * True if the document comes from an archive of bucket settings. Some checks are then skipped, so that settings
+   * which MinIO exported are stored even if a client could not set them here.
+   */
   readonly isImport?: true | undefined;
 }
 

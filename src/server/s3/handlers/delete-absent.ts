@@ -44,8 +44,8 @@ export async function deleteEverywhere(
   // whole seconds.
   const aheadMs = unarrived.map(({ modifiedMs = 0 }) => (modifiedMs > nowMs ? modifiedMs + 1000 : 0));
   const modTimeNs = aheadMs.some(Boolean) ? msToNs(Math.max(...aheadMs)) : clock.nextModTimeNs();
-  // Keep lifecycle rules from removing the marker before the version arrives. That is unnecessary while the bucket
-  // awaits a peer's existing versions, because lifecycle rules do not run then.
+  // Keep lifecycle rules from removing the marker before the version arrives. That is unnecessary while the bucket is
+  // still receiving another site's existing objects (`isCatchingUp`), because lifecycle rules do not run then.
   const metaSys = isIncomplete ? new Map() : keptMarkerMetadata(msToNs(nowMs + MARKER_KEPT_MS));
   return store.delete(bucket, key, { marker: { modTimeNs, metaSys } });
 }

@@ -43,7 +43,7 @@ import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 /** A valid version ID has 36 characters. The limit matters because an invalid one is repeated in the response. */
 const VERSION_ID_LENGTH_MAX = 256;
-/** A request starts this many keys in one turn of the event loop, and may always have as many in progress. */
+/** A request starts this many keys per turn of the event loop. It may have this many in progress under any load. */
 const BATCH_KEYS = 32;
 /**
  * A request starts more than BATCH_KEYS keys only while the whole process has fewer than this in progress. With 512,
@@ -87,7 +87,8 @@ export const deleteObjects: Handler<DeleteObjectsParameters> = async (context, r
   const { targets, isQuiet } = parseDelete(bytes);
   await context.store.bucketSettings(bucket);
   const results = await deleteAll(targets, (target) => resultOf(context, request, target, bypass));
-  // Building the response to a large request blocks the event loop as long as parsing it did, so wait for a turn again.
+  // The response to a large request blocks the event loop for as long as parsing the request did. `ownTurn` spaces out
+  // such work, so that other requests are served in between.
   if (bytes.length > DOCUMENT_BYTES_MAX) await ownTurn();
   return {
     status: 200,
@@ -122,7 +123,7 @@ async function deleteAll(targets: readonly Target[], remove: (target: Target) =>
           Infinity,
           async ([index, target]) => void (results[index] = await remove(target)),
         );
-        // A refusal needs no I/O, so nothing else would let other requests run.
+        // Yield to the event loop: a refusal needs no I/O, so a long series of them would block other requests.
         if (run.some(([index]) => results[index]?.errorCode !== undefined)) await setImmediate();
       }
     } finally {

@@ -50,7 +50,7 @@ async function removeListed(
   }
 
   async function removeVersion({ key, versionId }: VersionInfo): Promise<void> {
-    // A policy may protect some of the keys under the prefix.
+    // Authorize each version: the request was authorized only for its own key, and a policy may protect keys below it.
     await permission.require('DeleteObject', bucket, key, { versionId });
     await refuseVersionDeletion(permission, bucket, key, versionId);
     try {

@@ -24,8 +24,8 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   const updatedMs = withUpdatedAt ? (settings.updatedMs.get(DOCUMENT) ?? 0) : 0;
   // `20260102T030405Z` is the only format that mc parses.
   const headers = updatedMs > 0 ? { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) } : {};
-  // The error has the header too, so that a client can tell when the rules were removed, and so until when they may
-  // have expired versions.
+  // The error has the header too. It then tells when the rules were removed, which is the last time at which they can
+  // have deleted a version.
   if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration', undefined, { headers });
   return xmlResponse(lifecycleDocument(lifecycle), headers);
 };
@@ -46,7 +46,7 @@ export const applyBucketLifecycle: ApplyDocument = async ({ store, isImport }, b
       'InvalidArgument',
       'ExpiredObjectAllVersions and DelMarkerExpiration cannot be used on a bucket with object lock.',
     );
-  // Omit ExpiryUpdatedAt, which only site replication needs: releases before 2024 cannot load a bucket that has it.
+  // Omit ExpiryUpdatedAt, which only site replication needs: MinIO before 2024 cannot load a bucket that has it.
   await store.updateBucket(bucket, new Map([[DOCUMENT, Buffer.from(storedLifecycle({ rules }))]]));
 };
 

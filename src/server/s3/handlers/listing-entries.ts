@@ -53,7 +53,7 @@ export function objectEntry(info: ObjectInfo, options: EntryOptions, metadata = 
   );
 }
 
-/** Like `objectEntry`, for a BriefObject. */
+/** Like `objectEntry`, for a BriefObject: only the time, size, ETag and checksum instead of all the metadata. */
 export function briefEntry(key: string, object: BriefObject, options: EntryOptions): string {
   const { modTimeMs, etag, size, checksum } = object;
   const described = {

@@ -42,7 +42,8 @@ export async function receiveMarker(context: S3Context, request: S3Request, clai
     if (await isSuperseded(context, bucket, origin, existing)) throw new Superseded();
     await refuseVersionDeletion(request.permission, bucket, key, versionId);
   };
-  // Protects the deletion below: a client can overwrite a null marker while the other sites are being asked about it.
+  // The precondition for removing the marker again below. While the other sites are being asked about a marker with the
+  // ID `null`, a client can overwrite it, and the client's version must not be deleted.
   const requireMarker = (current: VersionInfo | undefined): void => {
     if (current?.kind === 'object' || (versionId === NULL_VERSION_ID && current?.modTimeNs !== modTimeNs))
       throw new Superseded();

@@ -1,4 +1,7 @@
-/** What PutObject and multipart uploads do differently for a version that comes from another server. */
+/**
+ * What PutObject and multipart uploads do differently for a version that comes from another server. The `claim` of such
+ * a request is what its headers say about that version: its ID, time and ETag, and whether replication sends it.
+ */
 import { isStorageError } from '../../../shared/base/index.js';
 import {
   isReplica,
@@ -71,7 +74,10 @@ export function withReplicaState({ clock }: S3Context, claim: OriginClaim | unde
   return { metaUser: withReplicaStatus(metadata.metaUser), metaSys };
 }
 
-/** True if the quota does not apply: to a version that a peer site holds, or that the root user copies from one. */
+/**
+ * True if the bucket's quota does not apply. That is the case for a replication request from a peer site, and for one
+ * that the root user sends to a bucket in site replication.
+ */
 export async function ignoresQuota(
   { store }: S3Context,
   { bucket, permission }: Pick<S3Request, 'bucket' | 'permission'>,
@@ -99,9 +105,9 @@ export function sealedContent(
 }
 
 /**
- * Refuses a write whose version ID exists here. An import never overwrites a version. A replication source, which
- * treats PreconditionFailed as success, is refused only if the identical version exists, or a later null version that
- * will replicate back to it; otherwise its version replaces the one here.
+ * Refuses a write whose version ID exists here. Outside replication, as in a migration, such a write is always refused.
+ * A replication source treats PreconditionFailed as success. It is refused if this server has the identical version, a
+ * deletion of it that is still being replicated, or a later null version; otherwise its version replaces the one here.
  *
  * @throws S3Error PreconditionFailed
  */
@@ -130,8 +136,8 @@ export async function refuseExisting(
     if (!isStorageError(error, 'delete-marker')) throw error;
     // A version that was deleted here must not come back before that deletion has reached the source.
     const isPurged = error.replication?.ofDeletion !== undefined;
-    // Add a nanosecond, so that a deletion also supersedes a null version with the same time. A third site dates a
-    // deletion with the time of the version that it deleted.
+    // Add a nanosecond, so that a deletion also supersedes a null version with the same time. The times are equal if
+    // a third site made the deletion, because that site dates it with the time of the version that it deleted.
     const deletion = { modTimeNs: (error.modTimeNs ?? 0n) + (isPurged ? 1n : 0n), metaSys: new Map() };
     const isDeleted = origin.versionId === 'null' ? await isSuperseded(context, bucket, origin, deletion) : isPurged;
     if (claim.isReplication && !isDeleted) return;
@@ -148,8 +154,9 @@ export async function isSuperseded(
 ): Promise<boolean> {
   if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
   const settings = await store.bucketSettings(bucket);
-  // Keep the later version only if it will reach the sender. A client's write does if the bucket has replication rules.
-  // A replica does only in site replication, where the third site that wrote it sends it to all sites.
+  // Keep the later version only if it will reach the sender, or the two servers would differ for good. A client's write
+  // does if the bucket has replication rules. A replica does only in site replication, where the third site that wrote
+  // it sends it to all sites.
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
 }
 

@@ -9,7 +9,7 @@ import type { MetricsParameters } from '../parameters/replication.js';
 import { readDocument } from '../request/document-body.js';
 import { metricsV1, metricsV2 } from '../response/replication-metrics.js';
 
-/** True for a request about replication. Request workers pass these to their node's main process, which runs it. */
+/** True for a request about replication. A worker process passes it to the main process, which runs replication. */
 export const isReplicationCall = (url: string): boolean => /[?&]replication(-[a-z-]+)?(=|&|$)/.test(url);
 
 function replicationOf({ replication }: S3Context): Replication {

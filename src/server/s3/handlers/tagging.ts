@@ -67,8 +67,8 @@ async function setTags(
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
-      // Unchanged tags keep the time of their last change, because this request is not replicated. With a new time,
-      // this site alone would reject a concurrent change from another site, and the sites would differ.
+      // Unchanged tags keep the time of their last change, because a request that changes nothing is not replicated.
+      // With a new time, only this site would reject a concurrent change from another site, and the sites would differ.
       if (text === tagsOf(current)) return { metaUser, metaSys: current.metaSys };
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now()), text) };
     })

@@ -1,4 +1,8 @@
-/** Requests that depend on an object which another site holds, and which has not arrived here yet. */
+/**
+ * Requests that depend on an object which another site holds, and which has not arrived here yet. A `TargetCopy` is
+ * such a version on a replication target. It has no `versionId` if the target's response did not identify the version,
+ * for example because the site is unreachable; the arrival of that version cannot be detected.
+ */
 import { isStorageError, pause } from '../../../shared/base/index.js';
 import { isCatchingUp } from '../../../shared/bucket/index.js';
 import { nsToMs } from '../../../shared/format/index.js';
@@ -23,7 +27,7 @@ export async function unarrivedCopies(context: S3Context, subject: Subject): Pro
   return stillMissing(context, subject, (await context.proxy?.copiesOf(settings, subject)) ?? []);
 }
 
-/** Waits for the source of a copy. @throws S3Error ServiceUnavailable */
+/** Waits for the source object of CopyObject or UploadPartCopy. @throws S3Error ServiceUnavailable */
 export async function awaitCopySource(context: S3Context, source: Subject, signal: AbortSignal): Promise<void> {
   await awaitArrival(context, source, await decidingCopies(context, source), signal);
 }
@@ -42,8 +46,8 @@ export async function awaitConditionSubject(
 }
 
 /**
- * While a bucket awaits a peer's existing versions: the copies on other sites that the request would act on if they had
- * arrived, such as a newer current version.
+ * The versions on other sites that the request would act on if they had arrived, such as a newer current version. Empty
+ * unless the bucket is still receiving another site's existing objects.
  */
 async function decidingCopies(context: S3Context, subject: Subject): Promise<TargetCopy[]> {
   if (!isCatchingUp(await context.store.bucketSettings(subject.bucket))) return [];
@@ -53,7 +57,10 @@ async function decidingCopies(context: S3Context, subject: Subject): Promise<Tar
   return copies.filter(({ modifiedMs = 0 }) => ownMs === undefined || modifiedMs > ownMs);
 }
 
-/** Waits for the copies to arrive. The request that found a version on MinIO has also made MinIO send it. */
+/**
+ * Polls until the versions have arrived. A short wait can suffice, because the HEAD request that found a version on a
+ * MinIO site has also made that site send it.
+ */
 async function awaitArrival(
   context: S3Context,
   subject: Subject,

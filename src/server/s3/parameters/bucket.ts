@@ -54,9 +54,9 @@ export function documentParameters(request: RawRequest): DocumentParameters {
   return { claims: bodyClaims(request) };
 }
 
-/** PutObjectTagging and PutObjectLegalHold. */
+/** PutObjectTagging, PutObjectLegalHold and RestoreObject. */
 export interface PutVersionDocumentParameters extends DocumentParameters {
-  /** The version ID as sent. It is parsed after the document. */
+  /** The version ID as sent, which may be empty. The handler interprets it after it has parsed the document. */
   readonly version: string | undefined;
 }
 

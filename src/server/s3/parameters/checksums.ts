@@ -142,7 +142,7 @@ export function expectedChecksum(
   { trailerNames }: UploadBody,
 ): ExpectedChecksum | undefined {
   const found = checksums.size + trailerNames.length === 0 ? undefined : announcedChecksum(checksums, trailerNames);
-  // An algorithm that is not stored is accepted only with a checksum to verify.
+  // Refuse an x-amz-checksum-algorithm that cannot be stored, such as SHA512, unless its checksum was sent too.
   if (objectAlgorithm && objectAlgorithm.toUpperCase() !== found?.name) parseChecksumName(objectAlgorithm);
   if (algorithm === undefined) return found;
   const name = parseVerifiableName(algorithm);

@@ -25,7 +25,7 @@ export interface CopyParameters extends RequestMetadata, SourceParameters {
   /** As sent. */
   readonly taggingDirective: string | undefined;
   readonly checksumAlgorithm: string | undefined;
-  /** True also for STANDARD. */
+  /** True if x-amz-storage-class was sent. `storageClass` cannot tell, because it is undefined for STANDARD too. */
   readonly namesStorageClass: boolean;
   readonly conditions: WriteConditions | undefined;
 }

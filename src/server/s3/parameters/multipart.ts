@@ -66,7 +66,10 @@ function replicatedAlgorithm(request: RawRequest): ChecksumName | undefined {
   return CHECKSUM_NAMES.find((name) => header(request, ALGORITHMS[name].header) !== undefined);
 }
 
-/** The type of that checksum. Newer sources do not name it, but a composite checksum ends in a part count. */
+/**
+ * The type of that checksum, which newer sources do not name. A CRC without a `-N` suffix for the part count covers the
+ * full object. Otherwise this returns undefined, and the algorithm's default type applies.
+ */
 function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope | undefined {
   const value = isReplicationRequest(request) ? header(request, ALGORITHMS[name].header) : undefined;
   return value === undefined || value.includes('-') || !name.startsWith('CRC') ? undefined : 'FULL_OBJECT';
@@ -109,9 +112,9 @@ export interface CompleteParameters extends UploadParameters {
   /** Checksums of the object, not of the request body. */
   readonly claims: BodyClaims;
   readonly customer: CustomerKey | undefined;
-  /** Bytes of the object, as sent. */
+  /** The size of the object in bytes: the unparsed x-amz-mp-object-size. */
   readonly objectSize: string | undefined;
-  /** Plaintext bytes of the object on its replication source, as sent. */
+  /** The plaintext size in bytes that a replication source states for the object, unparsed. */
   readonly sourceSize: string | undefined;
   /** The URL of the new object. */
   readonly location: string;
@@ -124,7 +127,8 @@ export function completeParameters(request: RawRequest): CompleteParameters {
   return {
     uploadId: uploadIdParameter(request.target.query),
     conditions: writeConditions(request),
-    // The version ID was set when the upload was created, so only headers, and no `versionId`, claim an origin here.
+    // Only headers mark this request as one from another server. A `versionId` parameter does not, because the
+    // version's ID was set when the upload was created.
     origin: hasOriginHeaders(request) ? originClaim(request) : undefined,
     claims: bodyClaims(request),
     customer: customerKey(request),

@@ -152,8 +152,8 @@ export function sourceBucket(request: RawRequest): SourceBucket | undefined {
 }
 
 /**
- * Refuses a request from a site whose bucket is an earlier or later one with the same name. @throws S3Error
- * NoSuchBucket
+ * Refuses a request from a site whose bucket is an earlier or later one with the same name.
+ * @throws S3Error NoSuchBucket
  */
 export function requireSameBucket(source: SourceBucket | undefined, settings: BucketSettings): void {
   if (source === undefined) return;

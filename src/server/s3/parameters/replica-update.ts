@@ -32,7 +32,7 @@ export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParam
   const replacesTags = replaces('x-amz-tagging-directive', header(request, 'x-amz-tagging-directive'));
   const tags = replacesTags ? (metaUser.get(TAGGING_KEY) ?? '') : undefined;
   metaUser.delete(TAGGING_KEY);
-  // The storage class describes the shards on these drives, which stay as they are.
+  // Ignore the source's storage class. Here it determines the parity of the stored data, which is not rewritten.
   metaUser.delete('x-amz-storage-class');
   if (header(request, 'content-type') === undefined) metaUser.delete('content-type');
   const { retention, legalHold } = lock ?? {};

@@ -126,7 +126,8 @@ export class RequestBody implements UploadBody {
 
   /**
    * The payload, readable once. Each buffer is valid until the next is requested. Throws on an invalid chunk signature.
-   * A caller that lets a digest thread hash the chunks must call `signatures.confirm()` afterwards instead.
+   * A caller that has another thread hash the chunks (`signatures.delegate()`) may get no such error from the stream,
+   * and must call `signatures.confirm()` before it trusts the data.
    */
   stream(): AsyncIterable<Uint8Array> {
     // Send `100 Continue` even for an empty body. Node.js would otherwise close the connection after the response.

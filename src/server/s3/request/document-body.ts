@@ -22,7 +22,7 @@ export async function readDocument(body: RequestBody, claims: BodyClaims): Promi
   const md5 = claimedMd5(claims);
   if (md5 !== undefined && createHash('md5').update(bytes).digest('base64') !== md5) throw new S3Error('BadDigest');
   verifyDocument(body, claims, bytes);
-  // A document that is stored as sent must be well-formed for its other readers.
+  // Remove white space before the XML declaration. It is not valid XML, and some documents are stored as sent.
   return fromDeclaration(bytes);
 }
 

@@ -1,4 +1,4 @@
-/** How new objects and parts are encoded: by the request, else the bucket's default, else the server's setting. */
+/** The encryption and compression of new objects and parts: by the request, else the bucket, else the server. */
 import { isStorageError } from '../../../shared/base/index.js';
 import { defaultEncryption, replicationRules, type BucketSettings } from '../../../shared/bucket/index.js';
 import {
@@ -40,14 +40,15 @@ interface NewObject {
   readonly size: number | undefined;
 }
 
-/** The content encoding of a new object with the given encryption. */
+/** How a new object is stored: with the given encryption, and compressed if the server's rules select it. */
 export function contentEncodingFor(
   { compression }: S3Context,
   encryption: Encryption | undefined,
   { settings, key, metaUser, size }: NewObject,
 ): ContentEncoding {
   const rules = compression();
-  // An SSE-C object is replicated as it is stored, and the protocol cannot say that it is compressed.
+  // Do not compress an SSE-C object in a bucket with replication. It is replicated as it is stored, and the protocol
+  // cannot tell the target that it is compressed.
   if (rules === undefined || (encryption?.kind === 'SSE-C' && replicationRules(settings).length > 0))
     return { encryption };
   const contentType = findName(metaUser, 'content-type') ?? '';
@@ -109,8 +110,8 @@ export async function continued<T>(opening: Promise<T>): Promise<T> {
 
 /** @throws S3Error NotImplemented for uploads created by MinIO that this server cannot continue compatibly */
 export function refuseForeignUpload(upload: UploadInfo): void {
-  // mts rewrites the parts of an upload from before 2021 in the current format, and checks each against its ETag. That
-  // check would fail for compressed or encrypted parts, whose ETag is not the MD5 of the stored bytes.
+  // mts rewrites the parts of an upload that MinIO began before 2021 in the current format, and checks each against its
+  // ETag. That check would fail for compressed or encrypted parts, whose ETag is not the MD5 of the stored bytes.
   if (isTransformed(upload) && upload.isOld === true)
     throw new S3Error(
       'NotImplemented',

@@ -26,7 +26,8 @@ export interface Upload {
   /** The client's checksum algorithm, known before the body is read. */
   readonly checksumName: VerifiableName | undefined;
   /**
-   * Verifies every chunk signature and digest that the client sent. Only it yields the ETag, so no write can skip it.
+   * Verifies every chunk signature and digest that the client sent. The ETag is available only from its result, so that
+   * no write can skip the verification.
    *
    * @throws S3Error SignatureDoesNotMatch, BadDigest, XAmzContentSHA256Mismatch
    */

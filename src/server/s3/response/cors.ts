@@ -1,6 +1,6 @@
 /**
- * CORS. A bucket's rules apply if it has any, else the server's allowed origins, which default to all as in MinIO. Data
- * is protected by the signature.
+ * CORS. A bucket's rules apply if it has any, else the server's allowed origins, which default to all as in MinIO. That
+ * default is safe because a request for private data needs a signature, which a foreign page cannot make.
  */
 import type { IncomingMessage } from 'node:http';
 import { isStorageError, matchesWildcard } from '../../../shared/base/index.js';

@@ -5,7 +5,7 @@ import { CHECKSUM_RECORD_KEY, findName } from '../../../shared/format/index.js';
 import type { ByteRange, ObjectInfo, OpenedObject, VersionInfo } from '../../../engine/store/index.js';
 import type { S3Context } from '../handler.js';
 
-/** An object as seen from its metadata alone, without an SSE-C key. Used for conditional requests. */
+/** The object with the ETag that clients see, which can differ from the stored one. Needs no SSE-C key. */
 export async function presented(context: S3Context, bucket: string, info: ObjectInfo): Promise<ObjectInfo> {
   return isTransformed(info) ? { ...info, metaUser: await withEtag(context, bucket, info) } : info;
 }

@@ -69,7 +69,7 @@ export function metricsV1({ targets, buckets: [counts], loads }: ReplicationStat
   };
 }
 
-/** `mts` has what MinIO's members cannot hold: the age of the backlog and the last error. */
+/** The extra field `mts` has what MinIO's format has no field for: the age of the backlog and the last error. */
 export function metricsV2(status: ReplicationStatus, uptime: number): object {
   const { targets, buckets, loads } = status;
   const nodes = loads.map((load) => {

@@ -30,7 +30,7 @@ export async function send(
   const { body } = answer;
   const { isLast } = options;
   if (body === undefined) {
-    // 204 and 304 have no length; a HEAD brings its own.
+    // A 204 or 304 must not get a length of 0. The response to a HEAD keeps the length that its handler has set.
     if (answer.status !== 204 && answer.status !== 304 && headers['Content-Length'] === undefined)
       headers['Content-Length'] = '0';
     response.writeHead(answer.status, headers);

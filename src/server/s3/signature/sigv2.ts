@@ -17,8 +17,9 @@ import {
 } from './sigv4/verify.js';
 
 /**
- * The hoisted headers that may be unsigned: ACLs, which grant nothing, and user metadata. The `snowball` metadata is
- * excluded, because it turns a PUT into the extraction of a tar archive.
+ * A presigner can move ("hoist") x-amz- headers into the query string. These may then be unsigned: ACLs, which grant
+ * nothing, and user metadata. The `snowball` metadata is excluded, because it turns a PUT into the extraction of a tar
+ * archive.
  */
 const PLAIN_METADATA = /^x-amz-(?:acl$|meta-(?!(?:minio-)?snowball-))/;
 

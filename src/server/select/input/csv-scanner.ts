@@ -1,6 +1,7 @@
 /**
  * Splits CSV text into records and fields. A record without quotes is split only as far as the query needs, and a field
- * is decoded only when it is read.
+ * is decoded only when it is read. The "window" is the part of the object that is in memory. Its text is a byte string:
+ * undecoded UTF-8 with one character for each byte.
  */
 import { invalidData, SelectError } from '../errors.js';
 import { CSV_RECORD_BYTES_MAX, inMib } from '../limits.js';
@@ -12,7 +13,7 @@ export interface CsvDialect extends CsvSyntax {
 }
 
 const [TAB, CR, CTRL_Z, SPACE] = [0x09, 0x0d, 0x1a, 0x20];
-/** How a field is stored. */
+/** How a field is written: without quotes, in quotes, or in quotes with escapes that may have to be removed. */
 const [PLAIN, QUOTED, ESCAPED] = [0, 1, 2];
 const INCOMPLETE = -1;
 

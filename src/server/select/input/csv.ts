@@ -27,7 +27,7 @@ export class CsvReader implements RecordReader {
   readonly #hasSeparatorLine: boolean;
   /** The first records, including the header. */
   #sample: readonly SampleRecord[] = [];
-  /** As they are written; undefined unless the header is used. */
+  /** The column names as the header has them, with any padding; undefined unless FileHeaderInfo is USE. */
   #names: readonly string[] | undefined;
   /** Column indexes by normalized lower-case name. */
   readonly #columns = new Map<string, number[]>();
@@ -56,7 +56,7 @@ export class CsvReader implements RecordReader {
     if (this.#hasSeparatorLine) await this.#nextRecord();
     const usesHeader = this.input.header === 'USE';
     let first = await this.#nextRecord();
-    // Spreadsheets save empty rows above a table as bare delimiters.
+    // Skip empty rows above the header, which spreadsheets save as bare delimiters: `,,,`.
     while (usesHeader && first !== undefined && first.fields.length > 2 && first.fields.every((field) => field === ''))
       first = await this.#nextRecord();
     if (first === undefined) return;

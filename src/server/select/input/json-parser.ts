@@ -1,6 +1,6 @@
 /**
- * Parses JSON values in a window. Unlike JSON.parse it keeps 64-bit integers and the order of members, counts lines,
- * and can validate a value without building it.
+ * Parses JSON values in a window, the part of an object that is in memory. Unlike JSON.parse it keeps 64-bit integers
+ * and the order of members, counts lines, and can validate a value without building it.
  */
 import { invalidData, quoted, SelectError } from '../errors.js';
 import { JSON_DEPTH_MAX, RECORD_VALUES_MAX } from '../limits.js';
@@ -111,7 +111,7 @@ export class JsonParser {
   }
 
   #countValue(): void {
-    // Growing an array or a map allocates memory in proportion to its size.
+    // Check now and then that the heap has room: a growing array or map allocates in proportion to its whole size.
     if (++this.#valueCount % 65_536 === 0) reserve(this.#valueCount * 64);
     if (this.#valueCount > RECORD_VALUES_MAX)
       throw new SelectError(

@@ -22,7 +22,7 @@ import { leafTypeOf, PARSERS, toValue } from './parquet-values.js';
 type Page = ReturnType<typeof readPage>;
 type LeafRows = Parameters<typeof assembleColumn>[1] extends Map<string, infer Rows> ? Rows : never;
 
-/** Heap for each value of a page while it is decoded: a dictionary index, and any other value. */
+/** The estimated heap for each value while a page is decoded: in a dictionary-encoded page, and in any other. */
 const [INDEX_BYTES, VALUE_BYTES] = [32, 160];
 
 /** The uncompressed bytes of the pages that the columns of a row group currently hold. */
@@ -128,7 +128,7 @@ export class LeafColumn {
     );
     if (isDictionary) {
       this.#dictionary = convert(decoded.data ?? [], this.#decoder);
-      // The dictionary stays in the budget until the end of the row group.
+      // Keep the dictionary's bytes in the budget until the row group ends: the next `#hold` must not subtract them.
       this.#pageBytes = 0;
     } else {
       [this.#page, this.#length, this.#entry, this.#value] = [decoded, count, 0, 0];

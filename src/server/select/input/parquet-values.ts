@@ -40,7 +40,7 @@ function geometry(bytes: Uint8Array): unknown {
 
 const asBuffer = (bytes: Uint8Array): Buffer => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 
-/** Old writers store strings as binary without an annotation. */
+/** Text if the bytes are valid UTF-8, else base64. Old writers store strings as binary without an annotation. */
 function textOrBase64(bytes: Uint8Array): string {
   reserveText(bytes.length);
   const buffer = asBuffer(bytes);

@@ -24,8 +24,8 @@ const BATCH_ROWS = 8192;
 const GEO_METADATA_BYTES = 64;
 const REASON_LENGTH_MAX = 500;
 /**
- * A garbage collection is forced after this many bytes of chunks have been copied. The used chunks do not count as the
- * query's memory, so they must not pile up.
+ * A garbage collection is forced each time this many bytes have been read from the source. The buffers in which they
+ * arrived are garbage once copied, and are not counted as the query's memory, so they must not pile up.
  */
 const UNCOLLECTED_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -178,7 +178,10 @@ export class ParquetReader extends ValueRecords implements RecordReader {
 const startOf = (chunk: ColumnMetaData): number => Number(chunk.dictionary_page_offset || chunk.data_page_offset);
 const sizeOf = (chunk: ColumnMetaData): number => Number(chunk.total_compressed_size);
 
-/** Enlarges each chunk by a page header, because parquet-mr before 1.2.9 left the dictionary page's out of the size. */
+/**
+ * Enlarges each column chunk by the size of a page header. parquet-mr before 1.2.9 left the header of the dictionary
+ * page out of a chunk's size, so the end of the chunk would otherwise not be read.
+ */
 function padChunks(groups: readonly RowGroup[], fileSize: number): void {
   for (const { meta_data: chunk } of groups.flatMap(({ columns }) => columns))
     if (chunk)
@@ -214,7 +217,10 @@ function adjacentRuns(chunks: readonly ColumnMetaData[]): readonly (readonly Col
   return runs;
 }
 
-/** hyparquet reports corrupted input with errors of any type. The work must not read from the source. */
+/**
+ * Reports any error of `work` as an invalid file, because hyparquet throws errors of any type for corrupted input.
+ * `work` must not read from the source, or a failed read would be blamed on the file too.
+ */
 function guarded<T>(work: () => T): T {
   try {
     return work();

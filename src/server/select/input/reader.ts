@@ -18,6 +18,9 @@ export interface RecordReader extends Fields {
   readonly position: string;
   /** Returns a function that reads all fields of the current record. */
   bindAll(needsNames: boolean): () => Row;
-  /** The current record as a byte string, if that is also how it is written in the given syntax. */
+  /**
+   * The current record's undecoded bytes, one character each, if writing the record in the given syntax would give the
+   * same bytes. `SELECT *` then copies them instead of parsing and formatting the fields.
+   */
   verbatim?(syntax: CsvSyntax): string | undefined;
 }

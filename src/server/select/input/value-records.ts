@@ -29,7 +29,8 @@ export abstract class ValueRecords {
   bind({ steps, startsWithImplicitAlias }: Path): Evaluate {
     const get = pathGetter(steps);
     const { name } = (steps[0] ?? { name: '' }) as NameStep;
-    // A record that is not a struct is its own first column.
+    // `_1`, or the last name of a FROM path without an alias, can stand for the record itself. `_1` does so if the
+    // record is not a struct, and the FROM name unless the record has a field of that name.
     if (!startsWithImplicitAlias && name !== '_1') return () => get(this.current);
     const getBelowAlias = pathGetter(steps.slice(1));
     return () => {

@@ -57,7 +57,10 @@ export class Compiler {
   }
 }
 
-/** The operands that an operation may return as they are, or with only their padding removed. */
+/**
+ * The operands that an operation may return as they are, or with only their padding removed. If one of them is an
+ * untyped CSV field, the operation's result is untyped too.
+ */
 function resultsOf(operation: Operation, operands: readonly Operand[]): readonly Operand[] {
   if (operation.kind === 'coalesce') return operands;
   if (operation.kind === 'nullif') return operands.slice(0, 1);

@@ -30,7 +30,7 @@ export function extract(part: ExtractPart, time: Timestamp): number {
   return time.fields()[part.toLowerCase() as Lowercase<DatePart>];
 }
 
-/** Keeps the offset, and refines the precision as far as the part requires. */
+/** Keeps the UTC offset. The result gets a finer precision if it needs one: adding hours to a date gives it a time. */
 export function dateAdd(part: DatePart, count: number, time: Timestamp): Timestamp {
   const epochSeconds =
     part === 'YEAR' || part === 'MONTH'

@@ -27,7 +27,7 @@ export function ambiguousName(name: string, candidates: readonly string[]): neve
   );
 }
 
-/** An exact match takes precedence, then a match in another letter case, then a position. */
+/** Tries the exact name first. Otherwise a name such as `_1` is a position, and an unquoted one matches in any case. */
 function memberGetter({ name, isQuoted }: NameStep): (struct: Struct) => Value {
   const lowerName = name.toLowerCase();
   const position = positionOf(name);

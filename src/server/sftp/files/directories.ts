@@ -1,4 +1,7 @@
-/** Buckets and folders as directories. `s3/access/folders.ts` defines a folder. */
+/**
+ * Buckets and folders as directories. A folder exists if it has a marker (the empty object `FOLDER/`), if other keys
+ * begin with its name and a slash, or if the user's policies name it.
+ */
 import type { IncomingHttpHeaders } from 'node:http';
 import { matchesWildcard } from '../../../shared/base/index.js';
 import { childrenOf, textOf, type XmlElement } from '../../../shared/client/index.js';

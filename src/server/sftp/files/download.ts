@@ -10,7 +10,7 @@ import { responseTo, type S3Calls } from './s3-calls.js';
 const WINDOW_BYTES = 2 * 1024 * 1024;
 /** An unused stream gives up its memory. The next read starts another. */
 const IDLE_MS = 60_000;
-/** After a longer pause, bytes that were read ahead are authorized again. */
+/** If the client pauses for longer, its permission is checked again before it gets the bytes that were read ahead. */
 const PAUSE_MS = 1000;
 
 export class Download {

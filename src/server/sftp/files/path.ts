@@ -23,7 +23,7 @@ export function parsePath(sent: string): Path {
 
 export const parentOf = ({ text }: Path): Path => parsePath(posix.dirname(text));
 
-/** The prefix of a directory's objects, which is also the key of its marker. */
+/** The prefix of a directory's objects. It is also the key of the empty object that marks the directory. */
 export const prefixOf = ({ key }: Path): string => key && `${key}/`;
 
 /** Throws unless the path can name a file. Without a key, the S3 request would act on the bucket itself. */

@@ -69,7 +69,8 @@ export class Upload {
       if (!hasS3Code(error, 'PreconditionFailed')) throw error;
     }
     if (mode.isExclusive) throw new SftpError('failure', `${path.text} already exists.`);
-    // The file exists and is not truncated. That is allowed because scp overwrites a file, and truncates it afterwards.
+    // The file exists, and the client did not ask to truncate it. scp does that: it overwrites the file from its start
+    // and sets the size afterwards. Allow it; `commit` refuses the upload if any of the old content would remain.
     const size = (await unlessStatus(stat(s3, path), 'denied'))?.size ?? Infinity;
     if (size > 0 && (mode.appends || !mode.creates)) throw partialWrite();
     return start(size, false);

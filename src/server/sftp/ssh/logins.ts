@@ -1,6 +1,6 @@
 /**
  * SFTP logins, by MinIO's rules: `NAME=ldap` is an LDAP user, and `NAME=svc` a built-in user or access key. A name
- * without a suffix is tried with LDAP first.
+ * without a suffix is tried with LDAP first, unless it is known as the access key of some user.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { PublicKeyAuthContext } from 'ssh2';

@@ -8,7 +8,7 @@ import { isExchangingKeys } from './workarounds.js';
 
 const BYTES_PER_COLLECTION = 1536 * 1024;
 
-/** The client's window is not renewed while this many chunks, of at most 32 KiB each, wait. */
+/** While this many chunks of at most 32 KiB wait, the channel is paused, and SSH flow control stops the client. */
 const QUEUED_CHUNKS_MAX = 32;
 
 export class PacketChannel {

@@ -49,8 +49,8 @@ export class ChunkParser {
   }
 
   /**
-   * @returns slices of `bytes` that are payload. They are not to be trusted before `finish` has returned, nor, if their
-   * hashes were delegated, before `signatures.confirm` has.
+   * @returns slices of `bytes` that are payload. Do not trust them before `finish` has returned. If another thread
+   * hashes the chunks (`signatures.delegate`), `signatures.confirm` must have returned too.
    * @throws S3Error SignatureDoesNotMatch, IncompleteBody, InvalidRequest
    */
   feed(bytes: Buffer): Buffer[] {

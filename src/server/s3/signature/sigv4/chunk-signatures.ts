@@ -1,6 +1,7 @@
 /**
  * The signatures of an `aws-chunked` body. Each covers the signature that was sent before it, so chunks cannot be
- * omitted, repeated or reordered, and yet each can be checked by itself as soon as its hash is known.
+ * omitted, repeated or reordered, and yet each can be checked by itself as soon as its hash is known. After `delegate`,
+ * a digest thread hashes the large chunks: `takeRanges` says where they are, and `onHash` receives the results.
  */
 import { createHash, hash, type Hash } from 'node:crypto';
 import { assert } from '../../../../shared/base/index.js';
