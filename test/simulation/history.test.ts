@@ -36,7 +36,7 @@ describe('the linearizability check', () => {
     expect(isLinearizable([at(0, 1, put('a')), at(2, 3, read(undefined))])).toBe('no');
   });
 
-  it('allows an unacknowledged change to appear only until the next one is acknowledged', () => {
+  it('allows an unacknowledged change to become visible only until a later change is acknowledged', () => {
     const open = at(2, Infinity, put('b'), 3);
     expect(isLinearizable([at(0, 1, put('a')), open, at(4, 5, read('b')), at(6, 7, read('a'))])).toBe('yes');
     expect(isLinearizable([at(0, 1, put('a')), open, at(4, 5, put('c')), at(6, 7, read('b'))])).toBe('no');

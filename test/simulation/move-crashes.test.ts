@@ -97,7 +97,7 @@ const RUNS = CRASHES.flatMap((one) =>
 );
 
 it.each(RUNS)(
-  'a crash at any file call in the $side pool of a move loses no version, and the next move completes (power failure: $losesPower, seed $seed)',
+  'a crash at any file call in the $side pool of a move between pools loses no version, and the next move completes (power failure: $losesPower, seed $seed)',
   { timeout: 300_000 },
   async ({ seed, ...crash }) => {
     const cluster = new Cluster(new World(seed), { nodes: 1, drivesPerNode: 4, pools: 2 });

@@ -41,7 +41,7 @@ describe('the erasure layout of a write', () => {
     expect(writeShape(12, 4, 5)).toEqual({ dataShards: 6, parityShards: 6, upgradedFrom: 4 });
     expect(writeShape(8, 4, 2)).toEqual({ dataShards: 4, parityShards: 4 });
   });
-  it('is undefined if half of the drives are offline', () => {
+  it('is undefined if more than half of the drives are offline', () => {
     expect(writeShape(4, 2, 3)).toBeUndefined();
     expect(writeShape(3, 1, 2)).toBeUndefined();
     expect(writeShape(1, 0, 1)).toBeUndefined();

@@ -82,7 +82,7 @@ describe('the pool of a new object', () => {
     ).toBe(1);
     expect(choosePool([pool(0, four(drive(10 * GiB)))], 1, 0)).toBe(0);
   });
-  it('has write quorum, even if only a nearly full pool does', () => {
+  it('is one that has a write quorum, even if the only such pool is nearly full', () => {
     const [roomy, tight] = [drive(90 * GiB), drive(10 * GiB)];
     for (const lost of [undefined, { ...roomy, refusesWrites: 'read-only' as const }])
       expect(choosePool([pool(0, [roomy, roomy, lost, lost]), pool(1, four(tight))], 1, 0)).toBe(1);

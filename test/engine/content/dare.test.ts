@@ -103,7 +103,7 @@ describe('encrypted packages', () => {
     expect(() => openSealed(sealed, Buffer.alloc(32))).toThrow(/failed authentication/);
   });
 
-  it('are decrypted in a thread if many are in shared memory, which also rejects corrupted data', async () => {
+  it('in shared memory, which a thread decrypts in bulk, yield the right bytes up to a corrupted package and then fail', async () => {
     const plain = randomBytes(1_500_000);
     for (const options of [{ cipher: 0 }, { cipher: 1 }, { version: 1 }] as const) {
       const sealed = seal(plain, key, options);

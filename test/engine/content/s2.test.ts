@@ -35,7 +35,7 @@ async function frames(bytes: Uint8Array, piece = 1000): Promise<Buffer> {
 }
 
 describe('a compressed block', () => {
-  it('decodes any sequence of elements', () => {
+  it('decodes to the original bytes for any sequence of literals, copies and repeats', () => {
     let sizeMax = 0;
     fc.assert(
       fc.property(elements, (list) => {

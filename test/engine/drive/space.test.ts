@@ -44,7 +44,7 @@ async function sweep(options: Parameters<Drive['sweep']>[0]): Promise<SpaceTally
   return tally;
 }
 
-describe('a sweep', () => {
+describe('a scan of a drive for reclaimable space (sweep)', () => {
   const measure = async (): Promise<Record<string, number>> =>
     inodesOf(await sweep({ kind: 'measure', except: ['bucket'] }));
   const remove = async (path: string, kind: 'remove' | 'preview' = 'remove'): Promise<Record<string, number>> =>
@@ -99,7 +99,7 @@ describe('a sweep', () => {
     );
   });
 
-  it('keeps recent files with their directories, and classifies other directories by their contents', async () => {
+  it('keeps a recent temporary file and its directory, and removes a directory that has only old files even if the directory itself is recent', async () => {
     create('.minio.sys/tmp-old/mixed/old', '.minio.sys/tmp-old/mixed/new', '.minio.sys/tmp-old/touched/old');
     age([at('.minio.sys/tmp-old/mixed/old'), at('.minio.sys/tmp-old/touched/old')]);
     for (const kind of ['preview', 'remove'] as const)
@@ -172,7 +172,7 @@ describe('a sweep', () => {
   });
 });
 
-it('a sweep removes and moves nothing once another drive is mounted at its path', async () => {
+it('a scan for reclaimable space removes and moves nothing once another drive is mounted at the path of its drive', async () => {
   const formatAs = (id: string): void =>
     writeFileSync(
       at('.minio.sys/format.json'),
@@ -193,7 +193,7 @@ it('a sweep removes and moves nothing once another drive is mounted at its path'
   expect([existsSync(at(leftover)), readdirSync(at('bucket'))]).toEqual([true, []]);
 });
 
-describe('a measuring walk', () => {
+describe('a walk of a bucket that measures its disk usage', () => {
   async function measured(measureAfter = '') {
     const [tally, orphans] = [{} as SpaceTally, [] as string[]];
     const onMeasured = (report: Measured): void => {
@@ -289,7 +289,7 @@ describe('a measuring walk', () => {
     expect((await measured()).orphans).toEqual([]);
   });
 
-  it('counts each file once if it resumes after any report', async () => {
+  it('counts each file once if it is resumed after any of its progress reports', async () => {
     for (let index = 0; index < 40; index++)
       for (let part = 1; part <= 30; part++) plant(fresh.paths, `bucket/key-${index}/${UUID}/part.${part}`, 0);
     for (let index = 0; index < 40; index++) await change(drive, 'bucket', `key-${index}`, putOf({}, 'text'));
@@ -359,7 +359,7 @@ describe('an orphaned data dir', () => {
     expect([existsSync(at('bucket')), existsSync(at(KEPT))]).toEqual([false, true]);
   });
 
-  it('must be named by a UUID, and a failed move names it', async () => {
+  it('is refused for the quarantine unless its name is a UUID, and the error of a failed move contains its path', async () => {
     create('bucket/a/key/child/part.1');
     await expect(handle(QUARANTINE, 'child')).rejects.toMatchObject({ code: 'file-name-invalid' });
     await expect(handle(QUARANTINE)).rejects.toThrow(`quarantine ${DATA}`);

@@ -116,7 +116,7 @@ describe('a local drive in a request worker', () => {
     expect(main.calls).toEqual([]);
   });
 
-  it('keeps its part files during recovery, and loses them with its connection', async () => {
+  it('keeps the part files of an unfinished write during recovery, and drops them when the worker disconnects', async () => {
     const peer = await connect(main);
     const [transaction, dataDir] = [randomUUID(), randomUUID()];
     const drive = await shared(peer);
@@ -128,7 +128,7 @@ describe('a local drive in a request worker', () => {
     await expect(drive.stage(transaction, 'bucket', 'lost', putOf({ dataDir }))).rejects.toThrow(/cannot be reached/);
   });
 
-  it('leaves a staged change to recovery as soon as it disconnects', async () => {
+  it('hands a staged change over to recovery as soon as the worker disconnects', async () => {
     const peer = await connect(main);
     const [transaction, dataDir] = [randomUUID(), randomUUID()];
     const drive = await shared(peer);
@@ -161,7 +161,7 @@ describe("another node's drive in a request worker", () => {
     return { drive, direct, worker, relay };
   }
 
-  it("is written and read through that node's worker, and through the main process while that is unreachable", async () => {
+  it('is written and read through a worker of that node, and through the main process while that worker is unreachable', async () => {
     const { drive, direct, worker, relay } = await peerDrive();
     main.calls.length = 0;
     const first = await putWithParts(drive, 'bucket', 'remote', 'first');
@@ -187,7 +187,7 @@ describe("another node's drive in a request worker", () => {
     await vi.waitFor(() => expect(temporaryFiles()).toEqual([]), WAIT);
   });
 
-  it("leaves a staged change to that node's recovery as soon as it disconnects", async () => {
+  it("hands a staged change over to that node's recovery as soon as the worker disconnects", async () => {
     const { drive, direct } = await peerDrive();
     const transaction = randomUUID();
     await drive.stage(transaction, 'bucket', 'inline', putOf({}, 'x'));

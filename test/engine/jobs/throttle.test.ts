@@ -73,7 +73,7 @@ it('the throttle limits a job, a drive rebuild and the scanner together to the l
   expect(await simulated(workingShare([30], true, { active }))).toBeCloseTo(1 / 4, 1);
 });
 
-it("the throttle counts the work after an item's last call of pace, such as the verification of a large copy", async () => {
+it('a throttled job keeps to its share of time even if an item goes on working after its last pause, as when a large copy is verified', async () => {
   const clock = Object.assign(new SystemClock(), { monotonicMs: () => Date.now() });
   const timing = { clock, schedule: scheduleByTimers };
   const throttle = new Throttle({ ...timing, isBusy: () => true, speed: () => DEFAULT_SPEEDS.jobs });

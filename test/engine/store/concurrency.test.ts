@@ -77,7 +77,7 @@ describe('concurrent requests for one key', () => {
     expect(new Set(versions.map(({ modTimeNs }) => modTimeNs)).size).toBe(versions.length);
   });
 
-  it('see a change in progress consistently through each node', async () => {
+  it('return the same content through every node while an overwrite is committed on only half of the drives', async () => {
     await using testSet = await TestSet.begin(4);
     const [old, next] = [content(1000, 1), content(1000, 2)];
     // On a busy machine any drive may be late, and others are asked then.

@@ -40,7 +40,7 @@ it('a write without a lock token, or with an imitation of one, does not compile'
   ).toEqual([]);
 });
 
-describe('update', () => {
+describe('updating a system document', () => {
   it('loses none of several concurrent edits', async () => {
     const { documents } = open();
     await Promise.all(Array.from({ length: 8 }, () => documents.update(PATH, COUNTER, (count = 0) => count + 1)));

@@ -151,7 +151,7 @@ describe.each([
 ])("metadata that holds the drive's slot number on some drives and the shard number on others, %s,", (_, size) => {
   const bytes = content(size);
 
-  it('is read and corrected without a spare shard', async () => {
+  it('is read, and corrected by a heal, even if only as many drives remain as there are data shards', async () => {
     await using testSet = await TestSet.begin(4);
     for (const key of KEYS) {
       const files = await put(testSet, key, bytes);
@@ -232,7 +232,7 @@ it('the store heals shards that are all corrupt, each in another stripe', async 
   expect(files.changed()).toEqual([]);
 });
 
-it('the store does not treat a version as dangling if a drive still has its data under the metadata from before a copy onto itself', async () => {
+it('a heal does not treat a version as dangling if its remaining drives have enough shards but different modification times, as after a copy onto itself', async () => {
   await using testSet = await TestSet.begin(4);
   const files = await put(testSet, 'key', content(1000));
   rewrite(testSet, 'key', [0], ({ version }) => ({ version: { ...version, modTimeNs: version.modTimeNs + 1n } }));

@@ -315,7 +315,7 @@ describe('a read', () => {
     }
   });
 
-  it('returns a quorum error if a drive that lacks the object or its latest state may have lost it', async () => {
+  it('returns a quorum error, instead of not-found or an older version, if the drives that lack the latest write are known to have missed writes', async () => {
     const [set] = testSet.context.deployment.pools[0]!.sets;
     await testSet.put('behind/changed', OLD);
     testSet.faulty[3]!.pretend('offline');

@@ -113,7 +113,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect(await store.listBuckets()).toEqual([]);
   });
 
-  it('a job records its end and its reason, and a lifecycle rule can be added', async () => {
+  it('a job that fails for lack of space still stores its state and its error, and a lifecycle rule can still be added', async () => {
     const fresh = mounted(2);
     const store = storeOf(fresh);
     await store.makeBucket('bucket', {});
@@ -138,7 +138,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect((await other.bucketSettings('bucket')).documents.has('LifecycleConfigXML')).toBe(true);
   });
 
-  it('a bucket is not created at all, and a retry has the requested object lock', async () => {
+  it('creating a bucket fails and leaves no bucket, and a retry after space was freed creates it with the requested object lock', async () => {
     const fresh = mounted(2);
     const store = storeOf(fresh);
     await store.makeBucket('other', {});

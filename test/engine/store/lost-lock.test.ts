@@ -500,7 +500,7 @@ describe('a bucket deletion that loses its lock midway', () => {
     expect(directories.filter(existsSync)).toEqual([]);
   });
 
-  it('leaves settings and uploads to the next creation, because they may belong to a new bucket', async () => {
+  it("leaves the bucket's settings and uploads on the drives, and the next creation of that bucket removes them", async () => {
     await using scene = new Scene();
     await deleteBucket(scene, 4);
     expect(await scene.store.listBuckets()).toEqual([]);

@@ -95,7 +95,7 @@ it('an upload in a pool that MinIO has decommissioned is not found, because its 
   expect(holders).toEqual([false, true]);
 });
 
-it('a decommission stays with its drives when the pools swap their arguments', async () => {
+it('a decommissioned pool is recognized by its drives, even if the two pools swap their paths on the command line', async () => {
   await using site = new TwoPools();
   await site.decommission(0);
   const pools = site.deployment.pools.map((pool) => ({ ...pool, commandLine: `/pool${1 - pool.index}` }));

@@ -53,19 +53,22 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     },
   );
 
-  it.each([20_000, 131072, 3_500_001])('are read back unchanged during a burst: %i bytes', async (size) => {
-    setBurst(true);
-    onTestFinished(() => setBurst(false));
-    const objects = Array.from({ length: 6 }, (_, index) => content(size, index));
-    await Promise.all(
-      objects.map(async (bytes, index) => {
-        expect((await testSet.put(`burst/${index}`, bytes)).metaUser.get('etag')).toBe(md5(bytes));
-        expect((await testSet.get(`burst/${index}`)).equals(bytes)).toBe(true);
-      }),
-    );
-  });
+  it.each([20_000, 131072, 3_500_001])(
+    'are read back unchanged while the process allocates memory as in a burst of load: %i bytes',
+    async (size) => {
+      setBurst(true);
+      onTestFinished(() => setBurst(false));
+      const objects = Array.from({ length: 6 }, (_, index) => content(size, index));
+      await Promise.all(
+        objects.map(async (bytes, index) => {
+          expect((await testSet.put(`burst/${index}`, bytes)).metaUser.get('etag')).toBe(md5(bytes));
+          expect((await testSet.get(`burst/${index}`)).equals(bytes)).toBe(true);
+        }),
+      );
+    },
+  );
 
-  it('of several parts within one block, as in compressed uploads, are read in ranges', async () => {
+  it('whose parts are each smaller than an erasure block, as in compressed uploads, are read correctly in ranges', async () => {
     const bytes = content(9000, 11);
     const { versionId, erasure, dataDir } = await testSet.put('parts/model', content(500_000, 12));
     const parts = [
@@ -146,7 +149,7 @@ describe.each([1, 4, 6])('objects on a set of %i drives', (driveCount) => {
     }
   });
 
-  it('are replaced without versioning, and accumulate with it', async () => {
+  it('are replaced by an overwrite without versioning, and are kept as older versions with versioning', async () => {
     const [first, second, third] = [content(100, 1), content(700_000, 2), content(50, 3)];
     await testSet.put('v', first);
     await testSet.put('v', second);

@@ -117,7 +117,7 @@ it('the quorum decision takes the greater ID of two versions with the same time'
     expect(decideVersion(drives(held, 4), undefined)).toMatchObject({ agreed: { version: { versionId: uuid(2) } } });
 });
 
-it('the quorum decision keeps a free version that any drive has, unless a drive still uses its data', () => {
+it('the quorum decision keeps a free version (the record that tiered data must be deleted) if any drive has it, unless a drive still uses that data', () => {
   const free = freeEntry(3);
   const decide = (...responses: DriveVersions[]): unknown => decideFreeVersion(responses, uuid(3))?.slots;
   expect(decide('unknown', [free, old], [freeEntry(4)], [markerEntry(3)])).toEqual([1]);
@@ -173,7 +173,7 @@ it("errors distinguish a missing object from a missing version, and explain a ke
   expect(() => requireWriteQuorum(outcomes, 1, 'Writing', { bucket: 'b', key: 'k' })).toThrow('conflicts with a file');
 });
 
-it('the quorum decision lists neither free versions nor a deleted one that few drives have', () => {
+it('a listing of versions omits free versions (records of tiered data to delete), and a deleted version that awaits replication if fewer than half of the drives have it', () => {
   const purged = objectEntry(2, PURGED);
   expect(mergeVersions(drives([freeEntry(3), old], 4))).toEqual([old]);
   expect(mergeVersions([[purged, old], [old], 'unknown', 'unknown'])).toEqual([old]);
@@ -200,7 +200,7 @@ describe('conflicting metadata records of a version whose order is unknown', () 
     expect(latest(corrupt(a))).toEqual([undefined, undefined]);
   });
 
-  it('keep the longer retention if a compliance retention has ended', () => {
+  it('resolve to the longest governance retention if the only compliance retention among them has expired', () => {
     const retained = (retention: Retention): XlVersionEntry =>
       objectEntry(1, { metaUser: withLock(new Map(), { retention }) });
     const longer = { mode: 'GOVERNANCE', untilMs: Date.UTC(2200, 0) } as const;

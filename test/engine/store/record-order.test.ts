@@ -85,7 +85,7 @@ describe('the metadata record that is chosen when drives disagree', () => {
       expect(chosen([earlier, stale], [later, current])).toEqual(later.metaUser);
   });
 
-  it('is the most frequent one if another server changed the record without having seen the revision', () => {
+  it('is the one on most drives if a server that does not number its revisions, such as MinIO, changed it without having seen the numbered one', () => {
     const revision = numbered(tagged(original, 'mts'), 1, original);
     expect(chosen([revision, 2], [tagged(original, 'other'), 4]).get('tag')).toBe('other');
   });
@@ -101,7 +101,7 @@ describe('the metadata record that is chosen when drives disagree', () => {
     expect(chosen([tagged(original, 'a'), 4], [held, 2])).toEqual(tagged(held, 'a').metaUser);
   });
 
-  it('has a hold released by MinIO only if a majority holds the release and its time is later', () => {
+  it('has the legal hold off after MinIO released it only if a majority of drives has the release and it is dated after the hold', () => {
     const holdOf = (...groups: [ObjectVersion, number][]): unknown => lockOf(chosen(...groups)).legalHold;
     const on = heldAt(original, 'ON', 5000n);
     expect(holdOf([on, 2], [heldAt(on, 'OFF', 6000n), 4])).toBe('OFF');
@@ -132,7 +132,7 @@ describe('metadata changes during successive outages', () => {
     expect(lockOf((await statObject(context, BUCKET, 'key', {})).metaUser)).toEqual({ legalHold: 'ON' });
   });
 
-  it('use the drives that were slow in the lookup if others stop during the change', async () => {
+  it('succeed by using drives that were too slow for the preceding lookup if other drives go offline during the change', async () => {
     await using testSet = await TestSet.begin(6);
     const { context, faulty } = testSet;
     await testSet.put('key', content(300_000));

@@ -81,7 +81,7 @@ describe.each([
   });
 });
 
-it('an object is read and healed with low parity after drives with slot numbers were replaced', async () => {
+it('a reduced-redundancy object whose metadata holds slot numbers instead of shard numbers stays readable while each drive in turn is emptied and healed', async () => {
   const bytes = content(900_000);
   await using testSet = await TestSet.begin(4);
   // Their shards begin at different drives.

@@ -114,7 +114,7 @@ describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
     },
   );
 
-  it('stops the scanner', async () => {
+  it("stops the scanner, until it is repaired, if it is the scanner's state", async () => {
     const { testSet, start, stop, damage, isLogged } = await setUp();
     await testSet.put('key', content(10));
     const first = start().healing;
@@ -131,7 +131,7 @@ describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
     await until(() => healing.scanner().cycle > first.scanner().cycle);
   });
 
-  it('is not acted on in the tier journal', async () => {
+  it('fails to be read with the reason, until it is repaired, if it is an entry of the tier journal', async () => {
     const { testSet, damage } = await setUp();
     const journal = new TierJournal(testSet.context);
     const location = { tier: 'COLD', object: 'remote', versionId: '' };
@@ -143,7 +143,7 @@ describe.each(DAMAGE)('a stored document that is %s', (_, change, message) => {
     expect(await journal.read(path)).toEqual(entry);
   });
 
-  it('is listed in the quarantine, and neither restored nor deleted', async () => {
+  it("keeps a quarantine entry from being restored or deleted, and is named in the quarantine's listing, if it is that entry's own about.json", async () => {
     const { testSet, start } = await setUp();
     const about = { bucket: 'bucket', object: 'key', versionId: 'null', size: 1, quarantinedMs: 1, reason: 'test' };
     const folder = join(testSet.paths[0]!, '.minio.sys/mts/quarantine/abc');

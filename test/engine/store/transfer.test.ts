@@ -52,7 +52,7 @@ async function bytesOf(store: Store, key: string): Promise<Buffer> {
 }
 
 it.each([0, 100, 1_200_000])(
-  'a copy of %i bytes keeps ID, time and metadata in a set of another size',
+  'a version of %i bytes that is copied to an erasure set of another size keeps its ID, time and metadata',
   async (size) => {
     const key = `size-${size}`;
     const { versionId, modTimeNs, metaUser } = await put(source, key, size);

@@ -21,7 +21,7 @@ it('allocates a buffer by memory mapping only if it is large and the process has
   expect(bytes.length).toBe(0);
 });
 
-it('a thread that is already running learns of a burst that begins later', async () => {
+it('a thread that is already running sees the flag for a burst of load when the process sets it later', async () => {
   const script = `import { getEnvironmentData, parentPort } from 'node:worker_threads';
     parentPort.once('message', () => parentPort.postMessage(getEnvironmentData('mts.burst')[0]));`;
   const thread = startThread(new URL(`data:text/javascript,${encodeURIComponent(script)}`), 3);

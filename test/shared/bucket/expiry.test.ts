@@ -97,7 +97,7 @@ describe('lifecycle expiration', () => {
     expect(uploadDueMs([rule({ abortUploadDays: 2 })], 'k', 25_000, 10_000)).toBe(50_000);
   });
 
-  it('does not apply without a time, or by a disabled rule', () => {
+  it('does not apply to a version whose modification time is unknown, or through a disabled rule', () => {
     const unknown = { ...object(0), modTimeMs: -62_135_596_800_000 };
     const all = { expiration: { days: 1 }, noncurrent: { days: 1 } };
     expect(gone([rule(all)], [unknown, unknown], 20_000)).toEqual([]);
@@ -157,7 +157,7 @@ describe('lifecycle expiration', () => {
     expect(predicted.map(({ dueMs }) => dueMs / DAY_MS)).toEqual([32, 42]);
   });
 
-  it('treats the time zero as unknown, and a size limit of zero as none', () => {
+  it('treats a modification time of zero as unknown, and a size filter of zero as no filter', () => {
     const timeless = object(0, { modTimeMs: 0 });
     expect(gone([rule({ expiration: { days: 1 }, noncurrent: { days: 1 } })], [timeless, timeless], 9)).toEqual([]);
     const unlimited = rule({ expiration: { days: 1 }, filter: { tags: [], sizeAbove: 0, sizeBelow: 0 } });

@@ -108,13 +108,13 @@ describe('a lifecycle rule', () => {
     expect(lifecycleDocument(parsed)).toContain(`${returned}</Rule>`);
   });
 
-  it('may keep a tag filter on delete markers if it exists already', () => {
+  it('that combines a tag filter with the expiration of delete markers is accepted if the bucket already has that rule', () => {
     expect(() =>
       checkLifecycle(parseLifecycle(document(HEAD + xml('Filter', TAG) + MARKERS)), () => true),
     ).not.toThrow();
   });
 
-  it('is one of 1 to 1,000, and has an optional ID of up to 255 characters', () => {
+  it('may have no ID or one of 255 characters, and a document must have 1 to 1,000 rules', () => {
     const unnamed = (length: number): string[] => Array.from({ length }, () => xml('Status', 'Enabled') + DAYS);
     expect([0, 1000, 1001].map((count) => refusal(...unnamed(count)))).toEqual([
       'document-malformed',

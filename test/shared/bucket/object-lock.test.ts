@@ -63,10 +63,13 @@ describe('a default retention', () => {
     [document(xml('Days', '1')), 'document-malformed'],
     [bytes('ObjectLockConfiguration', ENABLED + xml('Rule', '')), 'document-malformed'],
     [bytes('ObjectLockConfiguration', ''), 'document-malformed'],
-  ])('is refused, and not ignored if it is stored: %s', (invalid, code) => {
-    expect(() => parseObjectLock(invalid)).toThrow(withCode(code));
-    expect(() => retentionBy(invalid)).toThrow(withCode(code));
-  });
+  ])(
+    'that is invalid is refused in a request, and causes an error instead of being ignored if it is already stored: %s',
+    (invalid, code) => {
+      expect(() => parseObjectLock(invalid)).toThrow(withCode(code));
+      expect(() => retentionBy(invalid)).toThrow(withCode(code));
+    },
+  );
 });
 
 describe('object lock and versioning', () => {
@@ -131,7 +134,7 @@ describe('the lock of a version', () => {
   const MODE = ['X-Amz-Object-Lock-Mode', 'governance'] as const;
   const UNTIL = ['X-Amz-Object-Lock-Retain-Until-Date', '2032-02-28T12:00:00Z'] as const;
 
-  it('is read in any letter case, and replaced without a trace', () => {
+  it('is read from metadata in any letter case, and replacing it removes the old lock entries in every spelling', () => {
     const stored = new Map<string, string>([MODE, UNTIL, ['X-Amz-Object-Lock-Legal-Hold', 'on'], ['etag', 'e']]);
     expect(lockOf(stored)).toEqual({ retention: governance(0), legalHold: 'ON' });
     expect([lockOf(new Map([MODE])), lockOf(new Map([UNTIL]))]).toEqual([{}, {}]);

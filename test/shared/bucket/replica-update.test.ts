@@ -57,7 +57,7 @@ it.each([
   },
 );
 
-it('a replica keeps a legal hold against an earlier release, although a copy onto the version has renewed its time', () => {
+it('a replica ignores a release of its legal hold that is dated before the hold, even if a copy onto itself has made the version newer than both', () => {
   const metaSys = withChangeTime(new Map(), 'legalHold', MOD_TIME_NS - 1_000_000_000n);
   const update = { metaUser: new Map(), tags: undefined, lock: { legalHold: 'OFF' as const } };
   const result = updatedReplica(

@@ -15,7 +15,7 @@ const FLAGS = {
   replicaModifications: true,
 };
 
-it("a replica is sent to a new rule's target if a client changed it before the rule was added, even if a peer has updated it since", () => {
+it('a replica is sent to the target of a new rule only if it arrived before the rule was added, or has itself been replicated to another target', () => {
   const rule = { ...FLAGS, id: 'new', priority: 1, arn: NEW, prefix: '', tags: [], storageClass: '' };
   const settings = {
     createdMs: 1,

@@ -74,7 +74,7 @@ describe('a new document', () => {
 });
 
 describe('a stored document', () => {
-  it('never expires anything by the zero date', () => {
+  it('with the expiration date 0001-01-01, which Go writes for an unset date, expires nothing', () => {
     expect(dueIn(stored(xml('Expiration/Date', '0001-01-01T00:00:00Z')))).toBe(0);
     expect(dueIn(stored(xml('Expiration/Date', '2001-01-01T00:00:00Z')))).toBe(1);
   });

@@ -34,7 +34,7 @@ test.each([
   },
 );
 
-test("requests are signed for the endpoint's region, and an old bucket name stays in the path", () => {
+test("requests are signed for the endpoint's region, and a legacy bucket name that is not a valid host name is addressed in path style", () => {
   expect(routesOf('s3.us-gov-west-1.amazonaws.com').of('').region).toBe('us-gov-west-1');
   expect(routesOf(PRIVATE_LINK).of('data').region).toBe('eu-west-1');
   expect(routesOf('s3.amazonaws.com').of('Old_Name').isVirtual).toBe(false);

@@ -45,7 +45,7 @@ const OPERATIONS: Readonly<Record<string, (s3: S3) => Promise<unknown>>> = {
 };
 
 describe('a response releases its connection', () => {
-  it('in every operation of the client, as the list in this test is complete', () => {
+  it('in every operation: the list that these tests use names every method of the S3 client', () => {
     const names = [S3, Object.getPrototypeOf(S3) as typeof S3].flatMap((one) =>
       Object.getOwnPropertyNames(one.prototype),
     );
@@ -72,7 +72,7 @@ describe('a response releases its connection', () => {
     server.close();
   });
 
-  it('so that hundreds of missing objects do not use them up', async () => {
+  it('so that HEAD requests for hundreds of missing objects do not exhaust the connections', async () => {
     await withServer([answer(404)], async (s3, requests) => {
       for (let index = 0; index < 300; index++)
         await expect(s3.head('bucket', 'missing')).rejects.toMatchObject({ code: 'NoSuchKey' });

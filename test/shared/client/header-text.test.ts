@@ -7,7 +7,7 @@ const typed = fc
   .string({ unit: 'grapheme', minLength: 1 })
   .filter((text) => !/[\p{C}]/u.test(text) && !text.includes('=?'));
 
-test('any text round-trips, as UTF-8 and as encoded words', () => {
+test('any text round-trips through an HTTP header, both as raw UTF-8 and as RFC 2047 encoded words', () => {
   fc.assert(
     fc.property(typed, (text) => {
       expect(fromHeader(toHeader(text))).toBe(text);

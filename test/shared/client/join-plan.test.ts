@@ -9,7 +9,7 @@ it.each([
   ['versionsQuarantined', 'doubtful', true, false],
   ['accessRevoked', 'returning', true, false],
 ] as const)(
-  'a join may exceed a confirmed count only with --yes, and only for versions that it quarantines on a returning site: %s, %s site, --yes: %s',
+  'adding a site to site replication is refused if it would remove more than the operator confirmed, except that --yes allows more versions to be quarantined on a site that is known to be a former member: %s, %s site, --yes: %s',
   (effect, site, isUnattended, isAllowed) => {
     const shown = new JoinPlan(['doubtful']);
     shown.note(site, effect, 'first');

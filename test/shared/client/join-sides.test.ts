@@ -37,7 +37,7 @@ it.each<[string, Record<string, Facts>, string[]?]>([
     { a: { group: 'ab', isMinio: true }, b: { group: 'ab', peers: { x: 'stayed' } }, c: { peers: { x: 'left' } } },
   ],
 ])(
-  'assigns the sites of a join their roles (existing, new or returning): %s (case %#)',
+  'when sites are added to site replication, each is classified as an existing member, a new site or a former member that returns: %s (case %#)',
   (expected, facts, returning = []) => {
     expect(sidesOf(facts, returning)).toBe(expected);
   },
@@ -56,7 +56,7 @@ it.each<[string, Record<string, Facts>]>([
   ['remove b --all', { a: { peers: { b: 'stayed' } }, b: { group: 'ab' } }],
   ['one site at a time', { a: {}, b: {}, c: {} }],
 ])(
-  'a join is refused if the roles of its sites are unclear or unsupported, with an error that contains "%s" (case %#)',
+  'adding sites to site replication is refused if it is unclear which are members, or their combination is unsupported, with an error that contains "%s" (case %#)',
   (reason, facts) => {
     expect(() => sidesOf(facts)).toThrow(reason);
   },

@@ -81,7 +81,7 @@ describe('content coding', () => {
     await withServer(replies, (s3) => expect(s3.get('bkt', 'k')).rejects.toThrow(`was ${word}`));
   });
 
-  it('of a document is decoded', async () => {
+  it('of an XML response, as opposed to an object, is decoded', async () => {
     await withServer([sending(gzipSync('<LocationConstraint>r</LocationConstraint>'), GZIP)], async (s3) => {
       expect(await s3.locationOf('bkt')).toBe('r');
     });
@@ -102,7 +102,7 @@ describe('a listing', () => {
     });
   });
 
-  it('is rejected if neither it nor HEAD has a size', async () => {
+  it('fails if an object has a valid size neither in the listing nor in its HEAD response', async () => {
     const page = answer(200, '<ListBucketResult><Contents><Key>k</Key><Size>1x</Size></Contents></ListBucketResult>');
     await withServer([page, answer(200)], (s3) => expect(s3.listObjects('bkt')).rejects.toThrow(/is unknown/));
   });

@@ -31,7 +31,7 @@ const uploads = (s3: S3) => keysOf((marker) => s3.listUploads('bkt', { marker })
 const parts = async (s3: S3) => (await s3.listParts('bkt', 'k', 'u')).map(({ partNumber }) => String(partNumber));
 const buckets = async (s3: S3) => (await s3.listBuckets()).map(({ name }) => name);
 
-test('a response whose root is named after its operation is understood', async () => {
+test('the client accepts an XML response whose root element is named after the operation, such as ListObjectsV2Response', async () => {
   const reply = answer(200, `<ListObjectsV2Response>${row('a')}</ListObjectsV2Response>`);
   await withServer([reply], async (s3) => expect(await objects(s3)).toEqual(['a']));
 });
@@ -117,7 +117,7 @@ describe('a listing is complete or fails', () => {
     await withServer(replies, async (s3) => void (await expect(objects(s3)).rejects.toThrow(words)));
   });
 
-  test('stops at cyclic continuation tokens', async () => {
+  test("so it fails if the server's continuation tokens form a cycle", async () => {
     let count = 0;
     const circle: Reply = (asked, response) => listing(token(`t${(count += 1) % 5}`))(asked, response);
     await withServer(
@@ -126,7 +126,7 @@ describe('a listing is complete or fails', () => {
     );
   });
 
-  test('ignores keys outside the requested prefix', async () => {
+  test('so it fails if the server returns a key outside the requested prefix', async () => {
     await withServer([listing(row('other'))], async (s3) => {
       await expect(s3.listObjects('bkt', { prefix: 'tmp/' })).rejects.toThrow(
         /returned the key "other" for the prefix "tmp\/"/,
@@ -134,7 +134,7 @@ describe('a listing is complete or fails', () => {
     });
   });
 
-  test('sorts keys that are not in S3 order for a comparison', async () => {
+  test('so keys that the server returns out of S3 order are sorted for a comparison', async () => {
     await withServer([listing(row('b'), row('a'))], async (s3) => {
       const walk = objectsInOrder({ s3, bucket: 'bkt', prefix: '', signal: new AbortController().signal });
       expect([(await walk.next()).value, (await walk.next()).value]).toMatchObject([{ key: 'a' }, { key: 'b' }]);
@@ -142,20 +142,20 @@ describe('a listing is complete or fails', () => {
     });
   });
 
-  test('refuses to compare a listing that repeats a key', async () => {
+  test('so a comparison fails if the server returns a key twice', async () => {
     await withServer([listing(row('b'), row('a'), row('b'))], async (s3) => {
       const walk = objectsInOrder({ s3, bucket: 'bkt', prefix: '', signal: new AbortController().signal });
       await expect(walk.next()).rejects.toThrow('does not list `bkt` in key order');
     });
   });
 
-  test('finds no versions to remove on a server that returns objects for a version listing', async () => {
+  test('so a listing of versions fails if the server responds with a plain listing of objects', async () => {
     await withServer([listing(row('a'))], async (s3) => {
       await expect(versions(s3)).rejects.toThrow(/does not support listing versions/);
     });
   });
 
-  test('retries a truncated response', async () => {
+  test('so a response that breaks off is retried', async () => {
     const half: Reply = (_asked, response) => {
       response.writeHead(200, { 'content-length': '1000' }).write('<ListBucketResult>');
       setImmediate(() => response.destroy());
@@ -163,7 +163,7 @@ describe('a listing is complete or fails', () => {
     await withServer([half, listing(row('a'))], async (s3) => expect(await objects(s3)).toEqual(['a']));
   });
 
-  test('requests sizes that the listing omits', async () => {
+  test('so sizes that the server omits are fetched with HEAD', async () => {
     await withServer(
       [
         listing(row('a', '')),
@@ -214,7 +214,7 @@ describe('a completed operation whose response was lost is not reported as faile
   });
 });
 
-test('a completion or copy that fails after its 200 is retried', async () => {
+test('a CompleteMultipartUpload or CopyObject is retried if its response has status 200 but contains an error', async () => {
   const replies = (name: string): Reply[] => [
     refusal(200, 'InternalError'),
     answer(200, `\n  <${name}><ETag>"e"</ETag></${name}>`),
@@ -259,11 +259,14 @@ test('a retried CompleteMultipartUpload that gets NoSuchUpload succeeds if an ob
 test.each([
   [404, 'neither does the object'],
   [403, 'cannot read the object to check'],
-])('a lost completion fails with the reason if HEAD returns %d', async (status, reason) => {
-  await withServer([broken, refusal(404, 'NoSuchUpload'), answer(status)], async (s3) => {
-    await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(reason);
-  });
-});
+])(
+  'a CompleteMultipartUpload whose response was lost fails with the reason if its retry gets NoSuchUpload and a HEAD of the object returns %d',
+  async (status, reason) => {
+    await withServer([broken, refusal(404, 'NoSuchUpload'), answer(status)], async (s3) => {
+      await expect(s3.completeUpload('bkt', 'k', 'u', [])).rejects.toThrow(reason);
+    });
+  },
+);
 
 test('keys that XML cannot carry are deleted one by one, the others in one request', async () => {
   const deleted = answer(200, '<DeleteResult><Deleted><Key>a</Key></Deleted></DeleteResult>');

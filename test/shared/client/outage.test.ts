@@ -55,14 +55,17 @@ describe.concurrent('an outage of the server', () => {
     await withServer([reply], (s3) => expect(put((client = s3))).rejects.toMatchObject({ status: 503 }), {}, LONG);
   });
 
-  it.for(['2', 'Thu, 01 Jan 2026 00:00:02 GMT'])('lasts at least for Retry-After: %s', async (value, { expect }) => {
-    const times: number[] = [];
-    const headers = { 'retry-after': value, date: 'Thu, 01 Jan 2026 00:00:00 GMT' };
-    const reply: Reply = (request, response) =>
-      answer(times.push(performance.now()) === 1 ? 429 : 200, '', headers)(request, response);
-    await withServer([reply], async (s3) => void (await put(s3)), {}, LONG);
-    expect(times[1]! - times[0]!).toBeGreaterThan(1900);
-  });
+  it.for(['2', 'Thu, 01 Jan 2026 00:00:02 GMT'])(
+    'delays the retry at least as long as the Retry-After header says: %s',
+    async (value, { expect }) => {
+      const times: number[] = [];
+      const headers = { 'retry-after': value, date: 'Thu, 01 Jan 2026 00:00:00 GMT' };
+      const reply: Reply = (request, response) =>
+        answer(times.push(performance.now()) === 1 ? 429 : 200, '', headers)(request, response);
+      await withServer([reply], async (s3) => void (await put(s3)), {}, LONG);
+      expect(times[1]! - times[0]!).toBeGreaterThan(1900);
+    },
+  );
 });
 
 it.each([

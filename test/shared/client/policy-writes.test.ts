@@ -74,12 +74,12 @@ describe('a policy that MinIO stores differently', () => {
     expect(await write('named', OLD, reordered)).toEqual({ stored: reordered, error: '' });
   });
 
-  it('is written for a caller who may not read it', async () => {
+  it('is stored without a check if the caller may not read the policy back', async () => {
     expect(await write('named', OLD, SENT, false)).toEqual({ stored: SENT, error: '' });
   });
 });
 
-describe('an archive for MinIO', () => {
+describe('an archive that is imported into MinIO', () => {
   const from = (address: string): object =>
     policyOf({ ...READS, Condition: { IpAddress: { 'aws:SourceIp': [address] } } });
   const filesOf = (policy: object): object => ({
@@ -92,7 +92,7 @@ describe('an archive for MinIO', () => {
       Object.entries(filesOf(policy)).map(([name, file]) => ({ name, bytes: Buffer.from(JSON.stringify(file)) })),
     );
 
-  it('gets policies in the form that MinIO keeps', () =>
+  it('has its policies rewritten to a form that MinIO stores, such as an IPv6 address with /128', () =>
     withServer([answer(200, '{}', MINIO)], async (s3) => {
       const entries = await readZip(await withStorablePolicies(s3, archiveOf(from('2001:db8::7'))));
       const files = entries.map(({ name, bytes }) => [name, JSON.parse(Buffer.from(bytes).toString())] as const);

@@ -51,7 +51,7 @@ describe('a server whose headers are ambiguous', () => {
     await withServer(replies, check, {}, { attempts: 1 });
   });
 
-  test('makes calls that depend on the product fail, instead of being treated as a generic S3 service', async () => {
+  test('is not assumed to be a generic S3 service: calls that depend on whether it is MinIO or mts fail', async () => {
     await withServer([answer(403, '<html>403 Forbidden</html>')], async (s3, asked) => {
       await expect(acceptsReplicas(s3)).rejects.toThrow('Cannot determine whether');
       // For MinIO, the change of a secret key would also enable the user.

@@ -232,7 +232,7 @@ test('listings decode characters that XML cannot carry, and continue from the to
   });
 });
 
-test('a completion that fails after its 200 is a failure', async () => {
+test('a CompleteMultipartUpload fails if its response has status 200 but contains an error', async () => {
   await withServer([answer(200, error('InternalError'))], async (s3) => {
     await expect(s3.completeUpload('bkt', 'k', 'u', [{ partNumber: 1, etag: 'e' }])).rejects.toMatchObject({
       code: 'InternalError',
@@ -274,7 +274,7 @@ test('a refused connection fails immediately with a readable message', async () 
   expect((failure as Error).message).toBe(`Get "http://127.0.0.1:${port}/": connection refused`);
 });
 
-test('an upload that starts while its command is interrupted is aborted', async () => {
+test('a multipart upload is aborted on the server if the command is interrupted while CreateMultipartUpload is in progress', async () => {
   const interrupt = new AbortController();
   const begun: Reply = (asked, response) => {
     interrupt.abort();

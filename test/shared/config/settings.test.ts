@@ -50,7 +50,7 @@ describe('a configuration line', () => {
     expect(new Settings({}, stored).rawValue('notify_postgres.format', 'db')).toBe('');
   });
 
-  it('enables a target unless it disables it explicitly', () => {
+  it('that configures a notification target enables the target, unless the line has enable=off', () => {
     const settings = new Settings({}, set('notify_webhook:a endpoint=http://hooks/\nnotify_webhook:b enable=off'));
     expect(['a', 'b', '_'].map((target) => settings.isOn('notify_webhook.enable', target))).toEqual([
       true,

@@ -35,7 +35,7 @@ it('copies of the maintenance state merge to the same result in any order', () =
   );
 });
 
-it('a merge takes no more out of service than the newer copy did, and nothing that either copy has brought back', () => {
+it('merging two copies of the maintenance state keeps a node or drive out of service only if the newer copy does and neither copy has returned it to service since', () => {
   fc.assert(
     fc.property(state, state, (a, b) => {
       for (const entry of mergeMaintenance(a, b).entries) {

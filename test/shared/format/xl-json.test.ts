@@ -96,7 +96,7 @@ describe.each(FIXTURES)('xl.json of %s', (fixture) => {
     }
   });
 
-  it('yields the same version with framed shards for a drive with another shard', () => {
+  it('can be converted for a drive with another shard index: the version stays the same, but without whole-file hashes', () => {
     for (const { path, bytes } of files.slice(0, 40)) {
       const [entry] = parseXlMeta(bytes).versions;
       const other = withShardIndex(entry!, 2);

@@ -143,7 +143,7 @@ describe('a known xl.meta', () => {
     expect(hex(serializeXlMeta(insertVersion(EMPTY, entry, inline)))).toBe(hex(ONE_BYTE));
   });
 
-  it('has format versions that releases since November 2021 read, unless a current MinIO wrote an entry', () => {
+  it('is written in a format that MinIO releases since November 2021 can read, unless it contains an entry that a current MinIO wrote', () => {
     const [entry, marker] = [encodeVersion(OBJECT, { shardIndex: 1 }), encodeVersion(MARKER, { shardIndex: 1 })];
     const ours = insertVersion(insertVersion(EMPTY, entry, text('data')), marker);
     const bytes = serializeXlMeta(ours);
@@ -397,7 +397,7 @@ describe('xl.meta of earlier releases', () => {
     for (const [object, headers] of byObject) expect(headers.size, object).toBe(1);
   });
 
-  it('of minor 0 and 1 reads too', () => {
+  it('with minor format version 0 or 1 is read', () => {
     const records = [encodeVersion(OBJECT, { shardIndex: 1 }).record, encodeVersion(MARKER, { shardIndex: 1 }).record];
     for (const minor of [0, 1, 2]) {
       const meta = parseXlMeta(fileOfMinor(minor, records));

@@ -50,7 +50,7 @@ describe.each([false, true])('a digest (threaded: %s)', (threaded) => {
     );
   });
 
-  it('releases its chunk when the update is done', async () => {
+  it('lets the caller reuse the buffer of a chunk once its update has finished', async () => {
     const digest = createDigest(['sha256'], { threaded });
     const chunk = shared(new Uint8Array(100_000));
     for (let i = 0; i < 10; i++) {
@@ -122,7 +122,7 @@ describe('digest threads', () => {
     }
   });
 
-  it('do not detach a chunk outside shared memory', async () => {
+  it('copy a chunk that is not in shared memory, so that the caller can overwrite it at once', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     const chunk = Buffer.from('kept');
     const update = digest.update(chunk);

@@ -31,7 +31,7 @@ function sideBySide(bodies: readonly Uint8Array[]): string[] {
   return streams.map((stream) => Buffer.from(stream.finish()).toString('hex'));
 }
 
-describe('one call of `work`', () => {
+describe('one round of hashing several MD5 streams side by side', () => {
   /** The first stream starts two windows before the others. Returns the windows that each has left after the call. */
   function windowsLeft(chunkWindows: readonly number[], windowCount: number): number[] {
     const lanes = new Md5Lanes(kernel);
@@ -45,9 +45,10 @@ describe('one call of `work`', () => {
     return streams.map((stream) => stream.bytes.length / kernel.windowSize);
   }
 
-  it('hashes three streams with chunks of equal size to the end of their chunks together', () =>
+  it('finishes the chunks of three streams if they have the same size, even though one stream started earlier', () =>
     expect(windowsLeft([4, 4, 4], 16)).toEqual([0, 0, 0]));
-  it('leaves no MD5 lane idle for chunks of other sizes', () => expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
+  it('stops when the shortest chunk ends if the chunks have different sizes, so that no MD5 lane runs idle', () =>
+    expect(windowsLeft([4, 4, 9], 16)).toEqual([0, 2, 7]));
   it('hashes no more pieces of input (windows) than its limit allows, and leaves the rest for the next call', () =>
     expect(windowsLeft([4, 4, 4], 3)).toEqual([0, 1, 1]));
 });

@@ -61,7 +61,7 @@ describe('stopping a node', () => {
     expect(reasons(facts, 'n0')).toEqual([reason]),
   );
 
-  it('is allowed if running uploads keep a quorum, lack only its own drives, or are its own', () => {
+  it("is allowed if running uploads that skip some drives keep a quorum, skip only that node's drives, or run on that node", () => {
     const skipping = (counts: number[], node: string, ...skippedDrives: string[]): ClusterFacts =>
       cluster(counts, 4, { nodes: { [node]: { skippedDrives } } });
     expect(reasons(skipping([2, 2, 2, 2], 'n1', 'n2/d0'), 'n0')).toEqual([]);
@@ -82,11 +82,11 @@ describe('stopping a node', () => {
     },
   );
 
-  it('is allowed beside a node that is stopping, if the layout can spare both', () => {
+  it('is allowed while another node is down, if the cluster keeps its quorums without both', () => {
     expect(reasons(cluster([1, 1, 1, 1, 1], 2, { nodes: { n1: { isOnline: false } } }), 'n0')).toEqual([]);
   });
 
-  it('is allowed exactly if every remaining node could still write an object that all lagging drives lack', () => {
+  it('is allowed exactly if every remaining node still reaches a majority of the nodes and a write quorum of writable drives that have missed no writes', () => {
     const rarely = <T>(...faults: T[]): fc.Arbitrary<T | undefined> =>
       fc.oneof({ weight: 14, arbitrary: fc.constant(undefined) }, { weight: 1, arbitrary: fc.constantFrom(...faults) });
     const layouts = fc.constantFrom<[number, number, number]>([3, 2, 3], [4, 4, 4], [4, 1, 2], [8, 2, 6], [5, 1, 2]);
@@ -148,7 +148,7 @@ describe('the health of a cluster', () => {
     expect(decideStop(withSecondPool(refusing('full')), 'n3').canStop).toBe(true);
   });
 
-  it('counts the last 1% of a large drive as free unless the server keeps it', () => {
+  it('counts the last 1% of a large drive as free, unless the server reserves that space', () => {
     const space = { usedBytes: 995e9, freeBytes: 5e9, usedInodes: 0, freeInodes: 0 };
     expect([exhausted(space, false), exhausted(space, true)]).toEqual([undefined, 'space']);
   });

@@ -9,7 +9,7 @@ import { one } from '../../support/fixtures/test-certificates.js';
 import { until } from '../../support/wait.js';
 
 it.each(['http', 'https'])(
-  'the listener closes idle %s connections, but not busy ones, peers or probes',
+  'at its connection limit, the listener closes idle %s connections, but not those of running requests, other nodes or health probes',
   async (scheme) => {
     const held: ServerResponse[] = [];
     const listener = await listen({

@@ -94,7 +94,7 @@ it('the listener does not write the error for a malformed request into the body 
   expect(String(bodyOf(Buffer.concat(received)))).toBe('first');
 });
 
-it('the reader of an in-memory connection owns its chunks, as that of a socket does', async () => {
+it('an in-memory connection copies the written bytes, as a socket does, so that the writer can reuse its buffer', async () => {
   const received: Buffer[] = [];
   const server = createServer().on('connection', (far) => far.on('data', (chunk: Buffer) => received.push(chunk)));
   const near = connectInMemory(server, {} as ClientInfo);

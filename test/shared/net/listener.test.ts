@@ -78,7 +78,7 @@ describe('a listener and bad clients', () => {
     expect(await answer).toMatch(/^HTTP\/1.1 400 [\s\S]*<Code>RequestHeaderSectionTooLarge</);
   });
 
-  it('responds in order to pipelined requests, each on its connection', async () => {
+  it('handles pipelined requests one at a time, and responds in their order', async () => {
     const seen: string[] = [];
     const listener = await open((request, response) => {
       seen.push(`${request.url} ${response.socket === null ? 'waits' : 'has the connection'}`);
@@ -235,7 +235,7 @@ describe('a listener that is closed', () => {
     await closed;
   });
 
-  it('does not wait out its limit for a connection that has sent no request', async () => {
+  it('closes a connection that has sent no request without waiting for the shutdown timeout', async () => {
     const listener = await open(ok, {
       headersTimeoutMs: 3_600_000,
       uploadIdleMs: 3_600_000,
@@ -249,7 +249,7 @@ describe('a listener that is closed', () => {
     expect(await silent.answer).toBe('');
   });
 
-  it('does not wait for idle connections, nor longer than its limit for busy ones', async () => {
+  it('does not wait for idle connections, and waits for busy ones only until the shutdown timeout', async () => {
     const listener = await open((request, response) => (request.url === '/hang' ? undefined : ok(request, response)));
     const idle = await raw(listener, 'GET / HTTP/1.1\r\nHost: x\r\n\r\n');
     await once(idle.socket, 'data');
@@ -324,7 +324,7 @@ describe('certificates', () => {
     expect(await peer(listener.port)).toBe('localhost-two');
   });
 
-  it('serve a request that asks for an unknown protocol upgrade', async () => {
+  it('do not prevent the listener from serving a request that asks for an unknown protocol upgrade', async () => {
     const listener = await listen({
       address: { host: '127.0.0.1', port: 0 },
       handler: ok,
@@ -345,7 +345,7 @@ describe('certificates', () => {
     expect(await loadCertificate('/nowhere/at/all')).toBeUndefined();
   });
 
-  it('are reported when clients reject them', () => {
+  it('are reported as faulty if they have expired or are not valid yet', () => {
     const certificate = { cert: Buffer.from(one.cert), key: Buffer.from(one.key) };
     const faultIn = (year: number) => certificateFault(certificate, Date.UTC(year, 0));
     expect([faultIn(2026), faultIn(2030), faultIn(2127)]).toEqual([

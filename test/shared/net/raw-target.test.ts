@@ -7,7 +7,7 @@ import { listen } from '../../../src/shared/net/listener.js';
 import { one } from '../../support/fixtures/test-certificates.js';
 
 it.each(['HTTP', 'HTTPS'])(
-  'the listener serves unencoded UTF-8 in a target over %s, and keeps the connection',
+  'the listener serves a request whose URL contains unencoded UTF-8 over %s, and keeps the connection open',
   async (scheme) => {
     const listener = await listen({
       address: { host: '127.0.0.1', port: 0 },

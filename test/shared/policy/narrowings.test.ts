@@ -139,7 +139,7 @@ describe('the log of policies that grant less than on MinIO', () => {
   });
 });
 
-it('the migration check reports a statement with an admin action whose single S3 action reached all buckets', () => {
+it('the migration check reports a statement that mixes an admin action with an S3 action, because on MinIO it applied to all buckets instead of only the named ones', () => {
   const [found] = narrowingsOf({ Statement: [allow('admin:SetBucketQuota s3:GetObject', 'shop/*')] });
   expect(found?.text).toContain('it applies only to the buckets that it names');
 });

@@ -148,7 +148,7 @@ describe('policies', () => {
       expect(answersOf(one, 'minio').join(''), `policy ${index}: ${JSON.stringify(one.policy)}`).toBe(one.allowed);
   });
 
-  it('are decided by the reference evaluator for MinIO as on a real server', () => {
+  it("get the same decisions from the test suite's reference evaluator as were recorded from a real MinIO server", () => {
     const withNamespaces = (values: ConditionMap): ConditionMap =>
       Object.fromEntries(
         Object.entries(values).map(([name, value]) => {

@@ -81,7 +81,7 @@ const isUnreported = ({ action, key }: Probe): boolean =>
   key.includes('${') || key.endsWith('/') || action.startsWith('kms:');
 
 it(
-  "the server allows what both AWS's and MinIO's rules allow, and reports each policy that grants less for it",
+  "the server allows a request exactly if both AWS's and MinIO's rules allow it, and reports each policy that therefore grants less than on MinIO",
   DEPTH,
   async () => {
     const counts = { allowed: 0, narrowed: 0 };

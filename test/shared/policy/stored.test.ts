@@ -47,7 +47,7 @@ describe('an unparsable stored statement', () => {
     expect(decide([parseStoredPolicy(of(READ, denial))], read)).toBe('denied');
   });
 
-  it('of a bucket denies without its condition, or else denies everything', () => {
+  it('that is a Deny in a bucket policy applies unconditionally if only its condition is unparsable, and otherwise denies everything', () => {
     const decision = (changes: object, action: string): string => {
       const denials = parseBucketDenials(of(PUBLIC, { ...PUBLIC, Effect: 'Deny', Action: 's3:PutObject', ...changes }));
       return decideForBucket(denials, '', { ...read, action });
@@ -140,14 +140,14 @@ it('the check for a Version field refuses a policy without one', () => {
   expect(() => requireVersion(validatePolicy({ ...of(READ), Version: '2012-10-17' }))).not.toThrow();
 });
 
-describe('statements for services', () => {
+describe('bucket policy statements for an AWS service principal', () => {
   const source = (operator: string, Effect = 'Allow'): object => ({
     ...PUBLIC,
     Effect,
     Condition: { [operator]: { 'aws:Referer': 'a', 'aws:SourceArn': `${S3}shop` }, Null: { 'aws:UserAgent': true } },
   });
 
-  it('are stored apart from the others, and joined again', () => {
+  it('are stored separately from the other statements, and merged with them again when the policy is read', () => {
     const others = [PUBLIC, source('StringNotEquals'), source('StringEquals', 'Deny')];
     const { ofUsers, ofServices } = policyParts(of(DELIVERY, ...others, source('ArnLike')));
     expect([ofUsers, ofServices]).toEqual([of(...others), of(DELIVERY, source('ArnLike'))]);

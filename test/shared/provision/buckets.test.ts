@@ -204,7 +204,7 @@ describe('a bucket setting in a provisioning file', () => {
       });
   });
 
-  it('loses the lifecycle action that MinIO does not store, with a warning', async () => {
+  it('is written to MinIO without AbortIncompleteMultipartUpload, which MinIO does not store, and causes a warning', async () => {
     const { stored, warnings } = await apply(
       rules(days(1, { ID: 'a', ...ABORT }), { ID: 'b', ...ABORT }, days(2, { ID: 'c' })),
       MINIO,
@@ -228,7 +228,7 @@ describe('a new bucket', () => {
     await expect(apply({ name: 'Old_Name' })).rejects.toThrow('buckets[0].name');
   });
 
-  it('that another client creates meanwhile gets its rules only while it is empty', async () => {
+  it("that another client creates at the same time gets the file's lifecycle rules only if it is still empty", async () => {
     const failures = { 'PUT bucket': [409, 'BucketAlreadyOwnedByYou'] } as const;
     expect((await apply(rules(days(1)), { failures, isEmpty: true })).writes).toEqual(['PUT lifecycle']);
     await expect(apply(rules(days(1)), { failures })).rejects.toThrow('failed: BucketAlreadyOwnedByYou');

@@ -50,7 +50,7 @@ describe('the temporary deny-all policy (hold) that an interrupted run left on a
     expect((await requestsOf(server, bob())).slice(1)).toEqual(['policies.replace [] {user=bob}']);
   });
 
-  it('ends for an undeclared user only when the file that began the hold is applied again', async () => {
+  it('is removed from a user that the file does not declare only if the file is the one whose interrupted run attached it', async () => {
     const [marker = ''] = /mts-apply-in-progress-\w+/.exec((await requestsOf(team(''), LEAVE)).join()) ?? [];
     const server = {
       ...team('write', { members: [] }),
@@ -86,7 +86,7 @@ describe('MinIO with LDAP', () => {
     await expect(planOf({}, ann({ policies: [] }), { minio: {} })).rejects.toThrow('admin:ServerInfo');
   });
 
-  it("takes policies, the root user's keys, and changes of existing keys", async () => {
+  it('accepts changes of policies, new access keys of the root user, and changes of existing access keys', async () => {
     const keys = [
       { accessKey: 'KEY', user: 'ann', status: 'disabled' },
       { accessKey: 'NEW', user: 'root', secretKey: 'new-secret' },
@@ -146,7 +146,7 @@ describe('the caller who applies a file', () => {
     await expect(planAs(caller, server, file)).rejects.toThrow(`whose credentials apply it: ${reason}`);
   });
 
-  it('has the policies that the server reports, if its groups are unknown', async () => {
+  it('is checked for a lockout against the policies that the server reports for them, if their LDAP groups are unknown', async () => {
     const server = {
       policies: { manage: policyOf(MANAGE, READ), spare: policyOf(MANAGE, WRITE) },
       group_mappings: { 'cn=a,dc=example': { policy: 'manage' }, 'cn=b,dc=example': { policy: 'spare' } },
@@ -170,14 +170,17 @@ describe('the caller who applies a file', () => {
     ['its DN', { Principal: { AWS: [DN] } }],
     ['a group that it may be in', { Principal: { AWS: ['cn=a,dc=example'] } }],
     ['its ldap:user', { Principal: '*', Condition: { StringEquals: { 'ldap:user': [DN] } } }],
-  ])('of LDAP is not locked out of a bucket by %s, if the server cannot be asked', async (_, more) => {
-    const server = { group_mappings: { 'cn=a,dc=example': { policy: 'read' } } };
-    const { target } = serverWith(server, { credentials: CALLERS.ldap });
-    const check = (part: object): Promise<void> =>
-      checkBucketLockout(target, new Map([['logs', [{ ...statement('Deny', 's3:*'), ...part }]]]), undefined);
-    await expect(check(more)).rejects.toThrow('could deny them');
-    await check({ Principal: { AWS: ['other'] } });
-  });
+  ])(
+    'is refused a bucket policy that could lock them out, if they are an LDAP user and the server cannot simulate the request: a Deny that matches %s',
+    async (_, more) => {
+      const server = { group_mappings: { 'cn=a,dc=example': { policy: 'read' } } };
+      const { target } = serverWith(server, { credentials: CALLERS.ldap });
+      const check = (part: object): Promise<void> =>
+        checkBucketLockout(target, new Map([['logs', [{ ...statement('Deny', 's3:*'), ...part }]]]), undefined);
+      await expect(check(more)).rejects.toThrow('could deny them');
+      await check({ Principal: { AWS: ['other'] } });
+    },
+  );
 
   it('cannot remove their own user with --prune', async () => {
     await expect(planOf(ADMIN, {}, { credentials: CALLERS.user, prunes: true })).rejects.toThrow(

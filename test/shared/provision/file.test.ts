@@ -122,7 +122,7 @@ it.each([
   );
 });
 
-it('mts apply asks before a rule that keeps more versions is removed or moved, because MinIO obeys only the first', () => {
+it('mts apply asks for a confirmation before the lifecycle rule that keeps the most noncurrent versions is removed or moved down, because MinIO obeys only the first such rule', () => {
   const keeping = (...counts: number[]) => ({
     lifecycle: {
       Rules: counts.map((NewerNoncurrentVersions) => ({

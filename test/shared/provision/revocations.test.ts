@@ -98,14 +98,14 @@ describe('a disabled user of a MinIO site', () => {
     ]);
   });
 
-  it('is compared with the peers although the site already matches the file', async () => {
+  it('has their policies compared with those on the peer sites, even if this site already matches the file', async () => {
     const file = ann({ status: 'disabled', policies: ['read'] });
     expect(await requestsOf(DISABLED, file, options)).toEqual(['users.awaitPeerPolicies [ann] {isRequired=false}']);
     expect(await requestsOf(DISABLED, file, { minio: { ...options.minio, isSite: false } })).toEqual([]);
     expect(await requestsOf(DISABLED, file)).toEqual([]);
   });
 
-  it('is compared with the peers before the first write of a run that enables them', async () => {
+  it('has their policies compared with those on the peer sites before the first write of a run that enables them', async () => {
     const [first, ...writes] = await requestsOf(DISABLED, ann({ status: 'enabled', policies: ['write'] }), options);
     expect(first).toBe('users.awaitPeerPolicies [ann] {isRequired=false}');
     expect(writes.at(-1)).toBe('users.put ann ann-secret enabled');

@@ -77,7 +77,7 @@ describe('drives with a format', () => {
   it('are served in the slots (positions in the erasure sets) that their format.json names', () =>
     expect(slots(all(format(2, 4)), 4)).toEqual([0, 1, 2, 3, 4, 5, 6, 7]));
 
-  it('given in any order are served by their identity and named as misplaced', () => {
+  it('may be given in any order: each gets the slot that its format.json names, and is flagged as misplaced if its position in the arguments differs', () => {
     fc.assert(
       fc.property(fc.shuffledSubarray([0, 1, 2, 3, 4, 5, 6, 7], { minLength: 8 }), (order) => {
         const eight = format(2, 4);
@@ -211,7 +211,7 @@ describe('drives with a format', () => {
     }
   });
 
-  it('of an interrupted first format are completed, unless they contain data', () => {
+  it('that an interrupted first formatting left beside blank drives let the formatting finish, unless they contain data or a drive is offline', () => {
     const answers = [member(four, 0, { isEmpty: true }), unformatted, unformatted, unformatted];
     const completed = started(answers);
     expect(completed.isFirstFormatting).toBe(true);
@@ -278,7 +278,7 @@ describe('a directory that looks like an unmounted mount point', () => {
     ...answers,
   ];
 
-  it('is formatted only if half of its erasure set is present, and otherwise the remark gives the format rebuild command', () => {
+  it('is formatted only if half of the drives of its erasure set are present; otherwise its status suggests mts format rebuild', () => {
     const emptySet = second(unformatted, unformatted, unformatted, unformatted);
     expect(toFormat(emptySet)).toEqual([]);
     expect(started(emptySet, 4).drives[4]?.remark).toContain(

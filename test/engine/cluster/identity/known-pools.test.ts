@@ -54,7 +54,7 @@ describe('startup is refused if the given pools do not match the stored pool lis
     expect(() => checkPools(given, [both])).toThrow(words);
   });
 
-  it('if the given pools last ran with an additional pool, even if a stale copy omits it', () => {
+  it('if a pool of the newest copy of the list is missing, even though an older copy omits that pool', () => {
     expect(() => checkPools([pool('a'), pool('b')], [both, list(['a', 'b', 'c'], 2n)])).toThrow(/missing: "c"/);
   });
 });
@@ -76,7 +76,7 @@ describe('the check of the given pools against the stored pool list allows a sta
     expect(() => checkPools([pool('c')], [list(['a', 'b', 'c'])], ['a'])).toThrow(/missing: "b"/);
   });
 
-  it('if a pool that is declared lost is present', () => {
+  it('only if no other pool is missing, even if the pool that is declared lost is present', () => {
     expect(() => checkPools([pool('a')], [both], ['a'])).toThrow(/missing: "b"/);
   });
 });

@@ -98,7 +98,7 @@ describe('drives of 2017', () => {
     );
   });
 
-  it('that a crash left partly migrated are migrated to the same ID at the next start', async () => {
+  it('whose format.json upgrade was interrupted by a crash are upgraded at the next start, with the same deployment ID', async () => {
     const drives = drives2017();
     const old = readFileSync(join(drives[3]!, FORMAT));
     const first = await open([`${root}/d{1...4}`]);

@@ -38,7 +38,7 @@ describe('a lock', () => {
     expect(order).toEqual(['writer', 'reader']);
   });
 
-  it('fails with timed-out, naming the resource, and then holds nothing', async () => {
+  it('request that times out fails with the name of the busy resource, and keeps none of its other resources locked', async () => {
     const locker = new LocalLocker();
     const holder = await locker.acquire(['b'], 'write', request);
     await expect(locker.acquire(['a', 'b'], 'write', { timeoutMs: 5 })).rejects.toMatchObject({
@@ -50,7 +50,7 @@ describe('a lock', () => {
     expect(locker.size).toBe(0);
   });
 
-  it('fails with aborted when the signal fires, also before the request', async () => {
+  it('request fails as aborted if its abort signal fires while it waits, or has fired before', async () => {
     const locker = new LocalLocker();
     const holder = await locker.acquire(['k'], 'write', request);
     const abort = new AbortController();

@@ -143,8 +143,8 @@ describe('a distributed lock', () => {
   });
 });
 
-describe('the lock of a node that is killed', () => {
-  it('is free within ten seconds', async () => {
+describe('the lock of a node that stops', () => {
+  it('is free within ten seconds if the node was killed', async () => {
     await started();
     await locked('a');
     net.node('a').kill();
@@ -163,7 +163,7 @@ describe('the lock of a node that is killed', () => {
     expect(next.lock).toBeDefined();
   });
 
-  it('is free as soon as the node restarts', async () => {
+  it('is free as soon as the killed node restarts', async () => {
     await started();
     await locked('a');
     net.node('a').kill();
@@ -258,7 +258,7 @@ describe('a lock whose holder is partitioned', () => {
 });
 
 describe('a node that restarts', () => {
-  it('grants nothing until it has recovered its grants, so that existing locks stay held', async () => {
+  it('grants no lock until it has learned which locks it granted before the restart, so that those stay held', async () => {
     await started();
     net.cut('a', 'c');
     const first = await locked('a'); // By a and b.

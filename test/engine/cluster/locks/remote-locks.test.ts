@@ -45,7 +45,7 @@ describe('the lock table of another node', () => {
     expect(table.size).toBe(0);
   });
 
-  it('preserves the order of calls, so that a claim that is released and repeated is granted', async () => {
+  it('handles calls in the order in which they were sent, so a lock request that follows a release is granted', async () => {
     const { remote } = await pair();
     await remote.renew(owner, []);
     for (let number = 0; number < 200; number++) {

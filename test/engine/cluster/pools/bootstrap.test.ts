@@ -129,7 +129,7 @@ describe('drives that all lost their identity', () => {
     expect(existsSync(path('a1/.minio.sys/format.json'))).toBe(false);
   });
 
-  it('are served as one set if every object is found in it', async () => {
+  it('are formatted again as one erasure set only if every object on them can be read from that set', async () => {
     await formatted(['a{1...4}']);
     lose([1, 2, 3, 4].map((number) => `a${number}`));
     await expect(open(['a{1...4}'])).rejects.toThrow('that cannot be read from these drives');
@@ -455,7 +455,7 @@ describe('a drive that goes offline at run time', () => {
     expect(drives.map((drive) => drive!.endpoint)).toEqual(['d2', 'd1', 'd3', 'd4'].map(path));
   });
 
-  it('and is swapped with another rejects and discards the writes in progress', async () => {
+  it('because it is swapped with another drive rejects its writes in progress and discards their files', async () => {
     await formatted(['d{1...4}']);
     const one = await open(['d{1...4}'], { openDrive: (endpoint) => new LocalDrive(endpoint.path) });
     const set = one.deployment.pools[0]!.sets[0]!;

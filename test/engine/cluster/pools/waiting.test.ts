@@ -141,7 +141,7 @@ describe('a node on formatted drives', () => {
     ]);
   });
 
-  it('refuses a different drive count, naming both counts, once no further response can change the result', async () => {
+  it('refuses to start if the arguments name another number of drives than format.json, and the error has both counts', async () => {
     await formatted();
     const more = [...args(), `http://127.0.0.1:9000${root}/m1/e3`, `http://127.0.0.2:9000${root}/m2/e3`];
     await expect(start('127.0.0.1', undefined, more)).rejects.toThrow(

@@ -47,7 +47,7 @@ describe.runIf(process.platform === 'linux')('a drive that is in use', () => {
     await second.release([link]);
   });
 
-  it('does not block a copy of the drive, and is free again once its server was killed', async () => {
+  it('does not prevent another server from using a copy of that drive', async () => {
     const first = new DriveClaims(silentLog);
     const drive = open('d');
     await first.acquire(drive);
@@ -59,7 +59,7 @@ describe.runIf(process.platform === 'linux')('a drive that is in use', () => {
     await Promise.all([first.release([drive]), second.release([copy])]);
   });
 
-  it('by a server in another Linux namespace is refused if that server responds', async () => {
+  it('by a server in another Linux namespace is refused to a second server while the first still responds', async () => {
     writeFileSync(path(note), JSON.stringify({ token: 't', host: 'elsewhere', process: 7, boot: 'b', network: 'n' }));
     const answering = setInterval(() => void rm(path('d/.minio.sys/mts/knock'), { force: true }), 50);
     try {

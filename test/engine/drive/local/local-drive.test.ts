@@ -98,14 +98,14 @@ describe('LocalDrive', () => {
     expect(stamps()).toEqual(before);
   });
 
-  it('queues only 32 deletions in its thread, where other calls would wait behind them', async () => {
+  it('sends only 32 of many concurrent deletions to its thread at a time, so that other calls do not queue behind all of them', async () => {
     const removal = { kind: 'remove', versionId: 'null' } as const;
     const stages = Array.from({ length: 500 }, (_, index) => drive.stage(`t${index}`, 'bucket', `k${index}`, removal));
     expect(drive.calls.waiting).toBe(32);
     await Promise.all(stages);
   });
 
-  it('lists one interrupted transaction without the others', async () => {
+  it('lists only the requested interrupted transaction if it is given a transaction ID', async () => {
     for (const id of ['t1', 't12']) await drive.stage(id, 'bucket', id, putOf({}, 'x'));
     expect(await drive.listStaged({ abandonedMs: 0, only: 't1' })).toMatchObject([{ id: 't1' }]);
     expect(await drive.listStaged()).toHaveLength(2);

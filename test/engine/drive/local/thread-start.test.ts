@@ -56,7 +56,7 @@ it('drives close while their thread cannot start', async () => {
   expect(drives.map(({ state }) => state)).toEqual(['offline', 'offline']);
 });
 
-it('drives are faulty if their thread fails for another reason', async () => {
+it('drives become faulty if their thread fails to start for a reason other than a shortage of threads, memory or file descriptors', async () => {
   const { drives } = open(failingWith('ERR_MODULE_NOT_FOUND', 'no script'));
   for (const drive of drives) await expect(drive.listVolumes()).rejects.toMatchObject({ code: 'drive-faulty' });
   expect(drives.map(({ state }) => state)).toEqual(['faulty', 'faulty']);

@@ -12,7 +12,7 @@ import { connectionTo, listeningNode, stateOf } from '../../../support/servers/p
 
 const NEW_CALLS = ['drive.readFiles', 'drive.removeFiles', 'drive.findUploads'];
 
-it('a remote drive reads and removes several files, and finds uploads, on a node that lacks those calls', async () => {
+it('a remote drive on a node of an earlier release, which lacks the batch calls, can still read and remove several files and find uploads', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'mts-remote-'));
   const own = driveAt(folder);
   const node = await listeningNode('owner:9000');

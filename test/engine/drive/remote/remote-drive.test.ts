@@ -165,7 +165,7 @@ describe('RemoteDrive over a faulty connection', () => {
     await peer.call('drive.closeData', [folder, null, 4711]);
   });
 
-  it('keeps the memory of responses until a congested connection has sent them', async () => {
+  it('receives intact data if many large responses queue up on a congested connection', async () => {
     using _scribbler = scribbleOnFreeMemory();
     // The short timeouts of the other tests would close a busy connection.
     const owner = await listeningNode('owner:9000');
@@ -195,7 +195,7 @@ describe('RemoteDrive over a faulty connection', () => {
     expect(drive.calls.ioErrors).toBe(before);
   });
 
-  it('is online again after reconnecting, and detects an offline remote drive', async () => {
+  it('becomes online once it is connected, and stays online after a call', async () => {
     await expect.poll(() => drive.state).toBe('online');
     await drive.info();
     expect(drive.state).toBe('online');

@@ -55,15 +55,18 @@ describe('removing a bucket', () => {
   it.each([
     ['volume-not-empty', 'bucket-not-empty'],
     ['drive-timeout', 'write-quorum'],
-  ] as const)('restores it in every erasure set if a later set fails with %s', async (fail, code) => {
-    await using fresh = new FreshDeployment(4);
-    const { id } = fresh.deployment;
-    const failing = fresh.drives.slice(2).map((drive) => new FaultyDrive(drive).misbehave('deleteVolume', { fail }));
-    const store = storeOver({ deployment: { id, pools: [poolOf([fresh.drives.slice(0, 2), failing], id)] } });
-    await store.makeBucket('kept', {});
-    await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code });
-    for (const path of fresh.paths) expect(existsSync(join(path, 'kept')), path).toBe(true);
-  });
+  ] as const)(
+    'recreates the bucket in every erasure set if its removal from a later set fails with %s',
+    async (fail, code) => {
+      await using fresh = new FreshDeployment(4);
+      const { id } = fresh.deployment;
+      const failing = fresh.drives.slice(2).map((drive) => new FaultyDrive(drive).misbehave('deleteVolume', { fail }));
+      const store = storeOver({ deployment: { id, pools: [poolOf([fresh.drives.slice(0, 2), failing], id)] } });
+      await store.makeBucket('kept', {});
+      await expect(store.deleteBucket('kept', { force: false })).rejects.toMatchObject({ code });
+      for (const path of fresh.paths) expect(existsSync(join(path, 'kept')), path).toBe(true);
+    },
+  );
 });
 
 describe('creating a bucket', () => {
@@ -129,7 +132,7 @@ describe('settings of a bucket', () => {
   });
 });
 
-describe('a bucket that some drives missed', () => {
+describe('a bucket whose creation or removal some drives missed', () => {
   /** The bucket was created, or removed, while two of six drives were offline. */
   async function missed(change: 'made' | 'removed') {
     const drives: FaultyDrive[] = [];
@@ -176,11 +179,14 @@ describe('a bucket that some drives missed', () => {
       [0, 1, 2, 3],
       ['read-quorum', 'read-quorum'],
     ],
-  ])('exists or returns a quorum error, but is never reported missing: without drives %j', async (slots, expected) => {
-    await using fresh = await missed('made');
-    fresh.away(...slots);
-    expect(await said(fresh.other)).toEqual(expected);
-  });
+  ])(
+    'is found after its creation, or the lookup fails with a quorum error, but it is never reported missing: drives %j offline',
+    async (slots, expected) => {
+      await using fresh = await missed('made');
+      fresh.away(...slots);
+      expect(await said(fresh.other)).toEqual(expected);
+    },
+  );
 
   it.each<[readonly number[], [string, string]]>([
     [[], ['', 'bucket-not-found']],
@@ -200,11 +206,14 @@ describe('a bucket that some drives missed', () => {
       [0, 1, 2, 3],
       ['read-quorum', 'read-quorum'],
     ],
-  ])('stays removed or returns a quorum error: without drives %j', async (slots, expected) => {
-    await using fresh = await missed('removed');
-    fresh.away(...slots);
-    expect(await said(fresh.other)).toEqual(expected);
-  });
+  ])(
+    'is not found after its removal, or the lookup fails with a quorum error: drives %j offline',
+    async (slots, expected) => {
+      await using fresh = await missed('removed');
+      fresh.away(...slots);
+      expect(await said(fresh.other)).toEqual(expected);
+    },
+  );
 });
 
 it('the store creates a bucket while half of the drives are slow to report that they lack it', async () => {

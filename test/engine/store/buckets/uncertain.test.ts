@@ -5,7 +5,7 @@ import { bucketPresence } from '../../../../src/engine/store/buckets/presence.js
 import { storeOver } from '../../../support/drives/deployment.js';
 import { BUCKET, TestSet } from '../../../support/drives/test-set.js';
 
-it('a creation does not replace the settings of a bucket while the drives cannot report it', async () => {
+it('creating a bucket fails, and keeps the settings of an existing bucket with that name, if no drive can report whether the bucket exists', async () => {
   await using testSet = await TestSet.begin(4);
   const store = storeOver(testSet.context);
   await store.makeBucket('locked', { objectLock: true });

@@ -139,7 +139,7 @@ describe('after a crash', () => {
     expect((await testSet.get('later')).equals(later)).toBe(true);
   });
 
-  it('completes an overwrite that a minority of drives has settled, because their previous data is gone', async () => {
+  it('recovery completes an overwrite that only a minority of drives has finished, because those drives have already deleted the previous data', async () => {
     await using testSet = await TestSet.begin(6);
     await testSet.put('key', OLD);
     await testSet.idle();
@@ -197,7 +197,7 @@ describe('after a crash', () => {
     expect((await testSet.get('key')).equals(OLD)).toBe(true);
   });
 
-  it('records a change in the heal journal of a drive that refuses it because a later change exists', async () => {
+  it('recovery marks a drive for healing if the drive refuses to commit a change because a later change has superseded it', async () => {
     await using testSet = await TestSet.begin(4);
     const before = await testSet.put('key', OLD);
     await interrupt(testSet, before, ['committed', 'committed', 'committed', 'staged'], true, true);
@@ -212,7 +212,7 @@ describe('after a crash', () => {
     expect((await testSet.drives[0]!.listMissed(10)).map(({ slot }) => slot)).toContain(3);
   });
 
-  it('records a change in the heal journal of a drive whose metadata was corrupted after staging', async () => {
+  it('recovery marks a drive for healing if its metadata was corrupted after the change was staged', async () => {
     await using testSet = await TestSet.begin(4);
     await interrupt(testSet, await testSet.put('key', OLD), ['committed', 'committed', 'committed', 'staged'], true);
     const path = join(testSet.paths[3]!, BUCKET, 'key', 'xl.meta');

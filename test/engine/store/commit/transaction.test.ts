@@ -49,7 +49,7 @@ it('a transaction on healthy drives is committed and then cleaned up on every dr
   expect(await writer.changes()).toEqual([DONE, DONE, DONE, DONE]);
 });
 
-describe('a drive that misses a change is journaled on the others', () => {
+describe('the other drives record in their heal journals that a drive missed a change', () => {
   it.each<[string, (drive: ScriptedDrive) => unknown, string, number[], number]>([
     ['is offline', (drive) => (drive.state = 'offline'), 'settle', [3], 0],
     ['cannot stage it', (drive) => (drive.failures['stage'] = ['drive-full']), DROPPED, [], 1],

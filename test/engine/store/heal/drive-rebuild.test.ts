@@ -139,7 +139,7 @@ it('a rebuild saves its progress file (tracker) before it heals the first object
   expect(queues).toEqual([3, 1, 1, 1, 0, 0]);
 });
 
-it("a drive's rebuild leaves objects that fail to the journal, and finishes", async () => {
+it("a drive's rebuild finishes even if some objects fail to heal, and records them in the heal journal for a retry", async () => {
   const { heal, run, log } = rebuildOf({ a: () => item('failed'), b: failing(new StorageError('timed-out', 'late')) });
   expect(await run()).toBe('true: document bucket a b c document bucket rebuilt healthy');
   expect(heal.failures.map(({ reason }) => reason)).toEqual(['failed', 'late']);
@@ -147,7 +147,7 @@ it("a drive's rebuild leaves objects that fail to the journal, and finishes", as
   expect(log.warn).toHaveBeenCalledTimes(2);
 });
 
-it("a drive's rebuild heals the uploads that a quorum has or may have, and keeps the last hundred failures", async () => {
+it("a drive's rebuild heals open multipart uploads, including unreadable ones, skips leftovers of uploads, and keeps only the last hundred failures", async () => {
   const old = { directory: 'old', version: { parts: [{}] } };
   const uploads = [
     { directory: 'open', version: { parts: [] }, isUnreadable: false },

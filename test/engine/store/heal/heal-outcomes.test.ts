@@ -122,7 +122,7 @@ it('an object heal creates a missing bucket directory and retries, and does not 
   ]);
 });
 
-it('an object heal removes a missed deletion from exactly the drives that have the version, and reports a failure', async () => {
+it('a heal removes a version from the drive that missed its deletion, and reports a failure if that removal fails', async () => {
   const files = damaged('inline', 'no folder', 'no folder', 'no folder');
   testSet.faulty[3]!.misbehave('commit', { fail: 'drive-faulty' }, 1);
   expect([await heal('inline', { onDangling: removeStale }), files.isThere(3)]).toEqual([
@@ -135,7 +135,7 @@ it('an object heal removes a missed deletion from exactly the drives that have t
   ]);
 });
 
-it('a heal reports corrupted metadata to its callback as soon as the last dangling version is quarantined', async () => {
+it("a heal passes a corrupted xl.meta to its cleanup callback only once the key's last dangling version has been quarantined", async () => {
   const files = damaged('inline', 'no folder', 'no folder');
   writeFileSync(join(files.folders[2]!, 'xl.meta'), 'corrupted');
   const onRemnant = vi.fn<NonNullable<ObjectHealOptions['onRemnant']>>(({ result }) => Promise.resolve(result));

@@ -60,7 +60,7 @@ it.each([
   },
 );
 
-it('the heal journal heals an object once for all local drives that are back, and keeps the entries of the others', async () => {
+it("the heal journal heals an object once for all of this server's online drives that missed it, and keeps the entries of offline, remote and unchecked drives", async () => {
   const { drives, miss, heal, round } = journalOf('a');
   for (const slot of [0, 2, 3]) miss(slot, ['a']);
   drives[2]!.state = 'offline';
@@ -131,7 +131,7 @@ it('a round of the heal journal ends without a warning when it is aborted or shu
   expect([log.warn.mock.calls, closed.log.warn.mock.calls]).toEqual([[], []]);
 });
 
-it('the heal journal schedules a rebuild before it clears a journal that overflowed on any drive', async () => {
+it("if any drive's journal of missed writes has overflowed, a rebuild of the drive that missed them is scheduled before that journal is cleared", async () => {
   const { set, miss, heal, healWholeDrive, round } = journalOf();
   miss(1, ['a'], true);
   miss(1, ['a'], false, 2);
@@ -196,7 +196,7 @@ describe('a missed change of a bucket', () => {
     },
   );
 
-  it('is not a deletion if a drive without the bucket is being rebuilt', async () => {
+  it('is not healed by deleting the bucket if one of the drives that lack the bucket is being rebuilt', async () => {
     const { set, drives, round } = journalOf('');
     drives[2]!.failures['statVolume'] = [gone];
     drives[3]!.failures['statVolume'] = [gone];

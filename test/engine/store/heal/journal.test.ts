@@ -95,7 +95,7 @@ describe('a write that a drive has missed', () => {
     expect(await journalEntries(testSet)).toBe(0);
   });
 
-  it('is cleared for a deleted object while three of five drives are online', async () => {
+  it('is removed from the heal journal if its object has been deleted since, even while only three of five drives are online', async () => {
     await using testSet = await TestSet.begin(5);
     testSet.faulty[4]!.pretend('offline');
     await testSet.put('gone', content(5000));
@@ -248,7 +248,7 @@ describe('a write that a drive has missed', () => {
     await healing.close();
   });
 
-  it('because of corrupted metadata is healed, including a deletion', async () => {
+  it('because its xl.meta was corrupted is healed, even if the write was a deletion', async () => {
     await using testSet = await TestSet.begin(4);
     await populate(testSet);
     const rotten = ['gone', 'overwritten'].map((key) => join(testSet.paths[2]!, BUCKET, key, 'xl.meta'));
@@ -298,7 +298,7 @@ describe('a write that a drive has missed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('of a drive that failed or was full is healed too', async () => {
+  it('because the drive failed or was full is healed', async () => {
     await using testSet = await TestSet.begin(4);
     const healing = healingOf(testSet);
     healing.start();
@@ -313,7 +313,7 @@ describe('a write that a drive has missed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('of two drives is healed on both, including a deletion', async () => {
+  it('is healed on both drives if two missed it, even if the write was a deletion', async () => {
     await using testSet = await TestSet.begin(6);
     await populate(testSet);
     for (const slot of [1, 4]) testSet.faulty[slot]!.pretend('offline');
@@ -329,7 +329,7 @@ describe('a write that a drive has missed', () => {
     for (const slot of [1, 4]) expect(existsSync(join(testSet.paths[slot]!, BUCKET, 'gone'))).toBe(false);
   });
 
-  it('of a bucket is healed: creations and deletions', async () => {
+  it('is healed if it created or deleted a bucket', async () => {
     await using testSet = await TestSet.begin(4);
     const store = storeOver(testSet);
     await store.makeBucket('removed', {});

@@ -179,7 +179,7 @@ describe('the quarantine', () => {
     expect(files.changed()).toEqual([0, 1, 2]);
   });
 
-  it('does not restore over a rewritten object, and is emptied by age', async () => {
+  it('refuses to restore a version over an object that was written since, and deletes an entry only once it is older than the given age', async () => {
     await using stuck = await stranded();
     const { testSet, quarantine, clock, heal } = stuck;
     await heal();
@@ -196,7 +196,7 @@ describe('the quarantine', () => {
     expect(await testSet.get('dir/key')).toEqual(content(100));
   });
 
-  it('takes the remnants of a deletion on a drive that could not read them, but no objects below that key', async () => {
+  it('takes the files that a deletion left on a drive with a corrupted xl.meta, but not the objects below that key', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(300_000));
     await testSet.put('key/below', content(300_000));

@@ -36,7 +36,7 @@ function dropVersion(testSet: TestSet, slot: number, key: string, versionId: str
 }
 
 describe('a directory on the drives', () => {
-  it('is a prefix only where a key lies below it, however many empty directories surround that', async () => {
+  it('is listed as a prefix only if a key lies below it, however many empty directories it contains', async () => {
     await using testSet = await TestSet.begin(4);
     for (const path of testSet.paths)
       for (const name of ['gone', 'kept', 'object'])
@@ -48,7 +48,7 @@ describe('a directory on the drives', () => {
     expect(await prefixesOf(testSet, 'gone/')).toEqual([]);
   });
 
-  it('is not a prefix once its last object is deleted, although that is still being read', async () => {
+  it('is not listed as a prefix once its last object is deleted, even while that object is still being read', async () => {
     await using testSet = await TestSet.begin(4);
     const bytes = content(3_000_000);
     await testSet.put('monday/rows', bytes);

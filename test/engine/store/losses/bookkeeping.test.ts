@@ -36,7 +36,7 @@ const failWalks = ({ testSet }: LossScene): void => {
     };
 };
 
-it('the store lists lost versions over several pages, and pauses between slow counts of the list until a loss is acknowledged', async () => {
+it('the store lists lost versions in pages of 100, and reuses a count of them that was slow to compute until a loss is acknowledged', async () => {
   await using scene = await lossScene();
   const { losses, clock, testSet } = scene;
   await lose(scene, ...Array.from({ length: 103 }, (_, index) => `key-${index}`));

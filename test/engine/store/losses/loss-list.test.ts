@@ -67,7 +67,7 @@ it('the store does not list as lost the objects that an old copy of a drive brin
   }
 });
 
-it('the store keeps a lost version listed, and keeps its remaining files, when their drive misses a change and when they are quarantined', async () => {
+it('a lost version stays listed as lost after the drive with its remaining files misses a write, and after those files are quarantined', async () => {
   await using setup = await begin();
   const { set, store } = setup;
   setup.remove('data/key');
@@ -122,7 +122,7 @@ it('the lowest stored parity includes a multipart upload that began under an ear
   await expect.poll(() => healing.storedParity(set).lowest).toBe(2);
 });
 
-it('the store fails the requests to a bucket whose settings are lost, until that is acknowledged', async () => {
+it('requests to a bucket whose settings are lost fail until an operator acknowledges the loss', async () => {
   await using setup = await begin();
   setup.remove('.minio.sys/buckets/data');
   setup.store.healing.start();
@@ -137,7 +137,7 @@ it('the store fails the requests to a bucket whose settings are lost, until that
   expect(await settings()).toMatchObject({ versioning: 'unversioned' });
 });
 
-it('the store finishes the rebuild of most drives once the loss of the settings is acknowledged', async () => {
+it("if three of four drives are being rebuilt and a bucket's settings are lost, the rebuilds finish only once the losses are acknowledged", async () => {
   await using setup = await begin();
   const { set, store, testSet } = setup;
   for (const path of ['.minio.sys/buckets/data', 'data']) setup.remove(path);

@@ -184,7 +184,7 @@ it.each([
   expect(await scene.listed()).toEqual([]);
 });
 
-it('the search for lost versions checks the keys that a job could not read, unless an offline drive explains that', async () => {
+it('a key that a job could not read for lack of a quorum gets a deep heal, unless a drive is offline', async () => {
   await using scene = await lossScene();
   const { context, faulty } = scene.testSet;
   const damaged = vi.fn<typeof context.notices.damaged>();

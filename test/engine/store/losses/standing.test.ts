@@ -40,7 +40,7 @@ it.each<[string, boolean, (scene: LossScene) => Promise<unknown>, string?]>([
   },
 );
 
-it('a version with the same content does not count as a restore if it predates the loss report', async () => {
+it('a lost version stays listed as lost if a newer version with the same content was written before the loss was found', async () => {
   await using scene = await lossScene();
   const first = await scene.put('key', LOST);
   await scene.put('key', LOST);

@@ -163,7 +163,7 @@ describe('a multipart upload', () => {
     expect(leftovers(testSet)).toEqual([]);
   });
 
-  it('is refused with the wrong parts, and stays as it was', async () => {
+  it('is not completed with missing, unordered, undersized or mismatched parts, and can still be completed afterwards', async () => {
     const upload = await begin('wrong');
     const [one, two] = [await send(upload, 1, content(100, 1)), await send(upload, 2, content(100, 2))];
     await expect(complete(upload, [])).rejects.toMatchObject({ code: 'part-invalid' });

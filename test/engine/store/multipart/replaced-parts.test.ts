@@ -238,7 +238,7 @@ describe('an object that was completed while some drives had outdated shards of 
     expect(upload.wrongFiles()).toEqual([]);
   });
 
-  it('is reported and left unchanged if it is encrypted and one spare shard is the only evidence', async () => {
+  it('fails to heal and is left unchanged if it is encrypted, so that its ETag proves nothing, and has only one spare shard to compare', async () => {
     await using testSet = await TestSet.begin(4);
     spread(await completed(testSet, ENCRYPTED));
     const files = new ObjectFiles(testSet, BUCKET, KEY);
@@ -272,7 +272,7 @@ describe('an object that was completed while some drives had outdated shards of 
     expect(upload.wrongFiles()).toEqual([]);
   });
 
-  it('keeps the correct shard of a drive that lacks another part, wherever the two uploads differ', async () => {
+  it('is healed correctly if one drive has an outdated shard that differs only near its end, and another drive lacks a different part', async () => {
     await using testSet = await TestSet.begin(4);
     const upload = await completed(testSet, undefined, 1_200_000);
     upload.plant(2, [0], Buffer.from(upload.parts[1]!.bytes).fill(7, 1_100_000, 1_100_010));

@@ -107,7 +107,7 @@ it('a decommission does not report what an interrupted removal left of a moved v
   expect(await read(pools.only(1), 'key')).toEqual(content(10));
 });
 
-it('the store serves a bucket whose directory the new pool has not got', async () => {
+it('during a decommission, a bucket whose directory is missing in the remaining pool stays readable, and a write to it succeeds when retried', async () => {
   await using pools = new TwoPools();
   await pools.store.makeBucket(BUCKET, {});
   await put(pools.only(0), 'key', content(10));
@@ -199,7 +199,7 @@ it('a decommission lists a version without a quorum as lost before its pool is e
   expect((await pools.store.healing.losses.list('')).versions).toMatchObject([{ key: 'key' }]);
 });
 
-it('a version that cannot be read stays, is named, and fails the job; the others move', async () => {
+it('a decommission fails and names a version that it cannot read, leaves that version in its pool, and moves the others', async () => {
   await using pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, { versioning: 'enabled' });
   const old = pools.only(0);
@@ -228,7 +228,7 @@ it('a version that cannot be read stays, is named, and fails the job; the others
   expect(await snapshot(pools.only(1))).toEqual(before);
 });
 
-it('a full destination refuses the start, or fails the job and loses nothing; cancel reopens the pool', async () => {
+it('a decommission into a full pool is refused, or fails without loss if the pool fills up later, and canceling it makes the source pool writable again', async () => {
   await using pools = new TwoPools([1, 1]);
   const { store } = pools;
   await store.makeBucket(BUCKET, {});

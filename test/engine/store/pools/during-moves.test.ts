@@ -13,7 +13,7 @@ import { content, contextOver } from '../../../support/drives/test-set.js';
 import { BUCKET, TwoPools, put } from './two-pools.js';
 import { heldLock } from '../../../support/doubles/held-lock.js';
 
-it('a transition keeps the remote object if an error follows its commit', async () => {
+it('a transition to a tier keeps the object on the tier if an error occurs after its metadata was committed', async () => {
   await using pools = new TwoPools([1, 1]);
   // The new pool has no directory for the bucket yet, so the version cannot follow the decommission at once.
   const old = pools.only(0);
@@ -67,7 +67,7 @@ it('a batch job that began with one pool visits each key once after another pool
   expect(visited.sort()).toEqual(keys);
 });
 
-it('a write to a pool whose drives do not respond lacks a quorum, not space', async () => {
+it('a write fails with a quorum error, not as out of space, if the drives of the only writable pool do not respond', async () => {
   await using pools = new TwoPools([1, 1]);
   const leaving = new Map<number, LeavingState>([[0, 'emptying']]);
   const context = { ...contextOver(pools.undisturbed), leavingPools: () => Promise.resolve(leaving) };

@@ -142,7 +142,7 @@ it('a move between pools does not bring back a version that is deleted while its
   expect(leftovers({ paths: pools.paths(1) })).toEqual([]);
 });
 
-it('a move between pools stops copying batches without the lock while a client keeps deleting their versions', async () => {
+it('a move between pools wastes only two unlocked copies of a batch if a client keeps deleting its versions, and then moves the remaining versions', async () => {
   await using pools = await begin(Array<Kind>(40).fill(200_000));
   const source = pools.faulty[0]![0]!;
   const reads = vi.spyOn(source, 'readXlMeta');

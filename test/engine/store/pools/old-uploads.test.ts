@@ -73,7 +73,7 @@ it.each([
   },
 );
 
-it('an upload that has moved can be aborted', async () => {
+it('an open upload of an old MinIO can be aborted after a decommission has moved it', async () => {
   await using old = new FixtureDeployment('2020-xl4');
   await using fresh = new FreshDeployment(4);
   const store = storeOver(await decommission(old, [fresh.drives]));
@@ -81,7 +81,7 @@ it('an upload that has moved can be aborted', async () => {
   await expect(store.listParts(...uploadOf(old))).rejects.toMatchObject({ code: 'upload-not-found' });
 });
 
-it('an upload whose new set is unknown stays behind with a warning', async () => {
+it('an open upload of an old MinIO stays in the decommissioned pool, with a warning, if its erasure set in the new pool cannot be determined', async () => {
   await using old = new FixtureDeployment('2020-xl4');
   await using fresh = new FreshDeployment(4);
   const warnings: string[] = [];

@@ -97,7 +97,7 @@ it.each([
     ],
   ],
 ])(
-  'while no copy of the pool list is readable, a pool that was being emptied stays closed and its decommission cannot be canceled: the store %s',
+  'while no copy of the pool list is readable, a decommission cannot be canceled, and the store still treats its pool (in a resize, both pools) as being emptied: it %s',
   async (_, isAdded, states) => {
     await using pools = await begin();
     Object.assign(pools.deployment.pools[1]!, { isAdded });

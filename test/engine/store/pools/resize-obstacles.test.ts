@@ -56,7 +56,7 @@ it('a resize plan refuses full drives only if they lack their spare files, and s
   expect(await problemsWithout(1)).toEqual(containing('cannot record the move'));
 });
 
-it('a version that is restored from the quarantine after the move goes to the pool that stays', async () => {
+it('a version that is restored from the quarantine after its pool was decommissioned goes to the remaining pool', async () => {
   await using pools = new TwoPools([1, 1]);
   const { store } = pools;
   await store.makeBucket(BUCKET, { versioning: 'enabled' });
@@ -72,7 +72,7 @@ it('a version that is restored from the quarantine after the move goes to the po
   expect((await read(pools.only(1), 'key')).equals(content(1_200_000))).toBe(true);
 });
 
-it('a decommission waits for an earlier resync, and a later resync for the decommission', async () => {
+it('a decommission waits for a replication resync that started before it, and a resync that starts later waits for the decommission', async () => {
   await using pools = new TwoPools([1, 1]);
   const { jobs } = pools.store;
   await pools.store.makeBucket(BUCKET, {});

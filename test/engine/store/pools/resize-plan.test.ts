@@ -129,7 +129,7 @@ describe('a resize plan', () => {
     },
   );
 
-  it('for drives that the server does not use yet starts no job, and reports no problem for a drive that was not measured', async () => {
+  it('for drives that the server does not use yet starts no job, and reports too little space only for drives that were measured', async () => {
     await using pools = await begin();
     const setOf = (...disks: (number | undefined)[]): PlannedSet[] => {
       const drives = disks.map((freeBytes, deviceId) => ({
@@ -170,7 +170,7 @@ describe('starting a resize', () => {
     expect([await pools.store.jobs.list(), (await pools.plan()).stage]).toEqual([[], 'ready']);
   });
 
-  it('marks the drives of both layouts before it moves anything, and brings no deleted bucket back', async () => {
+  it('writes the resize marker to the old and new drives while objects move, and does not revive a deleted bucket whose directory is on the new drives', async () => {
     await using pools = await begin();
     const isMarked = (pool: number): boolean[] =>
       pools.paths(pool).map((path) => existsSync(join(path, '.minio.sys/mts/resizing')));

@@ -70,7 +70,7 @@ it('a resize starts only if the data fits, and lowers the failure tolerance only
   expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([false, true]);
 });
 
-it('a pool list that MinIO has written to the new drives neither completes nor starts the move', async () => {
+it('a resize reports a problem, and neither starts nor counts as complete, if MinIO has written its own pool list to the new drives', async () => {
   await using pools = new TwoPools([1, 1]);
   const added = Object.assign(pools.deployment.pools[1]!, { isAdded: true });
   const list = encodePoolBin([{ index: 0, commandLine: added.commandLine, lastUpdateNs: 0n }]);

@@ -45,16 +45,19 @@ async function moveOneVersion(pools: TwoPools): Promise<void> {
   );
 }
 
-it.each([false, true])('a stopped move exposes no older version (after an overwrite: %s)', async (isOverwritten) => {
-  await using pools = await begin();
-  pools.space[0]!.freeBytes = 0;
-  if (isOverwritten) await put(pools.store, 'key', content(3));
-  await moveOneVersion(pools);
-  expect(await latestWithout(pools, 1)).toBe('read-quorum');
-  expect(await latestWithout(pools, 0)).toBe(isOverwritten ? 3 : 2);
-});
+it.each([false, true])(
+  'after a move between pools stopped partway through a key, a read fails instead of returning an older version if the pool with the latest one is offline (key overwritten before the move: %s)',
+  async (isOverwritten) => {
+    await using pools = await begin();
+    pools.space[0]!.freeBytes = 0;
+    if (isOverwritten) await put(pools.store, 'key', content(3));
+    await moveOneVersion(pools);
+    expect(await latestWithout(pools, 1)).toBe('read-quorum');
+    expect(await latestWithout(pools, 0)).toBe(isOverwritten ? 3 : 2);
+  },
+);
 
-it('a canceled decommission exposes no version that was superseded during it', async () => {
+it('if a key was overwritten into another pool during a decommission that was then canceled, a read fails while that pool is offline instead of returning the old version', async () => {
   await using pools = await begin();
   await pools.record({ isFailed: true });
   await put(pools.store, 'key', content(3));
@@ -62,7 +65,7 @@ it('a canceled decommission exposes no version that was superseded during it', a
   expect(await latestWithout(pools, 1)).toBe('read-quorum');
 });
 
-it('a late replica is not read in place of a newer version in the other pool', async () => {
+it('if a replica of an older version arrives in one pool, a read fails while the pool with the newer version is offline instead of returning that replica', async () => {
   await using pools = await begin();
   pools.space[0]!.freeBytes = 0;
   const { modTimeNs } = await put(pools.store, 'key', content(3));
@@ -207,7 +210,7 @@ it.each(
   },
 );
 
-it('a PUT does not bring back the metadata that a killed move has left in the source', async () => {
+it('a PUT does not undo a metadata change that the source pool missed after a move between pools was killed', async () => {
   await using pools = await begin([1]);
   await killBeforeRemoval(pools, 0);
   const [versionId = ''] = await idsOf(pools);

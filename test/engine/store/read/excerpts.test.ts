@@ -52,7 +52,7 @@ const versions = fc.array(
   { minLength: 9, maxLength: 24 },
 );
 
-it('a lookup concludes the same from excerpts as from whole files, also if some drives send whole files', async () => {
+it('a lookup gives the same result whether the drives send only the relevant versions of xl.meta (an excerpt), the whole file, or a mix of both', async () => {
   let excerptCount = 0;
   const query = fc.record({ number: fc.option(fc.nat(24)), queryAll: fc.boolean(), oldDrives: fc.nat(7) });
   const property = fc.asyncProperty(versions, query, async (history, { number, queryAll, oldDrives }) => {
@@ -111,7 +111,7 @@ const long = (count: number, dataBytes: number): Uint8Array => {
   });
 };
 
-it('an excerpt is made without reading the inline data of the other versions', () => {
+it('a drive extracts the requested versions from xl.meta without reading the inline data of the other versions', () => {
   let readBytes = 0;
   const only = { versionIds: [uuid(300), uuid(1000)] };
   const bytes = excerpt(long(500, 15_000), { inline: true, only }, (count) => (readBytes += count));
@@ -122,7 +122,7 @@ it('an excerpt is made without reading the inline data of the other versions', (
   expect(readBytes).toBeLessThan(200_000);
 });
 
-it('an excerpt of a damaged file lacks the inline data that is cut off, and is refused if the index is damaged', () => {
+it('an excerpt of a truncated xl.meta omits the inline data that is cut off, and one of a file with a damaged index is refused', () => {
   const file = long(20, 100);
   const options = { inline: true, only: { versionIds: [uuid(3)], latest: true } };
   expect([...parseExcerpt(excerpt(file.subarray(0, -1), options)).inline.keys()]).toEqual([3, 19].map(uuid));

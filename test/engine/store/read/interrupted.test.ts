@@ -116,7 +116,7 @@ describe('recovery', () => {
   const RECOVERED = 'recovered interrupted writes';
   const COMPLETED = 'commit, noteMissed 2,3, settle';
 
-  it('completes a change, and journals the drives without leftovers', async () => {
+  it('completes an interrupted change, and marks the drives that have no staged copy of it for healing', async () => {
     expect(await recovered(interrupted(NEW, 2, OLD, OLD, NEW, 'offline'))).toEqual({
       completed: 1,
       dropped: 0,
@@ -150,13 +150,16 @@ describe('recovery', () => {
   it.each([
     [{ abandonedMs: 0 }, true],
     [{}, false],
-  ])('leaves a transaction that its writer has ended before the lock was free (%j)', async (options, isLocal) => {
-    const scripted = interrupted(NEW, 1, OLD, NEW);
-    scripted.drives[1]!.isLocal = isLocal;
-    const lists = [scripted.drives[0]!.staged];
-    scripted.drives[0]!.listStaged = () => Promise.resolve(lists.shift() ?? []);
-    expect(await recovered(scripted, options)).toMatchObject({ completed: 0, dropped: 0, changes: ['', ''] });
-  });
+  ])(
+    'does not touch a transaction that its writer finished while recovery was waiting for the lock (%j)',
+    async (options, isLocal) => {
+      const scripted = interrupted(NEW, 1, OLD, NEW);
+      scripted.drives[1]!.isLocal = isLocal;
+      const lists = [scripted.drives[0]!.staged];
+      scripted.drives[0]!.listStaged = () => Promise.resolve(lists.shift() ?? []);
+      expect(await recovered(scripted, options)).toMatchObject({ completed: 0, dropped: 0, changes: ['', ''] });
+    },
+  );
 
   it('reports a drive whose transactions cannot be listed', async () => {
     const scripted = scriptedSet(OLD, OLD);
@@ -178,7 +181,7 @@ describe('recovery', () => {
     },
   );
 
-  it('does not commit on a drive that has changed since', async () => {
+  it('does not commit an interrupted change on a drive where the object has changed since, and marks that drive for healing', async () => {
     const changes = ['noteMissed 1, settle', 'noteMissed 0'];
     expect(await recovered(interrupted([nullAt(2n)], 1, [nullAt(3n)], [nullAt(2n)]))).toMatchObject({ changes });
   });

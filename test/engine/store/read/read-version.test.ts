@@ -108,7 +108,7 @@ describe('a lookup queries', () => {
     expect([await lookup.find({ set: { ...lookup.set, defaultParity: 1 } }), lookup.reads]).toEqual(['1 on 3', '1110']);
   });
 
-  it('offline, late and healing drives last', async () => {
+  it('drives that are offline, slow to respond or being healed only after the others', async () => {
     const [offline, late, healing] = [new Lookup('offline', one), new Lookup(one), new Lookup(one).heal(0)];
     markLate(late.drives[0] as never, new Promise(() => {}));
     for (const lookup of [offline, late, healing])
@@ -172,7 +172,7 @@ it('a lookup by version ID reports whether that version is the latest, ignoring 
 
 describe('a drive that does not respond', () => {
   it.each([false, true])(
-    'is marked late and not waited for if the others decide (all drives: %s)',
+    'is marked as slow and not waited for if the other drives settle the result (all drives queried: %s)',
     async (queryAll) => {
       const lookup = new Lookup(one);
       const resume = lookup.drives[0]!.pause('readXlMeta');
@@ -206,13 +206,16 @@ describe('a drive that does not respond', () => {
     [[ABSENT, one], { queryAll: true }, '1 on 2'],
     [[one], { isForChange: true }, '1 on 3'],
     [[[markerEntry(1)]], { isForChange: true }, '1 on 3'],
-  ])('is not waited for once it is late and the quorum does not need it (%#)', async (holdings, more, found) => {
-    const lookup = new Lookup(...holdings);
-    const resume = lookup.drives[3]!.pause('readXlMeta');
-    markLate(lookup.drives[3] as never, new Promise(() => {}));
-    void setImmediate().then(resume);
-    expect(await lookup.find(more)).toBe(found);
-  });
+  ])(
+    'is not waited for if it is already marked as slow and the quorum does not need it (%#)',
+    async (holdings, more, found) => {
+      const lookup = new Lookup(...holdings);
+      const resume = lookup.drives[3]!.pause('readXlMeta');
+      markLate(lookup.drives[3] as never, new Promise(() => {}));
+      void setImmediate().then(resume);
+      expect(await lookup.find(more)).toBe(found);
+    },
+  );
 });
 
 describe('the conclusion that an object or version is absent', () => {

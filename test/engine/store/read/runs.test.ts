@@ -72,7 +72,7 @@ it('frees the spare buffers (slabs) of a failed upload and of an abandoned downl
   await expect.poll(memoryUsage).toEqual(NO_USAGE);
 });
 
-it('a large read keeps the buffers of a hung read until it ends, and frees the buffers of other timed-out reads at once', async () => {
+it('the buffers of a drive read that hangs stay reserved until that read ends, whereas those of a read that merely timed out are freed at once', async () => {
   await using testSet = await TestSet.begin(4);
   const bytes = content(5 * MIB);
   await testSet.put('key', bytes);
@@ -119,7 +119,7 @@ it('a large read returns ranges that end at the edge of a shard, whichever drive
 const blockMemory = (): BlockMemory =>
   new BlockMemory(transferMemory.take('test', 200), { share: 'test', dataShards: [0, 1], shardSize: 100 });
 
-it('a large read does not reconstruct a shard in memory that a late read still has', () => {
+it('a shard is reconstructed into a separate buffer, so that a slow drive read of the same shard cannot overwrite it by finishing later', () => {
   const block = blockMemory();
   const [late, second, parity] = [0, 1, 2].map((shard) => block.lend(shard));
   const rebuilt = block.rebuilt(0, [undefined, second, parity]).fill(1);

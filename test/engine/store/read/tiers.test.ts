@@ -88,7 +88,7 @@ describe('objects on a tier', () => {
     expect(await read(store, 'versionsopen', 'cold/2', old?.versionId)).toBe(old?.sha256);
   });
 
-  it('keep their record where the restored copy is lost', async () => {
+  it('keep their metadata in a heal, and count as only on the tier again, if their restored copy on the drives is lost', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     for (const drive of fixture.fixture.drives.slice(0, 3)) {
@@ -160,7 +160,7 @@ describe('objects on a tier', () => {
   });
 });
 
-it('the store hides a version whose removal waits to be replicated, and what is older, as MinIO does', async () => {
+it('a version whose deletion awaits replication makes its key read as deleted, and only the older versions are listed, as in MinIO', async () => {
   await using fixture = new FixtureDeployment('2025-tiered');
   const store = storeOver(fixture);
   const { versionId } = await store.stat('versionsopen', 'warm-not/1', {});

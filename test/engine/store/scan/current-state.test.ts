@@ -159,7 +159,7 @@ it('an object whose tag is removed during the scan does not expire', async () =>
   expect(await bucket.history()).toBe('o');
 });
 
-it('a version that becomes one of the newer noncurrent versions during the scan does not expire', async () => {
+it('a version does not expire if a deletion during the scan makes it one of those that NewerNoncurrentVersions retains', async () => {
   const rule = lifecycle(noncurrent('<NewerNoncurrentVersions>1</NewerNoncurrentVersions>'));
   const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: rule });
   const [, { versionId }] = [await bucket.put(), await bucket.put(), await bucket.put()];
@@ -178,7 +178,7 @@ it.each([
   [Number.MAX_SAFE_INTEGER, 'o'],
   [1, ''],
 ])(
-  'lifecycle expiration deletes nothing while a site join is in progress, and resumes afterwards: join ends at %i ms',
+  'lifecycle expiration deletes nothing while a site is being added to site replication, and resumes afterwards: the addition ends at %i ms',
   async (joinsUntilMs, history) => {
     const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
     await bucket.put();
@@ -189,7 +189,7 @@ it.each([
   },
 );
 
-it('a marker stays when an older version arrives below it during the scan', async () => {
+it('a delete marker and its older versions do not expire if another older version of the key arrives during the scan', async () => {
   const bucket = await Bucket.open({ VersioningConfigXML: VERSIONING, LifecycleConfigXML: lifecycle(AFTER_MARKER) });
   await bucket.write('od');
   await bucket.scan(() => bucket.put({ origin: { modTimeNs: LONG_AGO_NS - 1n } }));
@@ -312,7 +312,7 @@ it.each<[string, string, string, (bucket: Bucket) => Promise<unknown>, string]>(
   },
 );
 
-it('nothing expires by the time at which the scan began if the clock has been set back since', async () => {
+it('an object that was due when the scan began does not expire if the clock is set back to before its due time during the scan', async () => {
   const bucket = await Bucket.open({ LifecycleConfigXML: lifecycle(CURRENT) });
   await bucket.put();
   await bucket.scan(() =>

@@ -59,7 +59,7 @@ it('the scanner counts the space of the other drives while one is offline, and n
   });
 });
 
-it('the scanner reports the key that a hook failed on, and visits it again although nothing changed', async () => {
+it('the scanner reports a key whose processing failed, and visits the key again even though nothing has changed', async () => {
   await using testSet = await TestSet.begin(2);
   await testSet.put('key', content(10));
   await testSet.idle();

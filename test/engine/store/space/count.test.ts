@@ -30,8 +30,8 @@ it.each([
   },
 );
 
-describe('a drive without a server', () => {
-  it('has its share of current and noncurrent versions, of their parity, and of the files outside the buckets', async () => {
+describe('the space count of a single drive without a running server', () => {
+  it("reports that drive's share of current versions, noncurrent versions and parity, and its files outside the buckets", async () => {
     await using testSet = await TestSet.begin(4);
     const versioning = 'enabled';
     for (const size of [400_000, 4000, 800_000]) await testSet.put('kept', content(size), { versioning });
@@ -59,7 +59,7 @@ describe('a drive without a server', () => {
     });
   });
 
-  it('has no share of a version whose data is only on a tier', async () => {
+  it('includes no data bytes for a version whose data is only on a tier', async () => {
     await using testSet = await TestSet.begin(4);
     const store = storeOver(testSet.context);
     const written = await testSet.put('key', content(400));
@@ -75,7 +75,7 @@ describe('a drive without a server', () => {
     expect(buckets).toMatchObject([{ tally: { current: use(0, 2), parity: use(0) } }]);
   });
 
-  it('is listed as uncounted if it fails, unless the count was aborted or the failure is a bug', async () => {
+  it('lists the drive as uncounted if it fails, but throws if the count was aborted or the failure is a bug', async () => {
     await using testSet = await TestSet.begin(1);
     const drive = testSet.faulty[0]!.misbehave('listVolumes', { fail: 'drive-timeout' });
     expect(await countDrive(drive, RUNNING)).toMatchObject({ fileSystems: [], uncounted: [{ drive: drive.endpoint }] });
@@ -150,7 +150,7 @@ describe('the scanner', () => {
     },
   );
 
-  it('does not count a drive of the other layout that lies inside a drive as foreign files', async () => {
+  it('does not count a new drive of a resize as foreign files if its directory lies inside an old drive', async () => {
     await using testSet = await TestSet.begin(1);
     const [{ deployment }, root] = [testSet.context, testSet.paths[0]!];
     rmSync(join(root, BUCKET), { recursive: true });

@@ -195,7 +195,7 @@ it.each<[string, (scene: Scene) => unknown]>([
   },
 );
 
-it('a reclaim of space does not restore an orphan over a directory that exists again, and keeps its entry', async () => {
+it('orphaned data that a reclaim quarantined is not restored over a directory that exists again, and stays in the quarantine', async () => {
   await using scene = await begin();
   const { quarantine } = scene.store.healing;
   await scene.reclaim();

@@ -83,7 +83,7 @@ it.each<['upload' | 'bucket', number, string, number, number]>([
   },
 );
 
-it('the tier journal deletes an interrupted upload again after a minute, because the tier may still have completed it', async () => {
+it('the tier journal deletes the remote object of an interrupted upload a second time after a minute, because the tier may have completed the upload meanwhile', async () => {
   await using scene = await begin('upload', 0);
   expect(await scene.sweep()).toEqual([1, 1]);
   scene.clock.pass(59_999);

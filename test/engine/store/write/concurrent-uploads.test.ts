@@ -50,7 +50,7 @@ const client = fc.record({
   breaksOffAt: fc.nat(99),
 });
 
-it('uploads that pause or break off share a limited number of slabs, and return them', async () => {
+it('uploads that pause or break off share a limited number of buffers (slabs), and release them', async () => {
   await using testSet = await TestSet.begin(4);
   using _scribbler = scribbleOnFreeMemory();
   await fc.assert(
@@ -108,7 +108,7 @@ it('uploads to an erasure set whose drives hang hold a limited number of buffers
   expect(slabs.peak).toBeLessThanOrEqual(SLABS_MAX);
 });
 
-it('an upload returns its slabs if the drives fail while its client pauses', async () => {
+it('an upload releases its buffers (slabs) if the drives fail while its client pauses', async () => {
   await using testSet = await TestSet.begin(4);
   using slabs = watchSlabs();
   for (const drive of testSet.faulty) drive.misbehave('writePart', { fail: 'drive-faulty' });

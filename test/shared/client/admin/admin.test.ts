@@ -44,7 +44,7 @@ describe('an admin call', () => {
   });
 
   it.each(['cluster', { v3: '' }, { v3: '/system/drive' }] as const)(
-    'for the metrics %j has a token and no signature',
+    'for the metrics %j authenticates with a bearer token instead of a signature',
     async (endpoint) => {
       await withServer([answer(200, 'a 1\n')], async (s3, asked) => {
         expect(await new Admin(s3).metrics(endpoint)).toBe('a 1\n');

@@ -6,7 +6,7 @@ const archive = writeZip(
   ['a/policy.json', 'ab/quota.json', 'a/quota.json'].map((name) => ({ name, bytes: Buffer.of(1) })),
 );
 
-it('filters an archive of all buckets to one, for servers that import everything', async () => {
+it('the client reduces a metadata archive to the requested bucket, because some servers import every bucket in it', async () => {
   const names = async (bucket: string): Promise<string[]> =>
     (await readZip(await settingsOfBucket(archive, bucket))).map(({ name }) => name);
   expect([await names('a'), (await names('')).length]).toEqual([['a/policy.json', 'a/quota.json'], 3]);

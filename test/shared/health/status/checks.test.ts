@@ -59,7 +59,7 @@ it.each([
   ['also has errors', dying],
   ['is offline', { state: 'offline' }],
 ])(
-  'the status advises replacing one disk at a time, and keeping it, if a disk has errors and another drive of its set %s',
+  'the status advises replacing one disk at a time, and keeping the old disk, if a disk has errors and another drive of its set %s',
   (_, other) => {
     expect(textOf([], [dying, other])).toMatch(/^(?!.*replace the disk).* replace one disk at a time and keep it/);
   },

@@ -51,7 +51,7 @@ describe('the state of a cluster', () => {
     ]);
   });
 
-  it('does not count on a drive that is being healed for reads', () => {
+  it('counts a drive that is being healed as online, but not towards the failures that reads can tolerate', () => {
     const heal_info = {
       started: '2026-05-04T11:59:00Z',
       objects_total_count: 100,
@@ -135,7 +135,7 @@ describe('the state of a cluster', () => {
     expect(uncounted?.state).toBe('online');
   });
 
-  it('never reports a blocked heal as running, or a set as healthy if a drive rejects its missed writes', () => {
+  it('shows a drive whose heal stopped for lack of space as full instead of healing, and is degraded while a drive reports denied access or repeated heal failures', () => {
     const heal_info = { objects_total_count: 10, items_healed: 2, items_failed: 8 };
     const state = stateOf({
       0: { healing: true, heal_info, mts: { trouble: 'full', remark: 'the drive is too small' } },

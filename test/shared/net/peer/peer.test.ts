@@ -140,7 +140,7 @@ describe('a call', () => {
     await expect(peer.call('hang', null, { signal: controller.signal })).rejects.toThrow('enough');
   });
 
-  it('does not wait behind data', async () => {
+  it('with a small response is not delayed by a large data transfer that began earlier', async () => {
     const there = await node();
     there.server.handle('data', () => new DataResponse(null, new Uint8Array(32_000_000)));
     there.server.handle('small', () => 'here');
@@ -168,7 +168,7 @@ describe('a call', () => {
     expect(seen).toEqual(Array.from({ length: 50 }, (_, index) => index));
   });
 
-  it('on a broken connection is not replayed on the next', async () => {
+  it('that is bound to one connection fails instead of being sent over a different connection', async () => {
     const there = await node();
     there.server.handle('echo', ({ payload }) => payload);
     const peer = await connected(there);
@@ -192,7 +192,7 @@ describe('a stream', () => {
     expect(await all(stream)).toEqual(['hello', 2, 4, 6]);
   });
 
-  it('fails after the values that came before', async () => {
+  it('delivers the values that were sent before an error, and then fails with that error', async () => {
     const there = await node();
     there.server.handleStream('fail', async (stream) => {
       await stream.send('one');
@@ -300,7 +300,7 @@ describe('a connection', () => {
     );
   });
 
-  it('reconnects automatically, and calls in progress do not wait for it', async () => {
+  it('that the other node closes makes calls in progress and new calls fail as unreachable, instead of waiting for a reconnection', async () => {
     const there = await node();
     there.server.handle('hang', () => new Promise(() => {}));
     there.server.handle('echo', ({ payload }) => payload);
@@ -386,7 +386,7 @@ describe('the port for internode connections', () => {
     expect(answer).toBe('/bucket/key');
   });
 
-  it('disconnects a client that sends no hello or no proof', async () => {
+  it('disconnects a client whose handshake is missing, has an unsupported version, or does not prove that it knows the credentials', async () => {
     const there = await node({ timeouts: { connectMs: 200 } });
     const hello = `1 data evil:9000 answering:9000 process 1700000000000 ${'00'.repeat(32)}`;
     const knock = (head: string, proof: Uint8Array): Promise<string> =>

@@ -105,7 +105,7 @@ it('a relay cannot switch off the encryption by making the nodes look like relea
 
 const MIB = 1024 * 1024;
 
-it('a message that release 0.6 would disconnect for fails only its own call or stream', async () => {
+it('a message above the 64 MiB limit of a peer of release 0.6 fails only its own call or stream, and the connection stays up', async () => {
   const large = new Uint8Array(65 * MIB);
   const old = await throughRelay({ answering: 1 });
   const current = await throughRelay({ dialing: 1 });

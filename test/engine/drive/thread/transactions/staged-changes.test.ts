@@ -131,7 +131,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('reports changes that another server committed and abandoned after this one restarted', async () => {
+  it('the drive reports a change that another server committed after the drive was reopened, but never cleaned up', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'left'));
     await drive.close();
     drive = new LocalDrive(root);
@@ -217,7 +217,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('reports changes that a disconnected server left in this process, once they have been idle for long', async () => {
+  it('the drive reports a staged change as abandoned only once it has been idle for the given time, as after its writer disconnects', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'left'));
     expect(await drive.listStaged()).toEqual([]);
     expect(await drive.listStaged({ abandonedMs: 60_000 })).toEqual([]);
@@ -248,7 +248,7 @@ describe('after a crash', () => {
     expect(await drive.listStaged({ abandonedMs: 60_000 })).toMatchObject([{ id: 't1', path: 'key', state: 'staged' }]);
   });
 
-  it('removes orphaned part files if the drive was offline when their transaction was settled', async () => {
+  it('the drive removes leftover part files when it returns, if it was offline when their transaction was cleaned up', async () => {
     const tmp = join(root, SYSTEM_VOLUME, 'tmp');
     const written = drive.createPart('written', randomUUID(), 1);
     await written.write([bytesOf('so far')]);

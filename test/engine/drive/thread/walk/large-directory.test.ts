@@ -132,7 +132,7 @@ describe('a large directory', () => {
     expect(await list({ prefix: 'big/after' })).toEqual(['big/after-overflow']);
   });
 
-  it('misses no key that was added while it was under another name', async () => {
+  it('is listed with a key that was added while the directory of its bucket was temporarily renamed', async () => {
     await list({}, 1);
     renameSync(join(root, 'bucket'), join(root, 'moved'));
     mkdirSync(join(root, 'moved/big/elsewhere'));
@@ -153,7 +153,7 @@ describe('a large directory', () => {
     expect(reads).toBe(2);
   });
 
-  it('continues from any position, also inside subdirectories and after directory objects', async () => {
+  it('can be listed starting at any key, including keys in subdirectories and keys that end in a slash', async () => {
     const odd = ['a', 'a/', 'a/b', 'a-', 'a-/c', 'a0', 'a__XLDIR__/d', '\uffee', '\u{1F600}/e'].map(
       (key) => `big/${key}`,
     );
@@ -175,7 +175,7 @@ describe('a large directory', () => {
     expect(reads).toBeGreaterThan(2);
   });
 
-  it('can be the directory of an object too', async () => {
+  it('is listed both as an object and as a prefix if an object has the same name', async () => {
     put('big');
     const dataDir = join(big, randomUUID());
     mkdirSync(dataDir);
@@ -184,7 +184,7 @@ describe('a large directory', () => {
     expect(await list({ prefix: '', recursive: false })).toEqual(['big', 'big/']);
   });
 
-  it('is removed without being read in one call', async () => {
+  it('is removed completely by a recursive removal', async () => {
     await new Removals().tree(big);
     expect(await list({ prefix: '' })).toEqual([]);
     expect(fs.existsSync(big)).toBe(false);

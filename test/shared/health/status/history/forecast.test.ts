@@ -77,7 +77,7 @@ it('the days left are computed from the current free space of the readable drive
   expect(forecastOf(samples, [{ pool: 0, drives }], NOW_MS).pools[0]!.daysLeft).toBe(50);
 });
 
-it('names the three buckets that grow most, and neither the largest nor one that has only just appeared', () => {
+it('the forecast names the three buckets that grow fastest, ignoring a large bucket that grew only once and a bucket that has only just appeared', () => {
   const buckets = (day: number): Record<string, number> => ({
     archive: day < 5 ? 100 : 400,
     ...{ a: day, b: 4 * day, c: 2 * day, d: 3 * day },

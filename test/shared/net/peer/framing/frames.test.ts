@@ -66,7 +66,7 @@ function reader(key: Uint8Array | undefined): { readonly seen: Seen; readonly pu
 const KEY = new Uint8Array(32).fill(7);
 
 describe('frames', () => {
-  it('arrive intact wherever a read ends in the next record', () => {
+  it('arrive intact at whichever byte the stream is split into two reads', () => {
     const bytes = sample(undefined);
     const stream = Buffer.concat([bytes, sealed(outboxOf('a longer message'), undefined), bytes]);
     const seenAfter = (cut: number): string[] => {
