@@ -119,7 +119,7 @@ const CASES = [...RELEASES.map((release) => ({ ...release, nodeCount: 1 })), { .
 
 for (const [index, { program, date, nodeCount }] of CASES.entries())
   it.runIf(nodeCount === 1 || canFormCluster)(
-    `migrates from MinIO ${date} on ${plural(nodeCount, 'node')}, back and again without a failed request or a lost write`,
+    `a migration from MinIO ${date} on ${plural(nodeCount, 'node')} to mts, its rollback and a second migration fail no request and lose no write`,
     { timeout: 400_000, tags: index === 0 ? [] : ['soak'] },
     () => migrate(program, nodeCount, date > '2023-12'),
   );

@@ -65,7 +65,7 @@ class Operator {
 }
 
 it.concurrent.each(SEEDS)(
-  'migrates, rolls back and migrates again (seed %i)',
+  'a generated deployment keeps its objects and users through a migration from MinIO to mts, a rollback and a second migration (seed %i)',
   { tags: ['exhaustive'], timeout: 1_800_000 },
   async (seed) => {
     await using old = await Member.start('old', { program: MINIO, env: { ...KMS, MINIO_SCANNER_SPEED: 'default' } });

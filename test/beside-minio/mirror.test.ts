@@ -37,7 +37,7 @@ it('mirror --rewind reports the keys that MinIO hides behind a deleted key, and 
 });
 
 it.each([false, true])(
-  'mirror refuses a key that MinIO would hide behind the object of a former file (versioning: %s)',
+  'after the file a became a directory, mirror refuses to copy a/b while the object a exists, because MinIO would not list a/b (versioning: %s)',
   async (isVersioned) => {
     using programs = new Programs({ m: address() });
     const [s3, Bucket] = [sdkOf(address()), `former-${isVersioned}`];

@@ -213,7 +213,7 @@ it('mts sites keep their users and bucket policies when they add an empty MinIO 
   }
 });
 
-it("a follower that has missed the removal of bucket tags does not offer the old tags to MinIO's site healing", async () => {
+it("an mts site that has missed the removal of bucket tags on MinIO does not cause MinIO's site healing to restore them", async () => {
   await using old = await Member.start('old', { program: MINIO });
   await using next = await Member.start('new');
   await old.s3.createBucket('docs');

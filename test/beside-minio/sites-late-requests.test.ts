@@ -63,7 +63,7 @@ it("an mts site sends its tags again if MinIO reverted them while replicating th
 });
 
 it.each(['MinIO', 'mts'])(
-  'an mts site keeps the former tags of a version from %s if a client has set them again on MinIO and MinIO cannot replicate that yet',
+  'an mts site does not overwrite tags that a client has set back to their former value on MinIO while MinIO cannot replicate that change (version written on %s)',
   async (writer) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });

@@ -49,7 +49,7 @@ it(
 );
 
 it(
-  'site replication with MinIO takes the later of two conflicting legal holds and tags',
+  'if an mts site and MinIO change the legal hold and tags of a version independently, both end with the later change',
   { tags: ['exhaustive'] },
   async () => {
     await minio.makeBucket('cases', true);

@@ -69,7 +69,7 @@ it('mts removes an offline site only if the primary is reachable or is removed t
   expect((await near.sites.sites()).enabled).toBe(false);
 });
 
-it('an mts site that is offline while MinIO removes another offline site accepts no deletions from the removed site afterwards', async () => {
+it('an mts site accepts no deletions from a site that MinIO removed while both of them were offline', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using near = await Member.start('near');
@@ -133,7 +133,7 @@ it('mts sends nothing to a second MinIO site that has missed the removal of the 
 });
 
 it.each(['near', 'far'])(
-  'an mts site accepts no changes from a site that MinIO removed during a partition, even if only the site %s reaches MinIO again',
+  'an mts site ("near") accepts no changes from a site ("far") that MinIO removed during a partition, even if only the site "%s" reaches MinIO again',
   async (name) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });

@@ -61,7 +61,7 @@ it("an mts site applies MinIO's removal of tags that mts has set, also after a r
   await expectTags(sites, 'from-mts', undefined);
 });
 
-it('an mts site keeps new tags if MinIO sends a late removal of tags from before it received the new ones', async () => {
+it('an mts site keeps its new tags if an earlier removal of tags on MinIO arrives after them', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using site = await Member.start('site');
@@ -83,7 +83,7 @@ it('an mts site keeps new tags if MinIO sends a late removal of tags from before
   await expectTags([old, site], 'job', 'state=second');
 });
 
-it('an mts site keeps tags that a second MinIO site clears by sending its state from before it received those tags', async () => {
+it('an mts site keeps its new tags if a second MinIO site, which has not received them yet, replicates the version without tags', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO });
   await using late = await Member.start('late', { program: MINIO });
@@ -118,7 +118,7 @@ it('an mts site keeps tags that a second MinIO site clears by sending its state 
 });
 
 it.each(['MinIO', 'mts'])(
-  'an mts site keeps the undelivered tags of a MinIO site that missed an earlier removal on %s',
+  'an mts site that delivers a delayed removal of tags to a MinIO site does not remove the tags that were set there since (removal made on %s)',
   async (remover) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
@@ -193,7 +193,7 @@ it("an mts site sends tags and a retention to MinIO again after another site's e
   await expectTags(sites, 'job', undefined);
 });
 
-it("an mts site keeps MinIO's later tags of an encrypted object, and a legal hold that mts has set again", async () => {
+it('after concurrent changes to an encrypted object, both sites end with the tags that were set later on MinIO and the legal hold that was set later on mts', async () => {
   shortenTimers();
   await using old = await Member.start('old', { program: MINIO, env: KMS });
   await using site = await Member.start('site', { env: KMS });

@@ -381,7 +381,7 @@ describe('replicate', () => {
     expect(await keysIn(remote, 'filtered')).toEqual([]);
   });
 
-  it('fails when the other server goes offline or its starter is disabled, and can be canceled', async () => {
+  it('fails if the other server goes offline or the user who started the job is disabled, and can be canceled', async () => {
     await Promise.all([s3.createBucket('many'), remote.createBucket('many')]);
     await Promise.all(Array.from({ length: 20 }, (_, index) => s3.put('many', `${index}`, content(1))));
     const user = await userWith('copier', on('Allow', 's3:*', 'many*'));

@@ -108,7 +108,7 @@ describe('a backup in a local backup directory', () => {
     },
   );
 
-  it('does not make a newer backup file count as old if that file is moved into its directory', async () => {
+  it("does not make a file of a newer backup count as old if that file is moved into the older backup's directory", async () => {
     await backUp('monday', 'first');
     const cutoff = await instant();
     await backUp('tuesday', 'second');
@@ -136,7 +136,7 @@ describe('a backup in a local backup directory', () => {
     expect(sh('ls -A old')).toBe('other');
   });
 
-  it('keeps its age and stays restorable in the layout of 0.5.0, whose mark is an empty directory', async () => {
+  it('that release 0.5.0 made, and marked with an empty .mts-backup directory, is pruned by the time of the backup and can be restored', async () => {
     const backUpAsReleased = (day: string): string =>
       sh(
         `mkdir -p old/${day}/.mts-metadata/.mts-backup old/${day}/d; cd old/${day}/d; echo ${day} > a; touch -d 2001-01-01 a`,
@@ -197,14 +197,17 @@ describe('a metadata file', () => {
   it.each([
     [gzipSync(text), 'gzip'],
     [text, undefined],
-  ])('of 0.5.0, which has no checksum, gives its encoding only to encoded content (%#)', async (content, expected) => {
-    const edit = (): void => {
-      const headers = { 'content-encoding': 'gzip', 'x-amz-meta-author': 'ada' };
-      harness.file('site/.mts-metadata/page', JSON.stringify({ version: 1, headers, tags: {} }));
-      write(content)();
-    };
-    expect(await headersAfter(text, { 'content-encoding': 'gzip' }, edit)).toEqual([expected]);
-  });
+  ])(
+    'that release 0.5.0 wrote, without a checksum, sets its Content-Encoding only if the content is still encoded (%#)',
+    async (content, expected) => {
+      const edit = (): void => {
+        const headers = { 'content-encoding': 'gzip', 'x-amz-meta-author': 'ada' };
+        harness.file('site/.mts-metadata/page', JSON.stringify({ version: 1, headers, tags: {} }));
+        write(content)();
+      };
+      expect(await headersAfter(text, { 'content-encoding': 'gzip' }, edit)).toEqual([expected]);
+    },
+  );
 });
 
 describe('a user who may not read tags', () => {

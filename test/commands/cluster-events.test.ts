@@ -118,7 +118,7 @@ describe('with a server', () => {
     expect(linesOf(stdout)).toEqual(local.slice(0, -1));
   });
 
-  it('says that a sum may not include the given prefix, and warns of a crash that the filter hides', async () => {
+  it('notes that the deletions counted for a parent folder may not include the given prefix, and warns of a server crash even if the filter hides that event', async () => {
     const search = (): Promise<Ended> => mtsOn(server, ['cluster', 'events', '--bucket', 'invoices/2024/untouched/']);
     await server.start();
     const { stdout, stderr } = await search();

@@ -98,7 +98,7 @@ it("the CLI does not fail over to another node for a command that changes someth
   expect(second.requests).toEqual([]);
 });
 
-it("a report whose alias's node is down ignores a damaged list of nodes", async () => {
+it('a report succeeds without a warning if the locally cached list of nodes is damaged', async () => {
   const { mts, folder } = await twoNodes();
   for (const name of readdirSync(join(folder, 'nodes'))) writeFileSync(join(folder, 'nodes', name), '{"nodes":');
   expect((await mts('cluster status x')).stderr).toBe('');

@@ -222,7 +222,7 @@ test('diff names what differs, and exits with 0', async () => {
   ]);
 });
 
-test('a listing ends quietly when the reader of its output exits', async () => {
+test('cat exits with 141 and no message when the reader of its output exits', async () => {
   const child = harness.spawn(['cat', 'dir/a.txt', '/dev/zero']);
   let stderr = '';
   child.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()));

@@ -45,7 +45,7 @@ describe('on a server with four drives', () => {
     expect(await takenOffline()).toEqual([]);
   });
 
-  it('drive offline is refused if another operator takes the last spare drive while the prompt is open', async () => {
+  it('drive offline is refused if another operator takes a different drive offline while the prompt is open, and the set cannot spare both', async () => {
     const takeOther = async (): Promise<string> => {
       expect((await mts('drive', 'offline', '--yes', 'a', second)).stdout).toContain('it can be unmounted');
       return 'y\r';
@@ -56,7 +56,7 @@ describe('on a server with four drives', () => {
     expect(await takenOffline()).toEqual([second]);
   });
 
-  it('drive info lists that drive first, and says who took it offline, until drive online', async () => {
+  it('drive info lists a drive that was taken offline first and says who did that, and shows it in the history after drive online', async () => {
     const [, worst, ...others] = (await mts('drive', 'info', 'a')).stdout.trimEnd().split('\n');
     expect([worst, others.length]).toEqual([expect.stringMatching(/drive2 +taken offline /), 3]);
     expect((await mts('drive', 'info', 'a', second)).stdout).toContain(
@@ -141,11 +141,14 @@ it.each([
   ],
   [`drive online a ${DRIVE}`, { found: { disk: 'unknown', remark: '' } }, 1, 'did not confirm that the disk works'],
   ['node uncordon a store-01', { unconfirmed: [{ node: 'n:1', reason: 'down' }] }, 0, 'n:1 did not confirm (down)'],
-])('`%s` reports the incomplete result %j', async (line, result, code, text) => {
-  const ended = await against(serviceInfo(), line, { ...ALLOWED, ...result });
-  expect(ended).toMatchObject({ code, stdout: expect.stringContaining(text) as string });
-  expect(ended.stdout).not.toContain('\u001b');
-});
+])(
+  'a maintenance command says so if its result is unconfirmed or the disk is unusable: `%s` with the result %j',
+  async (line, result, code, text) => {
+    const ended = await against(serviceInfo(), line, { ...ALLOWED, ...result });
+    expect(ended).toMatchObject({ code, stdout: expect.stringContaining(text) as string });
+    expect(ended.stdout).not.toContain('\u001b');
+  },
+);
 
 it.each(['0s', '31d', 'soon'])('node cordon refuses --for %s', async (time) => {
   const { stderr } = await against(serviceInfo(), `node cordon -y --for ${time} a store-01`, ALLOWED);

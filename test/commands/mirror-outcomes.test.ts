@@ -57,7 +57,7 @@ it.each([
   },
 );
 
-it('--ignore-errors removes after a failed copy, and still fails', async () => {
+it('mirror --remove --ignore-errors removes extra objects even after a failed copy, and exits with 1', async () => {
   await h.put('ignoring/stale', 'x');
   const denying: Rule = ({ kind }) => kind === 'put' && { respond: errorResponse(403, 'AccessDenied') };
   const { code } = await through(denying, 'mirror --remove --ignore-errors s far/bkt/ignoring');

@@ -191,7 +191,7 @@ it('the server formats a replacement drive that has unreadable directories such 
   await until(() => existsSync(formatFile(at('d4'))), 'the drive is formatted', { details });
 });
 
-it('the server starts no new deployment on a drive whose objects the other drives cannot complete', async () => {
+it('the server does not format a new deployment if one drive holds shards of objects that cannot be read from the given drives', async () => {
   for (const name of ['1', '2', '3']) mkdirSync(at(`new${name}`));
   mount('other4', 'new4');
   await expect(serve('new{1...4}')).rejects.toThrow(UNREADABLE);

@@ -52,7 +52,7 @@ const ATTACHING = [
 ];
 
 it.each([DISABLE, ...KEY_TOPICS.map((topic) => `${topic} disable one key`)])(
-  '`mts %s` makes its change and fails if a peer is offline',
+  'on a MinIO site with an offline peer, `mts %s` makes its change but exits with 1',
   async (line) => {
     expect(await outcomeOf(line, { status: [OFFLINE] })).toEqual(saying(1, 'cannot reach site two'));
   },
@@ -89,7 +89,7 @@ it.each<[string, Responses, object]>([
   ['the comparison fails', { status: ['Other'] }, saying(1, 'state of site two is unknown')],
   ['the caller may not list the sites', { info: ['AccessDenied'] }, saying(0, 'admin:SiteReplicationInfo')],
 ])(
-  'a command that revokes access on a MinIO site fails if a peer may have missed the change, and warns if it may not check: %s',
+  'a command that revokes access on a MinIO site fails if a peer may have missed the change, and only warns if the caller may not list the sites: %s',
   async (_, responses, expected) => {
     expect(await outcomeOf(DISABLE, responses)).toEqual(expected);
   },
@@ -102,7 +102,7 @@ it('an offline peer site does not make a command fail if it adds a new user, or 
 });
 
 it.each(['admin', 'idp ldap'])(
-  '`mts %s accesskey sts-revoke` names the sites that keep the credentials',
+  'on a MinIO site, `mts %s accesskey sts-revoke` names the peer sites on which the command must be repeated',
   async (topic) => {
     const outcome = await outcomeOf(`${topic} accesskey sts-revoke one ada --all`, { status: [ONLINE] });
     expect(outcome).toEqual(saying(0, 'Repeat the command on two'));

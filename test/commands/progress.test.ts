@@ -68,7 +68,7 @@ test.each([
   },
 );
 
-test('resizing leaves one display, and Ctrl-C a summary and a usable terminal', async () => {
+test('the progress display appears only once after the terminal is resized, and Ctrl-C leaves a summary and a usable terminal', async () => {
   const held = hold();
   rule = ({ key }) => key.endsWith('mp4') && held;
   using terminal = inTerminal(['cp', '-r', h.path('tree'), 'loc/bkt/resized/'], 200, 60);

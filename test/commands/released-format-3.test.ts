@@ -82,7 +82,7 @@ it('ended jobs keep their results, and running ones continue', async () => {
   expect((await run('ls --json s/many')).objects).toHaveLength(40);
 });
 
-it('a tiered object is read, and a journaled restore is finished', async () => {
+it('a tiered object is read, and a restore from the tier that was still pending is finished', async () => {
   expect(await output('cat s/tiered/cold')).toBe('on the tier');
   await expect.poll(() => output('stat --json s/tiered/restored'), WAIT).toMatch(/ongoing-request=\\"false/);
 });

@@ -82,7 +82,7 @@ function deploymentOf06() {
 }
 const USERS = ['ann', 'bob', 'cat', 'dan'].map((name) => `${name}:${name}-secret`);
 
-it('with the unchanged provisioning file of release 0.6, only reports differences, and deletes the 0.6 record once there are none', async () => {
+it('if the provisioning file is unchanged since release 0.6 applied it, a start only reports differences, and deletes the provisioning record of 0.6 once there are none', async () => {
   using old = deploymentOf06();
   await (await old.start()).close();
   {

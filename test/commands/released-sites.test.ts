@@ -64,7 +64,7 @@ it('sites of release 0.6 that are in sync keep replicating after the upgrade wit
   expect(await sitesOf('bob')).toEqual(SITES);
 });
 
-it('upgraded sites stop and report a revocation that release 0.6 had not delivered, and a promotion applies it everywhere', async () => {
+it('upgraded sites report a user revocation that release 0.6 had not delivered, and apply it everywhere only after the site that has it is promoted to primary', async () => {
   await upgrade('undelivered');
   for (const site of SITES)
     await expect

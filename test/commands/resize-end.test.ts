@@ -98,7 +98,7 @@ it('a finished resize leaves only a marker with the new arguments on the old dri
   expect((await s3.headObject({ Bucket: 'bucket', Key: 'a/b' })).ContentLength).toBe(300_000);
 });
 
-it('the end of a resize changes no old directory that another server uses, or that is another drive by now', async () => {
+it('the cleanup at the end of a resize leaves an old drive directory unchanged if another server uses it or it now holds a different drive', async () => {
   await move(at('old{1...2}'), at('new{1...2}'));
   for (const name of ['1', '2']) cpSync(at(`new${name}`), at(`copy${name}`), { recursive: true });
   const original = await startServer({ drives: [at('old{1...2}'), 'resize-to', at('new{1...2}')] });

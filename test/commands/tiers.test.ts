@@ -130,7 +130,7 @@ describe('the tier configuration', () => {
     await tiers.remove('OUTER', false);
   });
 
-  it('needs admin permissions, as a restore needs s3:RestoreObject', async () => {
+  it('cannot be listed, removed or recalled by a read-only user, who cannot restore an object either', async () => {
     const { users, policies } = new Identities(s3);
     await users.add('reader', 'reader-secret');
     await policies.attach(['readonly'], { user: 'reader' });

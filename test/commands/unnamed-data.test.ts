@@ -129,7 +129,7 @@ it("an object's only version survives a repeated undo --action DELETE, and a mir
   expect(await harness.keys('single')).toEqual(['a']);
 });
 
-it('mts keeps the delete marker of a version that cannot be removed', async () => {
+it('rm --versions --non-current keeps the delete marker that hides a locked version, which cannot be removed', async () => {
   const { s3 } = harness;
   await s3.createBucket('locked', { withLock: true });
   for (const hold of ['ON', 'OFF']) {

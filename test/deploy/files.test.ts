@@ -44,7 +44,7 @@ describe('the systemd unit', () => {
     expectNoComplaint('systemd-analyze', 'security', '--offline=yes', '--threshold=25', unit);
   });
 
-  it('gives the server more time to stop than it gives requests', () => {
+  it('lets the server take at least 30 seconds to stop, which is its default shutdown timeout', () => {
     const seconds = Number(/^TimeoutStopSec=(\d+)$/m.exec(readFileSync(unit, 'utf8'))?.[1]);
     expect(seconds).toBeGreaterThanOrEqual(30);
   });

@@ -286,7 +286,7 @@ it('every health check of the server raises an alert if it keeps failing, and a 
   expect(ruleFailures(tests, '1m')).toBe('');
 });
 
-it('a set without tolerance raises no alert while a node of it is cordoned, but a lost quorum does', () => {
+it('an erasure set that tolerates no further drive failure raises no alert while one of its nodes is cordoned, but a lost write quorum does', () => {
   const series = {
     mts_erasure_set_write_tolerance: '0x40',
     mts_erasure_set_degraded: '1x40',

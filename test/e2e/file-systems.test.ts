@@ -104,7 +104,7 @@ async function followModel(server: ServerProcess, beforeRound?: (round: number) 
 }
 
 it(
-  'the server lists every object on mergerfs while the fuller disk changes, and doctor names it',
+  'the server lists every object on mergerfs while new files go to alternating disks, and doctor warns about that file system',
   { tags: ['soak'] },
   async () => {
     const fill = mountPool('pool');
@@ -120,7 +120,7 @@ it(
   },
 );
 
-it('the server heals a corrupted part that is on another disk of the pool than its replacement', async () => {
+it('on mergerfs, the server heals a corrupted part file although the new copy is created on another underlying disk', async () => {
   const fill = mountPool('pool');
   fill(1);
   await using server = await serve('pool/one', 'pool/two');

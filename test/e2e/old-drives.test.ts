@@ -332,7 +332,7 @@ describe('the settings of buckets', () => {
     },
   );
 
-  it('of 2019, a file for each, are read from a drive without erasure coding', async () => {
+  it('in the layout of 2019, with one file for each setting, are read from a drive without erasure coding', async () => {
     using folder = temporaryFolder('fs-settings');
     const fixture = unpackFixture('2017-fs', folder.toString());
     const fsBucket = 'lsdgys-photos';

@@ -79,7 +79,7 @@ it("the image serves the volume and creates the default buckets of a Compose fil
   expect(readdirSync(data).sort()).toEqual(['.minio.sys', 'files', 'logs']);
 });
 
-it("the chart is a dependency of an application's chart", async () => {
+it("the Helm chart works as a dependency of an application's chart, as the migration guide describes", async () => {
   const [dependencies = '', values = '', commands = ''] = codeBlocks('migration.md', 'Helm dependency', 3);
   const work = directory();
   await execute('tar', ['-xzf', join(inject('release'), `mts-${version}.tgz`), 'package/deploy/helm'], work);

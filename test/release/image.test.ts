@@ -162,7 +162,7 @@ it('without arguments serves /data, with the certificate in /root/.minio/certs',
 });
 
 it(
-  'still serves /data1 and the certificate in /config, as the user that MINIO_UID selects',
+  'serves a volume at /data1 with the certificate in /config, as the user that MINIO_UID selects',
   { tags: ['soak'] },
   async () => {
     const [data, config] = [volume({}, 1234), volume({}, 1234)];

@@ -123,7 +123,7 @@ describe('a change in the dashboard', () => {
     },
   );
 
-  it('shows its command line and plan, and is made once, only by a y that follows the plan', () => {
+  it('shows its command line and plan, and is carried out once, only if y is pressed after the plan is shown', () => {
     const planning = run(on('drives'), 'd').state;
     expect(run(planning, 'y').effects).toEqual([]);
     const asking = run(planning, dialog('asking'));

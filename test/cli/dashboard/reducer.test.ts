@@ -168,7 +168,7 @@ describe('a heal in the dashboard', () => {
     expect(textOf(done)).toContain('Healed bucket photos: 400 objects, 3 healed, 1 failed in 40s');
   });
 
-  it('waits for a running heal of an overlapping path', () => {
+  it('is refused with a notice while a heal of an overlapping path is running', () => {
     const running = reduce(dashboard(), { kind: 'heal', job: job() }).state;
     expect(press(running, 'h').state).toMatchObject({
       question: undefined,

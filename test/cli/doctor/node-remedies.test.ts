@@ -65,7 +65,7 @@ it('the remedies of the nodes and quorum checks work when one node is offline, a
   await expectHealthy(first);
 });
 
-it('a cordoned node that is down is a warning, which the metric leaves out', async () => {
+it('doctor reports a cordoned node that is offline as a warning, and the metric mts_health_check reports no problem for it', async () => {
   const mts = (...words: string[]) => mtsOn(first, [...words, '--insecure']);
   await expect.poll(() => mts('node', 'cordon', '--yes', 'srv', last.host), WAIT).toMatchObject({ code: 0 });
   await last.kill();

@@ -83,18 +83,22 @@ async function withTieredObject(client: S3, url: string): Promise<TierCalls> {
   return tiers;
 }
 
-it('doctor reports a status and a check that do not arrive in time', { tags: ['soak'] }, async () => {
-  await using proxy = await RemoteLink.open(server.url);
-  proxy.hold(({ url = '' }) => /\/v3\/info|\?policy/.test(url));
-  await expect
-    .poll(() => findings(1000, proxy.url), WAIT)
-    .toEqual(
-      expect.arrayContaining([
-        matching(/^critical nodes: the cluster status gave no result/),
-        matching(/^unknown public-buckets: the check gave no result/),
-      ]),
-    );
-});
+it(
+  'doctor reports a cluster status that times out as critical, and another check that times out as unknown',
+  { tags: ['soak'] },
+  async () => {
+    await using proxy = await RemoteLink.open(server.url);
+    proxy.hold(({ url = '' }) => /\/v3\/info|\?policy/.test(url));
+    await expect
+      .poll(() => findings(1000, proxy.url), WAIT)
+      .toEqual(
+        expect.arrayContaining([
+          matching(/^critical nodes: the cluster status gave no result/),
+          matching(/^unknown public-buckets: the check gave no result/),
+        ]),
+      );
+  },
+);
 
 it('doctor reports a tier, a job and a replication target that hang, until the network works', async () => {
   const tiers = await withTieredObject(s3, link.url);

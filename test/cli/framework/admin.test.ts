@@ -162,7 +162,7 @@ describe('a heal', () => {
     );
   });
 
-  it('fails if a drive is offline, without calling its items missing', () => {
+  it('fails if a drive is offline, and reports the items on that drive as not checked instead of missing', () => {
     const states = ['ok', 'ok', 'ok', 'offline'];
     const tally = new HealTally();
     tally.add(item(states, states));

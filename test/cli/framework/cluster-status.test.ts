@@ -54,7 +54,7 @@ describe('the state of a cluster on a terminal', () => {
     );
   });
 
-  it('does not advise to replace drives whose data a read quorum needs', () => {
+  it('advises not to wipe faulty drives, instead of replacing them, if the other drives are too few for a read quorum', () => {
     const faulty = { state: 'faulty' };
     expect(textOf(400, { 0: faulty }).join()).toContain('Replace a failed drive');
     const text = textOf(400, { 0: faulty, 1: faulty, 2: faulty, 3: faulty }).join();
@@ -107,7 +107,7 @@ describe('the state of a cluster on a terminal', () => {
     ).toContain(remark);
   });
 
-  it('reports what must return to regain a quorum', () => {
+  it('reports how many drives must come back online to regain the write or read quorum', () => {
     const off = { state: 'offline' };
     expect(textOf(80, { 0: off, 1: off, 2: off })[1]).toBe(
       'Below write quorum until 1 more drive is back online. Reads tolerate 0 failures.',

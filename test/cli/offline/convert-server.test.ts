@@ -141,7 +141,7 @@ for (const { name, unknownParts } of [
   { name: 'life-fs', unknownParts: [] },
 ])
   describe(`the drives of ${name}`, ofFixture(name), () => {
-    it('are copied once to another S3 server, with all bytes and every ETag whose parts are known, and stay unchanged', async () => {
+    it('are copied to another S3 server with all bytes and, if the part sizes are known, the same ETags; a second run copies nothing, and the drives stay unchanged', async () => {
       const fixture = unpackFixture(name, root);
       const before = fixture.drives.map(snapshotOf);
       expect(await run(fixture, { isDryRun: true })).toMatchObject({ isExact: false, doneCount: 0 });

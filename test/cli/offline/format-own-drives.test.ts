@@ -181,11 +181,14 @@ it.each<[string, Scene]>([
   ['this machine is the peer', { nodes: ['me:9000', 'me:9000', 'other:9000', 'other:9000'] }],
   ['its server reports the empty drives', { states: ['ok', 'ok', 'unformatted', 'unformatted'] }],
   ['--host names the peer', { host: 'peer' }],
-])('format rebuild without drive arguments refuses a running node if %s', async (_, scene) => {
-  await expect(planOf(scene)).rejects.toThrow(
-    /the server of this machine \(\w+:9000\) is running; nothing was written/,
-  );
-});
+])(
+  'format rebuild without drive arguments is refused while the server of this machine is running, which it detects because %s',
+  async (_, scene) => {
+    await expect(planOf(scene)).rejects.toThrow(
+      /the server of this machine \(\w+:9000\) is running; nothing was written/,
+    );
+  },
+);
 
 it.each<[string, () => Scene]>([
   ['empty', () => ({})],

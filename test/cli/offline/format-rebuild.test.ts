@@ -98,7 +98,7 @@ describe('format rebuild from the directories of real drives', () => {
   });
 
   it(
-    '2017-spoilt-by-2025: each drive gets its 2017 format back, with the slot that its objects indicate',
+    'drives of 2017 whose IDs a MinIO of 2025 has erased each get their 2017 format.json back, with the slot that their objects indicate',
     { tags: ['long'] },
     async () => {
       const { drives } = unpack('2017-spoilt-by-2025');
@@ -134,7 +134,7 @@ describe('format rebuild from the directories of real drives', () => {
     await prepare({ ...request, environment: { MINIO_CONFIG_ENV_FILE, MINIO_CI_CD: 'on' } });
   });
 
-  it('a damaged format.json is replaced and kept, an intact one is left as it is', async () => {
+  it('a damaged format.json is replaced after a backup copy is made, and an intact one is left as it is', async () => {
     const { drives } = unpack('2025-xl4');
     const [drive] = drives;
     const before = readFileSync(formatFile(drive!)).toString();

@@ -231,7 +231,7 @@ describe('drives with wrong names', () => {
 });
 
 describe('a drive of another deployment among the drives', () => {
-  it('replaces none of their objects, although it has newer ones with the same names', async () => {
+  it('does not replace any saved object of the majority deployment, although it has newer objects with the same keys', async () => {
     const into = join(root, 'two');
     const fixture = unpackFixture('2025-xl4', into);
     const [stranger] = unpackFixture('2025-xl1', into).drives as [string];

@@ -24,7 +24,7 @@ it.each([
   'MINIO_CONFIG_ENV_FILE=/more',
   '[Service]\nExecStart=/bin/minio server --certs-dir /certs \\\n  /a /b',
   'Environment="MINIO_VOLUMES=/a /b" OTHER=/c\nExecStart=/bin/minio server $MINIO_OPTS $MINIO_VOLUMES',
-])('extracts the drive arguments from the server command line %j', async (text) => {
+])('finds the drive arguments of a server in its environment file or systemd unit: %j', async (text) => {
   const setup = await findServiceFile((path) =>
     Promise.resolve(Buffer.from(path === '/more' ? 'MINIO_ENDPOINTS=/a /b' : text)),
   );

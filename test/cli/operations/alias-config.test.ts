@@ -217,7 +217,7 @@ test('an address without http or https is refused with a hint', () => {
   );
 });
 
-test("mc's aliases stay current after mts has stored its own, and can be overridden or removed", () => {
+test("mts sees later changes to mc's aliases, and can override or remove one for itself without changing mc's file", () => {
   vi.stubEnv('HOME', dir);
   const [mc, mts] = [new AliasConfig(join(dir, '.mc')), new AliasConfig(join(dir, '.mts'))];
   mc.set({ ...mine, name: 'work' });

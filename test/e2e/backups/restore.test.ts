@@ -70,7 +70,7 @@ it('mts restores the files and links of an rclone backup', async () => {
   expect((await differences(programs, 'restored')).replace(/^.d.*\n/gm, '')).toBe('');
 });
 
-it('a repeated restore sets the modes of the directories that a killed one left, and changes no other directory without --overwrite', async () => {
+it('mirror -a sets the mode of a directory that a killed restore left unfinished, and keeps the mode of other existing directories without --overwrite', async () => {
   using programs = new Programs({});
   await programs.shell(
     'mkdir -p home/a home/b out/a out/b; touch home/a/f home/b/f; chmod 1700 out/a; chmod 700 out out/b',

@@ -10,7 +10,7 @@ import { makeBucket, unfinishedPut } from '../../support/cluster/s3.js';
 import { LoopDrive } from '../../support/drives/loop-drive.js';
 import { until } from '../../support/wait.js';
 
-it('no request fails while a drive is checked, a frozen one is taken offline, and a dying one is replaced', async () => {
+it('no request fails while one drive is taken offline for a file system check, a frozen one is taken offline, and a failing one is replaced', async () => {
   const cluster = await TestCluster.prepare({ nodes: 2, drivesPerNode: 2 });
   const disks = Array.from({ length: 5 }, () => new LoopDrive(cluster.root, 'xfs', '1G'));
   const load = new Load();

@@ -98,7 +98,7 @@ describe('a cluster of three machines with two drives each', () => {
   ];
   const BUCKETS = ['test1', 'test2', 'test3', 'test4'];
 
-  it('4: keeps the drive marked for healing after a restart of its node, and loses nothing', async () => {
+  it('4: formats a drive again that was wiped while its node was stopped, and every node still lists all objects', async () => {
     await m1.stop();
     m1.wipe(1);
     await m1.start();
@@ -150,7 +150,7 @@ describe('a cluster of three machines with two drives each', () => {
     await expectAll([...BUCKETS, 'test5', 'test6'], [...OBJECTS, 'both-removed', 'while-stopped']);
   });
 
-  it('recovery: a destroyed machine gets its identities from another, is healed, and serves everything with any other one', async () => {
+  it('recovery: a machine whose drives were emptied gets their format.json files from another node, is healed, and then serves everything together with either other machine', async () => {
     const everything = [...OBJECTS, 'both-removed', 'while-stopped'];
     const before = m1.drives.map(formatOf);
     // Wait for the heal. Until then, the objects that the second machine missed would exist only on the third.

@@ -73,7 +73,7 @@ describe('an incompatible node', () => {
 });
 
 describe('a cluster started with other drives than its format has', () => {
-  it('is refused with both numbers', async () => {
+  it('is refused with a message that gives the formatted and the specified number of drives', async () => {
     for (const one of cluster.nodes) await one.stop();
     const more = [1, 2].map((machine) => `http://${node(machine).host}:${cluster.port}${cluster.root}/m${machine}/e3`);
     for (const one of cluster.nodes) one.launch({ args: [...cluster.args, ...more] });

@@ -58,7 +58,7 @@ async function restore(): Promise<void> {
 }
 
 it(
-  `no command costs a quorum, and no write or change is lost (seed ${SEED})`,
+  `random concurrent commands that take drives offline or cordon nodes never cause a loss of quorum, and no write or acknowledged command is lost (seed ${SEED})`,
   { timeout: ROUNDS * 60_000 },
   async () => {
     const random = new Random(SEED);
@@ -146,7 +146,7 @@ it(
   },
 );
 
-it('a cordoned node fails only its readiness probe, and counts as stopped until it is uncordoned', async () => {
+it('a cordoned node fails its readiness probe but no other probe, and no other node may be restarted or cordoned meanwhile', async () => {
   await restore();
   const [first, second] = [cluster.node(1), cluster.node(2)];
   const { cordon } = await at(first).calls.apply({ action: 'cordon', node: nameOf(second), forMs: 60_000 });
@@ -169,7 +169,7 @@ it('a cordoned node fails only its readiness probe, and counts as stopped until 
   expect(await second.health('ready')).toBe(200);
 });
 
-it('a drive can be brought back without a quorum or a lock, even on a node that waits for it to start', async () => {
+it('a drive that was taken offline can be brought online without a quorum or a lock, even through a node that cannot finish starting without that drive', async () => {
   await restore();
   const [first, second] = [cluster.node(1), cluster.node(2)];
   const [one, other] = drivesOf(first) as [string, string];
@@ -190,7 +190,7 @@ it('a drive can be brought back without a quorum or a lock, even on a node that 
   expect(await agreed()).toEqual([]);
 });
 
-it('a node that is down does not prevent a safe change, but a node of release 0.6 does', async () => {
+it('a drive can be taken offline while a node is down if that is safe, but no drive or node can be taken out of service while a node runs release 0.6', async () => {
   await restore();
   const [first, last] = [cluster.node(1), cluster.node(4)];
   const request = { action: 'offline', drive: drivesOf(first)[0]! } as const;

@@ -123,7 +123,7 @@ describe('a cluster of two nodes', { tags: ['long'] }, () => {
     await expect.poll(expiry, POLL).toBe(Date.parse(new X509Certificate(ipOnly.cert).validTo));
   });
 
-  it('reports the clock offset of a node that is refused for it, and reports the node as initializing once its clock is right', async () => {
+  it('reports the clock offset of a node that is refused because of its clock, and reports the node as initializing once its clock is right', async () => {
     const node = cluster.node(2);
     await node.stop();
     node.setClock(20 * 60_000);

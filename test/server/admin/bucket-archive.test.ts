@@ -63,7 +63,7 @@ const NOTHING = {
 };
 
 describe('a bucket archive exported by MinIO', () => {
-  it('creates its buckets and reports the imported settings, except replication', async () => {
+  it('is imported with its buckets and all their settings except replication, and the report lists the imported settings', async () => {
     const all = {
       olock: set,
       versioning: set,

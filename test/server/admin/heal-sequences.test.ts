@@ -90,7 +90,7 @@ describe('client-initiated heals', () => {
     expect(sequences.poll({}, token).items[0]?.id).toBe(2001);
   });
 
-  it('share one run for the same path, are refused for an overlapping path, and run concurrently for disjoint paths', async () => {
+  it('join a running heal of the same path, are refused for an overlapping path, and run concurrently for disjoint paths', async () => {
     const { sequences } = open(endless);
     const first = await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false);
     expect((await sequences.start({ bucket: 'photos', prefix: '2026/' }, OPTIONS, {}, false)).token).toBe(first.token);
@@ -176,7 +176,7 @@ describe('heals on several nodes', () => {
     await close();
   });
 
-  it('stop on the other node when restarted with force', async () => {
+  it('replace a running heal on another node if they are started with force', async () => {
     const { sequences, start, close } = twoNodes();
     const first = await start(0, {});
     const second = await start(1, {}, true);

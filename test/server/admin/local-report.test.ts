@@ -28,7 +28,7 @@ describe('the report of a node', () => {
       store: { skippedDrives: () => [], healing: { journal, problems: () => [], driveHeals: () => [] } },
     } as unknown as NodeHealthOptions).report();
 
-  it('is not healthy while the missed writes of its drives are unknown', async () => {
+  it('states a problem if the node cannot find out which writes its drives have missed', async () => {
     expect((await reportWith(() => Promise.resolve([]))).reason).toBe('');
     const unknown = "did not report the drives' missed writes in time; retry the request";
     expect((await reportWith(() => new Promise(() => undefined))).reason).toBe(unknown);

@@ -29,7 +29,7 @@ async function open(drives: readonly string[]) {
   return { server, operator, offline, online, close };
 }
 
-it('a drive that was taken offline is not written to, counts against the next one, and gets what it missed', async () => {
+it('a drive that an operator took offline gets no writes, blocks taking a second drive offline, and gets the missed writes once it is online again', async () => {
   const drives = fourDrives();
   const [first, second] = drives;
   const { operator, offline, online } = await open(drives);
@@ -63,7 +63,7 @@ it('a drive that was taken offline is not written to, counts against the next on
   );
 });
 
-it('of several operators who take different drives at once, only one gets the spare drive', async () => {
+it('of concurrent requests to take different drives offline, only one succeeds if the erasure set can spare only one drive', async () => {
   const drives = fourDrives();
   const { offline } = await open(drives);
   const outcomes = await Promise.allSettled(drives.map(offline));
@@ -79,7 +79,7 @@ it('a drive that has failed can be taken offline even if the set has no drive to
   expect((await offline(drives[1])).files).toBe('released');
 });
 
-it('the state lasts through a restart, and an old copy of it does not take a drive offline again', async () => {
+it('a drive that an operator took offline stays offline after a restart, and once it is online again, an outdated maintenance state file does not take it offline', async () => {
   const drives = fourDrives();
   const [first, second] = drives;
   const before = await open(drives);
@@ -94,7 +94,7 @@ it('the state lasts through a restart, and an old copy of it does not take a dri
   expect(await (await open(drives)).operator.outOfService()).toEqual([]);
 });
 
-it('a disk of another deployment is refused with its state, and an empty one is rebuilt', async () => {
+it('bringing a drive online refuses a disk of another deployment and ignores the maintenance state on that disk, but rebuilds an empty disk', async () => {
   const drives = fourDrives();
   const [first, second] = drives;
   const other = await open(drives);
@@ -123,7 +123,7 @@ it('a disk of another deployment is refused with its state, and an empty one is 
   await until(() => existsSync(join(second, 'photos/kept/xl.meta')));
 });
 
-it('unknown names, invalid durations, the only node and users without admin:ServiceStop are refused', async () => {
+it('maintenance calls are refused for an unknown drive or node, an invalid duration, a cordon of the only node, and a user without admin:ServiceStop', async () => {
   const drives = fourDrives();
   const { server, operator, offline } = await open(drives);
   const node = new URL(server.url).host;

@@ -101,7 +101,7 @@ const drive = {
 } as const;
 
 describe('the nodes of a cluster', () => {
-  it('report their cluster names and clocks', async () => {
+  it('are reported with their address and state, and each peer also with its clock offset and round-trip time', async () => {
     const other = node('m2:9000');
     const nodes = peerNodes({
       self: 'm1:9000',
@@ -173,7 +173,7 @@ describe('the nodes of a cluster', () => {
     expect(ages).toEqual([500, 1000, undefined, 500]);
   });
 
-  it('apply broadcast changes', async () => {
+  it('carry out a service action, such as a freeze, that another node announces', async () => {
     const other = node('m2:9000');
     const nodes = peerNodes({
       self: 'm1:9000',

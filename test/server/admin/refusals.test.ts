@@ -121,7 +121,7 @@ it('refuses invalid access keys, and hides those of other users', async () => {
   ]);
 });
 
-it('refuses identity provider settings that would admit the wrong users, and the removal of a provider that environment variables configure', async () => {
+it('refuses invalid or conflicting identity provider settings, and the removal of a provider that environment variables configure', async () => {
   const server = await start({
     MINIO_IDENTITY_OPENID_ENABLE_FIXED: 'off',
     MINIO_IDENTITY_OPENID_CLIENT_ID_FIXED: 'one',

@@ -173,7 +173,7 @@ describe('the plan and start calls of a resize', () => {
     expect(status).toMatchObject({ problems: [], warnings: [], to: { args: ['/new{1...8}'] } });
   });
 
-  it('examine each drive on its own node, and distinguish the nodes', async () => {
+  it('have each new drive examined by the node in its URL, and pass the node of each drive to the planner', async () => {
     const drives = [`http://${SELF}/new`, `http://${PEER}/new2`];
     const { asked, queries } = await step('plan', drives.join(' '), { query: 'allow-lower-tolerance=true' });
     expect(queries[0]!.drives.map(({ node }) => node)).toEqual([SELF, PEER]);
@@ -184,7 +184,7 @@ describe('the plan and start calls of a resize', () => {
     ['/new', 'added'],
     ['/old', 'original'],
   ])(
-    'start the move to %s without examining its drives if the server already runs with both layouts',
+    'start the move without examining the target drives if the server already runs with "/old resize-to /new": target %s',
     async (wanted, target) => {
       expect(await step('start', wanted, { args: '/old resize-to /new' })).toMatchObject({
         asked: { target },

@@ -52,7 +52,7 @@ describe('a job definition', () => {
     },
   );
 
-  it('does not expire empty objects with greaterThan: 0', () => {
+  it('with the size filter greaterThan: 0 expires an object of one byte, but not an empty one', () => {
     const { definition } = read(`${expire('size: {greaterThan: 0}')}  prefix: ""`);
     const rules = definition.type === 'expire' ? definition.rules : [];
     const fields = { kind: 'object', modTimeNs: 1n, metaUser: new Map(), metaSys: new Map(), parts: [] };
@@ -70,7 +70,7 @@ describe('a job definition', () => {
     });
   });
 
-  it('is described as text without secrets or comments, which parses to the same definition', () => {
+  it('is shown without its secrets and comments, as text that parses to the same definition apart from the secrets', () => {
     const { definition, described } = read(`# hunter2\n${replicate(REMOTE, '')}`);
     expect(described).not.toContain('hunter2');
     expect(JSON.stringify(read(described).definition)).toBe(

@@ -40,7 +40,7 @@ describe('amqp', { tags: ['long'] }, () => {
     await testConnection('amqp', { ...broker.settings, url: `${url}?cacertfile=${broker.folder}/public.crt` });
   });
 
-  it('resends an AMQP message until a queue accepts it, if so configured', async () => {
+  it('with mandatory=on, resends a message that the broker could not route until a queue receives it', async () => {
     const changes = { exchange: 'made', exchange_type: 'direct', mandatory: 'on' };
     const targets = await openTargets('amqp', { ...broker.settings, ...changes });
     await targets.publish(targets.names, change('a b', 1));

@@ -72,7 +72,7 @@ it.each(Object.entries(FAILURES))(
   },
 );
 
-it('event delivery does not wait for an event that hangs right after an outage', async () => {
+it('after a delivery has failed with an outage error, one event whose delivery hangs does not delay the other events', async () => {
   const { seen, add } = await start((record) => (record === 'bad:1' ? FAILURES.outage : undefined));
   await add(['bad:1'], 100);
   await add(['hangs:1', ...records(20, 'good')], 10_000);

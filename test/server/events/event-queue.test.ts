@@ -36,7 +36,7 @@ it('an event queue continues a queue that MinIO left', async () => {
   expect(await allOf(await open(path))).toEqual(['put', 'deleted']);
 });
 
-it('an event queue writes a deferred event to disk only if it is still undelivered after 200 ms', async () => {
+it('an event queue that may defer writing an event writes it to disk only if it is still undelivered after 200 ms', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const queue = await open(path);
@@ -52,7 +52,7 @@ it('an event queue writes a deferred event to disk only if it is still undeliver
   expect(await allOf(await open(path))).toEqual(['late']);
 });
 
-it('an event queue counts deferred events against its limit, also after a restart', async () => {
+it('an event queue counts events that are not yet written to disk against its limit, and is still full after a restart', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const queue = await open(path);

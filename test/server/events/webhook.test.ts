@@ -65,15 +65,18 @@ it.each([301, 302, 307, 308])('posts the event again after a %i redirect', async
   expect(requests).toEqual(['POST /in Bearer abc {}', 'POST /in/ Bearer abc {}']);
 });
 
-it.each([302, 303])('a webhook target accepts a %i redirect to a result page', async (status) => {
-  const { requests, send } = await connect(({ url, method }, response) =>
-    url === '/in'
-      ? response.writeHead(status, { location: '/done' })
-      : response.writeHead(method === 'GET' ? 200 : 405),
-  );
-  await send();
-  expect(requests.at(-1)).toBe('GET /done');
-});
+it.each([302, 303])(
+  'a webhook target follows a %i redirect with GET if the new URL refuses POST, and counts the event as delivered',
+  async (status) => {
+    const { requests, send } = await connect(({ url, method }, response) =>
+      url === '/in'
+        ? response.writeHead(status, { location: '/done' })
+        : response.writeHead(method === 'GET' ? 200 : 405),
+    );
+    await send();
+    expect(requests.at(-1)).toBe('GET /done');
+  },
+);
 
 it('a webhook target does not send credentials to another host', async () => {
   const { requests, send } = await connect(

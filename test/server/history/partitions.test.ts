@@ -140,7 +140,7 @@ const KMS_OFFLINE = {
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 
 it.each(Array.from({ length: scaled(10, 500) }, (_, index) => FIRST_SEED + index))(
-  'each outage is one event, across partitions, restarts of the observers and wrong clocks (seed %i)',
+  'the cluster history records each outage as one event, despite network partitions, restarts of the nodes that observe it and wrong clocks (seed %i)',
   async (seed) => {
     const random = new Random(String(seed));
     const network = new Network(random);

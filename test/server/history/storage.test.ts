@@ -182,7 +182,7 @@ it('the cluster history records a crash once as an unclean end, and does not mis
   expect(actions).toEqual(['start', 'unclean-end', 'start', 'stop', 'start', 'stop']);
 });
 
-it('a read-only server writes nothing', async () => {
+it('a read-only server writes no cluster history to its drives', async () => {
   await using disks = await scene(1);
   const history = historyOn(disks.drives, new ManualClock(), true);
   await history.open();

@@ -217,7 +217,7 @@ describe('the identities of a deployment', () => {
     expect(known.requester('app', '', { isLocal: false }).user).toBe('ada');
   });
 
-  it("keep temporary credentials that the root user's former keys signed", async () => {
+  it('include temporary credentials that were signed with the previous root credentials, if those are still configured', async () => {
     const known = await authority({ accessKey: 'root', secretKey: 'new-secret', former: ROOT });
     expect(known.requester('temp', ADAS_TOKEN, { isLocal: false }).user).toBe('ada');
   });

@@ -206,7 +206,7 @@ describe('a change of identities', () => {
     expect(drives).toEqual(before);
   });
 
-  it('removes a policy that only OpenID and certificate logins recorded, but not one of an LDAP user', async () => {
+  it('can remove a policy that OpenID or certificate logins have used, but not one that is attached to an LDAP user', async () => {
     const { change, authority, identities } = openServers(1).servers[0]!;
     await change((draft) => putPolicy(draft, 'reads', READS));
     for (const user of ['n4bQgYhMfWWaL-qgxVrQFaO_TxsrC4Is0V1sFbDwCgg', 'tls:reads', 'tls:role=reads'])

@@ -74,7 +74,7 @@ it('the check of delegated permissions does not treat a policy with the aws:user
 });
 
 it(
-  'the check of delegated permissions never treats a generated policy as a subset of another if it allows a request that the other denies',
+  'the check of delegated permissions never treats a generated policy A as a subset of a policy B if A allows a request that B denies',
   () => {
     const isValid = (statement: object, bucket?: string): boolean => {
       try {

@@ -103,7 +103,7 @@ it.each([POLICY, ATTACHMENT, GROUP])(
 );
 
 it.each([POLICY, GROUP])(
-  'the server keeps denying the affected users if the missing document %s is still in use, so that MinIO cannot have deleted it',
+  'the server keeps denying the affected users if an IAM document looks as if MinIO had deleted it, but other IAM documents still refer to it: %s',
   async (path) => {
     await using site = await deployment();
     site.scene.attributeToMinio(IDENTITIES + path, '.minio.sys');
@@ -122,7 +122,7 @@ it('the server denies no user for a group that MinIO deleted while a drive was o
 });
 
 it.each(['remains', 'record'])(
-  'the server denies no user for a group that mts created and MinIO deleted, despite its leftover %s',
+  'the server denies no user for a group that mts created and MinIO deleted, whether the drives still hold remains of its documents or a record of their loss: %s',
   async (left) => {
     await using site = await deployment();
     for (const path of [pathOf.attachedToGroup('staff'), GROUP])
@@ -144,7 +144,7 @@ it('the server denies all users if a group document is lost through damage, even
 });
 
 it.each(['before', 'after'])(
-  'rewriting a lost policy attachment ends the loss permanently, in a process that started %s the loss',
+  'writing a lost policy attachment again ends the denial of its user, even if the attachment is removed later (the writing process started %s the loss)',
   async (when) => {
     await using site = await deployment();
     const early = await site.start();

@@ -60,7 +60,7 @@ it.each<[string, () => Promise<unknown>]>([
   expect(await identities.refresh()).toEqual([]);
 });
 
-it('the IAM cache retries an announced deletion until it can be read', async () => {
+it('if the IAM cache is notified of a deleted document but cannot read the drives, it applies the deletion at the first refresh that succeeds', async () => {
   const path = 'policydb/users/alice.json';
   documents.stored.set(path, JSON.stringify({ version: 1, policy: 'readwrite' }));
   await identities.refresh();

@@ -6,7 +6,7 @@ import { silentLog } from '../../../src/shared/base/index.js';
 import { FailingDocuments } from '../../support/doubles/failing-documents.js';
 import { heldLock } from '../../support/doubles/held-lock.js';
 
-it('the list of retired secret keys records the secret keys of accounts that share a document and are removed concurrently', async () => {
+it('the record of removed secret keys loses no entry if several accounts whose entries are stored in one document are removed concurrently', async () => {
   const [identities, records] = [new FailingDocuments(), new FailingDocuments()];
   const retired = new RetiredSecrets({
     load: async (path: string, codec: { decode(bytes: Uint8Array, path: string): unknown }) => {

@@ -152,7 +152,7 @@ describe("Silo's IAM deletion records", () => {
     expect(warnings).toEqual([]);
   });
 
-  it('revoke everything if their time is invalid', () => {
+  it('revoke even the newest access key of their user if the time of the deletion cannot be parsed', () => {
     const directory = new Directory();
     directory.learn('service-accounts/key/identity.json', derived('key', 'again', AFTER));
     directory.learn('users/again/identity.json', user('again', 'yesterday'));

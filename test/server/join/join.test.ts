@@ -29,7 +29,7 @@ const settled = (...sites: Member[]): Promise<void> =>
 
 const commandOf = (a: Member, b: Member) => (line: string) => runMts(line.split(' '), { ...a.alias, ...b.alias });
 
-it('rejoining a site shows a plan and needs a confirmation, and versions quarantined by the join can be restored on all sites', async () => {
+it('adding a removed site again shows a plan and needs a confirmation, and its versions that the other site has deleted meanwhile are quarantined and can be restored on all sites', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   const mts = commandOf(a, b);
@@ -75,7 +75,7 @@ async function contentsOf(site: Member, key: string): Promise<string[]> {
   return (await Promise.all(read)).sort();
 }
 
-it("quarantines a rejoining site's null version if the other sites have one with the same time but other content, and can restore it", async () => {
+it('adding a site quarantines its null version if another site has one with the same time but other content, and the quarantined version can be restored', async () => {
   await using a = await Member.start('a', { env: KMS });
   await using b = await Member.start('b', { env: KMS });
   const time = { 'x-minio-source-mtime': '2025-01-01T00:00:00Z' };
@@ -143,7 +143,7 @@ it('site replication gives a rejoining site the identities of the other sites, w
   }
 });
 
-it('site replication shows the object locks that a rejoining site adds, and drops the lifecycle rule that emptied that site', async () => {
+it('when a removed site is added again, the plan lists the legal holds and lifecycle rules that it set meanwhile; the holds reach the other site, and the rules are dropped', async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await a.makeBucket('vault', true);

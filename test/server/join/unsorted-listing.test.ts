@@ -17,7 +17,7 @@ const unsorted: Reply = (asked, response) =>
       : `<ListVersionsResult>${ROWS}</ListVersionsResult>`,
   )(asked, response);
 
-it('a site join rejects an unsorted listing from the other sites', () =>
+it('adding a site to site replication fails if a listing from the other sites is not sorted by key', () =>
   withServer([unsorted], async (s3) => {
     const store = { records: { list: () => Promise.resolve({ keys: [] }) } };
     const member = { s3, history: {} };
@@ -27,7 +27,7 @@ it('a site join rejects an unsorted listing from the other sites', () =>
     );
   }));
 
-it('a verification rejects an unsorted listing', () =>
+it('the comparison of two buckets (replicate verify) fails if a listing is not sorted by key', () =>
   withServer([unsorted], async (s3) => {
     const side = s3Side(s3, 'bkt', { prefix: '', withBytes: false, signal });
     const lines = compareBuckets({ source: side, target: side, withBytes: false, isMirrored: () => true });

@@ -121,7 +121,7 @@ describe('splitting an environment variable into words', () => {
     expect(() => driveArguments([], { MINIO_VOLUMES: '/mnt/a # main disk' })).toThrow('"# main disk"');
   });
 
-  it("gives the drives if there are no arguments, in MinIO's order of precedence", () => {
+  it('yields the drives if the command line names none: from MINIO_ARGS, else MINIO_VOLUMES, else MINIO_ENDPOINTS', () => {
     const environment = { MINIO_ENDPOINTS: '/e', MINIO_VOLUMES: '/v', MINIO_ARGS: '/a' };
     expect(driveArguments(['/typed'], environment)).toEqual(['/typed']);
     expect(driveArguments([], environment)).toEqual(['/a']);

@@ -76,7 +76,7 @@ it('a command transfers the identities of the previous root name to the root use
   s3.transport.close();
 });
 
-it('the server leaves the access keys of a user who has the previous root name, and warns at startup', async () => {
+it("if MINIO_ROOT_USER_OLD names an existing ordinary user, the server does not move that user's access keys to the root user, and warns at startup", async () => {
   const server = await AccessServer.start();
   await server.addUser('alice', { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::*' });
   expect((await server.admin('PUT', 'add-service-account', { ...keysOf('app'), targetUser: 'alice' })).ok).toBe(true);

@@ -38,7 +38,7 @@ describe('settings of MinIO', () => {
     expect(validate({ MINIO_WORM: 'on' }, false)).toEqual({ missed: [], idle: [] });
   });
 
-  it('are reported once if unsupported, and in one list if they have no effect', () => {
+  it('are reported in one warning for each unsupported feature, and those that have no effect in one common list', () => {
     expect(
       validate({
         MINIO_LAMBDA_WEBHOOK_ENABLE_a: 'on',

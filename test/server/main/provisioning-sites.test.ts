@@ -39,7 +39,7 @@ async function sites() {
   return { openPrimary, openFollower, apply, [Symbol.dispose]: () => folder[Symbol.dispose]() };
 }
 
-it('a follower site applies its provisioning file through the primary, and does not restore a secret key that was retired there', async () => {
+it('a site that is not the primary applies its provisioning file through the primary site, and does not restore a secret key that was removed there', async () => {
   using pair = await sites();
   await using one = await pair.openPrimary();
   await mts({ one }, 'admin user add one bob user-secret');

@@ -18,7 +18,7 @@ it.each([
   ['config/iam/users/alice/identity.json', 'config/iam'],
   ['config/config.json', 'config'],
 ])(
-  're-encryption does not bring back %s if it was removed meanwhile, and takes the same lock as its other writers',
+  're-encryption after a change of the root credentials does not bring back a document that was removed meanwhile, and takes the lock that other writers of that document take: %s',
   async (path, lockName) => {
     await using drives = new FreshDeployment(4);
     const context = contextOver(drives.deployment);

@@ -55,7 +55,7 @@ it('the server does not report the settings as loaded if a refresh runs before t
   expect(served.isRead).toBe(false);
 });
 
-it('the server repeats a failed read at each reload, until it succeeds', async () => {
+it('the server repeats a failed read of its stored settings at each reload, until the read succeeds', async () => {
   const { served, documents, store } = open();
   await served.load(documents);
   store(region('eu-2'));

@@ -5,7 +5,7 @@ const of = (settings: object): string[] => unsupportedSettings(Buffer.from(JSON.
 const pairs = (values: Record<string, string>): object[] =>
   Object.entries(values).map(([key, value]) => ({ key, value }));
 
-test('unsupported stored settings are reported with their consequence', () => {
+test('stored settings that enable an unsupported feature are reported, in one message for each subsystem', () => {
   expect(
     of({
       api: { _: pairs({ requests_max: '0', root_access: 'off' }) },

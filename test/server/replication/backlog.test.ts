@@ -39,7 +39,7 @@ it('the replication backlog does not hand out a key again while it is being sent
   expect(drain(backlog, sent)).toEqual(['note']);
 });
 
-it('a bucket listing counts the whole replication backlog first, and then queues each key once', async () => {
+it('the scan of a bucket for unreplicated versions counts all of them first, and then queues each key once', async () => {
   const keys = Array.from({ length: 5000 }, (_, i) => `key-${String(i).padStart(4, '0')}`);
   const marker: DeleteMarker = {
     kind: 'delete-marker',

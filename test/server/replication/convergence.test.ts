@@ -22,7 +22,7 @@ const step = fc.record({
 });
 
 it(
-  'both sides end with the acknowledged versions, nothing deleted returns, and nothing loops',
+  'after random changes and network faults, two buckets that replicate to each other have exactly the acknowledged versions that were not deleted, and send no change back and forth',
   { tags: ['long'] },
   async () => {
     using folder = temporaryFolder('convergence');

@@ -77,7 +77,7 @@ it('an object that only an overloaded target has is not reported as missing', as
   expect(await a.call({ method: 'GET', bucket: 'proxied', key: 'key' })).toBe('content');
 });
 
-it('an overloaded site is not compared, and not reported as offline', async () => {
+it('the site replication status shows a peer that responds with SlowDown as online but "overloaded, not compared"', async () => {
   const pair = await Promise.all([startServer(), startServer()]);
   const own = new Site(pair[0]);
   onTestFinished(async () => {

@@ -170,7 +170,7 @@ describe('a replication rule', () => {
 });
 
 describe('the replication backlog', () => {
-  it('is reported during an outage, hides nothing from clients, and drains afterwards', async () => {
+  it('is reported while the target is offline, does not change what clients read from the source, and drains afterwards', async () => {
     await a.replicate(bucket, link.address, { replicationSync: true });
     await a.put(bucket, 'note', 'old');
     const newest = await a.put(bucket, 'note', 'new');
@@ -228,7 +228,7 @@ describe('the replication backlog', () => {
     await converged();
   });
 
-  it('does not mistake a refusal of all HEAD requests for a version that the target has', async () => {
+  it('does not conclude that the target has a version if the target refuses every HEAD request', async () => {
     await a.replicate(bucket, link.address, { replicationSync: true });
     const versionId = await a.put(bucket, 'note');
     link.disposition = ({ method }) => (method === 'HEAD' ? 400 : 'pass');
@@ -360,7 +360,7 @@ it('a resync includes versions that a faster clock has dated ahead, unless it ha
   expect(await b.contents(bucket)).toEqual(await a.contents(bucket));
 });
 
-it('a plain S3 service gets each version once, in order, with its changes', async () => {
+it('a replication target that is neither MinIO nor mts gets each version once and in order, and later tag changes and deletions too', async () => {
   const plain = (url = ''): Disposition => (url.startsWith('/minio/') ? 404 : url.includes('/deleteme') ? 204 : 'pass');
   const extensions: string[] = [];
   link.disposition = ({ url }) => plain(url);
@@ -519,7 +519,7 @@ it('replication verifies many versions at once without a warning about abort lis
   expect(warned).not.toHaveBeenCalled();
 });
 
-it('verification does not expect the delete markers of lifecycle rules on the target', async () => {
+it('replicate verify does not report a difference if the target lacks a delete marker that a lifecycle rule created on the source', async () => {
   using folder = temporaryFolder('expiring');
   await using server = await ServerProcess.start([`${String(folder)}/drive`], { MINIO_SCANNER_CYCLE: '1s' });
   const source = new Site({ url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY });

@@ -172,7 +172,7 @@ describe('a user with limited permissions', () => {
     });
   });
 
-  it('needs the version permission for the attributes of a version, and the object permission for those of an object', async () => {
+  it('needs different permissions for GetObjectAttributes with and without a version ID', async () => {
     const codeOf = async (user: string, target: string): Promise<unknown> => {
       const keys = { accessKey: user, secretKey: `${user}-secret`, timeMs: Date.now() };
       const headers = { 'x-amz-object-attributes': 'ETag' };
@@ -221,7 +221,7 @@ describe('a user with limited permissions', () => {
     expect(await ask(link(61_000))).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
 
-  it('is allowed without a signature if the bucket policy permits it', async () => {
+  it('can read an object anonymously, but still cannot list, once the bucket policy allows s3:GetObject to everyone', async () => {
     const Policy = JSON.stringify({
       Version: '2012-10-17',
       Statement: [{ ...statement('Allow', 's3:GetObject', 'letters/*'), Principal: '*' }],
@@ -234,7 +234,7 @@ describe('a user with limited permissions', () => {
     expect((await fetch(`http://127.0.0.1:${api.port}/`)).status).toBe(403);
   });
 
-  it('gets the reason why a bucket policy is invalid', async () => {
+  it('PutBucketPolicy refuses an invalid policy with a message that names the unknown operator or missing field', async () => {
     const put = (Statement: object): Promise<unknown> =>
       root.send(
         new PutBucketPolicyCommand({

@@ -66,7 +66,7 @@ it.each([
 );
 
 describe('conditions on objects', () => {
-  it('use the stored tags of the version that is read, and grant no deletion', async () => {
+  it('with s3:ExistingObjectTag use the stored tags of the version that is read, and never allow a deletion', async () => {
     const server = await AccessServer.start();
     const [root, Bucket] = [server.s3(), 'files'];
     await root.send(new CreateBucketCommand({ Bucket }));
@@ -157,7 +157,7 @@ describe('conditions on objects', () => {
 });
 
 describe('aws:SourceIp', () => {
-  it('is reported at startup and when a policy is stored, unless trusted proxies are configured', async () => {
+  it('in a policy causes a warning when the policy is stored and at startup, unless MTS_TRUSTED_PROXIES is set', async () => {
     const server = await AccessServer.start();
     const warnings = (): string[] => server.logged.filter((line) => line.includes('MTS_TRUSTED_PROXIES'));
     const statement = allow('s3:GetObject', { IpAddress: { 'aws:SourceIp': '192.0.2.0/24' } });

@@ -44,7 +44,7 @@ for (const { rounds, tags } of [
   { rounds: 100_000, tags: ['soak'] },
 ])
   describe(`${rounds} mutated inputs`, { tags }, () => {
-    it('of the XML reader is parsed or refused', () => {
+    it('to the XML reader are each parsed or refused', () => {
       const samples = [
         '<Delete xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Quiet>true</Quiet><Object><Key>a&amp;b</Key></Object></Delete>',
         '<?xml version="1.0" encoding="UTF-8"?><CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>"x"</ETag></Part></CompleteMultipartUpload>',
@@ -72,7 +72,7 @@ for (const { rounds, tags } of [
       expect(fuzz(rounds, 1, samples, tokens, (bytes) => parseXml(bytes))).toBeGreaterThan(100);
     });
 
-    it('of the chunk decoder is decoded or refused, however it is cut', () => {
+    it('to the aws-chunked decoder are each decoded or refused, wherever the input is split in two', () => {
       const seed = sign({ method: 'PUT', target: '/b/k' });
       const signed = { signature: seed.signature, key: seed.key, amzDate: seed.amzDate, scope: seed.scope };
       const chunks = [Buffer.from('0123456789abcdef'), Buffer.from('xyz')];

@@ -159,7 +159,7 @@ describe('a user of an OpenID provider', () => {
     expect(await rightsOf(client, 'bob')).toBe('');
   });
 
-  it('gets no credentials if none of the policies exists, or one denies it', async () => {
+  it('gets no credentials if none of the policies in the token exists, or if a policy denies the requested duration', async () => {
     const Action = 'AssumeRoleWithWebIdentity';
     const [eve, bob] = await Promise.all(['eve', 'bob'].map((name) => provider.signIn(name, 'app')));
     const none = await ask({ Action, WebIdentityToken: eve!.token });

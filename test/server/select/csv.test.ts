@@ -70,7 +70,7 @@ describe('real-world files', () => {
     expect(await query(ALL, 'a,,\nx,y,z\n')).toBe('x,y,z\n');
   });
 
-  it('explains column names without a header, and accepts an empty object', async () => {
+  it('suggests FileHeaderInfo=USE if a query names a column while the header is not used, and counts no rows in an empty object', async () => {
     await expect(query(LARGE, TABLE, { input: NO_HEADER })).rejects.toThrow('_1 to _3; set FileHeaderInfo to USE');
     expect(await query('SELECT COUNT(total) FROM S3Object', '')).toBe('0\n');
   });

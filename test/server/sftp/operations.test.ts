@@ -146,7 +146,7 @@ describe('as with S3', () => {
 });
 
 describe('a revocation', () => {
-  it('of a permission stops open files', async () => {
+  it('of a permission denies further reads and the completion of uploads on files that are already open', async () => {
     const server = await startSftp();
     const session = await Session.open(server, await server.addUser('ada', allow('s3:*')));
     await session.call('writeFile', 'docs/a', 'secret');
@@ -221,7 +221,7 @@ it('the SFTP server refuses file operations that objects cannot support, and lea
   expect([await session.text('docs/d/a'), await session.names('/')]).toEqual(['original', ['docs/', 'empty/']]);
 });
 
-it('the SFTP server ends the session after a failure that first appears at close, once the other uploads are stored', async () => {
+it('if an upload fails only when its file is closed, the SFTP server lets the other open uploads finish and then ends the session', async () => {
   const server = await startSftp();
   const session = await Session.open(server);
   await session.call('writeFile', 'docs/a', 'original');

@@ -81,7 +81,7 @@ class Bucket {
 const versions = (keyOf: (index: number) => string): Listed[] =>
   Array.from({ length: 25 }, (_, index) => ({ key: keyOf(index), versionId: uuid(index + 1) }));
 
-it("a catch-up compares twenty pages of the peer's listing per round, and resumes at the first missing version", async () => {
+it("a newly added site checks whether a peer's versions have arrived in rounds of twenty listing pages, and resumes at the first missing version", async () => {
   const listed = versions((index) => `key-${10 + index}`);
   const bucket = new Bucket(listed);
   bucket.arrived.push(...listed.filter(({ key }) => key !== 'key-32'));
@@ -92,7 +92,7 @@ it("a catch-up compares twenty pages of the peer's listing per round, and resume
   expect([await bucket.check(), bucket.pagesRead]).toEqual([undefined, 28]);
 });
 
-it('a catch-up reaches the last version of a key whose versions fill more pages than one round compares', async () => {
+it("a newly added site that checks whether a peer's versions have arrived reaches the last version of a key, even if its versions fill more listing pages than one round reads", async () => {
   const listed = versions(() => 'key');
   const bucket = new Bucket(listed);
   bucket.arrived.push(...listed.slice(0, -1));
@@ -111,7 +111,7 @@ it.each<[string, Partial<Listed>, RegExp | undefined]>([
   ['a version from a fast clock', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS) }, /waiting for "new"/],
   ['a version from after the link', { key: 'new', modifiedAt: new Date(NOW_MS + SKEW_MS + 1) }, undefined],
 ])(
-  'a bucket that is catching up waits only for versions from before the join that have not arrived: %s',
+  'a newly added site waits only for those missing versions of a bucket that existed before it was added: %s',
   async (_, listed, wait) => {
     const bucket = new Bucket([{ key: 'key', versionId: 'null', ...listed }]);
     bucket.arrived.push({ key: 'key', versionId: 'null' }, { key: 'dir/', versionId: 'null' });

@@ -52,7 +52,7 @@ it('site replication keeps the changes that a site with a slow clock makes after
   await settled(a, b);
 });
 
-it('site replication deletes a bucket on a returning site that had created it again by a faster clock', async () => {
+it('a bucket deletion reaches a site that was removed and added again, although that site had recreated the bucket in between with a clock that is ahead', async () => {
   skewClocks();
   shortenTimers();
   skipArgon2();

@@ -4,7 +4,7 @@ import type { SiteContext } from '../../../src/server/sites/context.js';
 import { Exchange } from '../../../src/server/sites/exchange.js';
 import type { SiteState } from '../../../src/server/sites/state.js';
 
-it("after a rejoin that another node handled, a node refuses a peer's changes until it has that peer's deletions again", async () => {
+it("after the list of sites was updated through another node, a node refuses the changes of a peer site until it has received that peer's pending deletions", async () => {
   const site = { deploymentID: 'id-of-b', name: 'b' };
   const stateAt = (updatedMs: number) => ({ peers: [site], updatedMs }) as unknown as SiteState;
   let isAhead = false;

@@ -7,7 +7,7 @@ import { pendingWork } from '../../support/models/sites/progress.js';
 import { assumeRole, keyOf, WAIT } from '../../support/sites/site.js';
 
 it.each(['an outage', 'a restore'])(
-  'credentials that a site issued to a removed user, unaware of the removal after %s, do not work for a new user of the same name',
+  'temporary credentials that a site issued to a user whose removal it had missed because of %s do not work for a new user of the same name',
   async (cause) => {
     shortenTimers();
     skipArgon2();

@@ -109,7 +109,7 @@ it('a site asks an unresponsive third mts site for its member list only once, an
   expect(group.requests).toBe(1);
 });
 
-it('a site learns from a returning MinIO site that it was removed from site replication, and remembers that while MinIO is offline again', async () => {
+it('a site learns of its own removal from site replication once an offline MinIO site is back, and remembers the removal while MinIO is offline again', async () => {
   const group = new Group();
   group.list = undefined;
   expect(await group.check()).toEqual([undefined, 0]);
@@ -131,7 +131,7 @@ it.each([false, true])(
   },
 );
 
-it("a site ignores a member list that is older than this site's join, and forgets a known removal when this site joins again", async () => {
+it("a site does not treat itself as removed because of a peer's member list from before it was added, and forgets its own removal when it is added again", async () => {
   const group = new Group();
   group.removeSelf(JOINED_MS - 1);
   expect(await group.check()).toEqual([undefined, 0]);
@@ -151,7 +151,7 @@ it('a site that has learned of its own removal from site replication still treat
   expect(await group.check()).toEqual([REMOVED, 0]);
 });
 
-it('the member list of a site that was removed counts only as evidence against the site that removed it, not against other sites', async () => {
+it('if site A has removed site B, and the member list of B shows a removal too, that list is believed only about A, not about other sites', async () => {
   const group = new Group();
   const removed = (): string[] => sites.flatMap((site) => group.removals.removalOf(group.state, site)?.site ?? []);
   group.list = { peers: [self, third], updatedAt: wireTime(0) };

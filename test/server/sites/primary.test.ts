@@ -163,7 +163,7 @@ it('site replication refuses changes after the primary was restored from a backu
   expect([await usersOf(a), (await statusOf(b)).saved]).toMatchObject([[], [{ site: 'a' }]]);
 });
 
-it('site replication refuses changes when two sites both claim to be the primary of the same term', async () => {
+it("if two sites were promoted to primary independently, all sites report the conflict and neither primary takes the other's users, until one is promoted again", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b');
   await using c = await Member.start('c');

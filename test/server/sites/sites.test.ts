@@ -66,7 +66,7 @@ describe('the state that MinIO compares for its site status', () => {
     return JSON.parse(bytes.toString()) as T;
   }
 
-  it('has the same bytes of the versioning configuration on a site that received the bucket', async () => {
+  it('has a byte-identical versioning configuration on the site that created a bucket and on the site that received it', async () => {
     const documentsOf = async (site: TestSite): Promise<string[]> => {
       type Info = { Buckets: Record<string, { versioningConfig?: string }> };
       const { Buckets } = await metainfo<Info>(site, { buckets: 'true' });
@@ -164,7 +164,7 @@ it('clients cannot change or remove the service account and the bucket rules tha
   ]);
 });
 
-it('site replication refuses to add sites with the reason, and to a user who may not read all secret keys', async () => {
+it('admin replicate add is refused with the reason for existing, duplicate or invalid sites, and is denied to a user who has only admin:SiteReplicationAdd', async () => {
   const add = (...sites: TestSite['asNewSite'][]): Promise<unknown> => a.admin.addSites(sites, OPTIONS);
   await expect(add(a.asNewSite, b.asNewSite)).rejects.toThrow(/already replicate/);
   await expect(add(a.asNewSite, { ...a.asNewSite, name: 'twin' })).rejects.toThrow(/same deployment ID/);
@@ -188,7 +188,7 @@ describe('over outages', () => {
   it('access revocations that were made while the peer was offline take effect there when it returns', () =>
     revocationsSurviveOutage(a, b, true));
 
-  it('shows and changes the sites with the commands', async () => {
+  it('admin replicate status, update, info and resync show and change the replication to a peer site', async () => {
     await expect
       .poll(async () => (await mts('admin', 'replicate', 'status', 'a')).stdout, WAIT)
       .toMatch(

@@ -54,7 +54,7 @@ it("a site reports a user of the primary who has the name of this site's root us
   await expect.poll(waits, WAIT).toBe('');
 });
 
-it("a site replaces a delete marker of a lifecycle rule with a peer's marker, so that removing one marker restores the object", async () => {
+it("a site replaces the delete marker that its own lifecycle rule created with the marker that a peer replicates, so that removing the peer's marker restores the object", async () => {
   await using a = await Member.start('a');
   await using b = await Member.start('b', { env: { MINIO_SCANNER_CYCLE: '1s' } });
   await a.join([b]);

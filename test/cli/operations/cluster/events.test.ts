@@ -31,7 +31,7 @@ it('watching events prints only the increase of a growing count of deletions, ev
 });
 
 it.each([problemEvent, deletionEvent])(
-  'watching events does not repeat an event whose ID changes while its first node is down: %#',
+  'watching events does not print an event again if another node reports it under another ID while the first node is down: %#',
   (eventOf) => {
     const shown = new ShownEvents();
     const whole = eventOf({ id: 'of node 1', endMs: NOW_MS + 9 });

@@ -23,14 +23,14 @@ it.each([
   expect(findDrive(state, name).endpoint).toBe('http://store-01.example.net:9000/mnt/disk3');
 });
 
-it('a path that several drives have is refused with those drives', () => {
+it('a path that several drives have is refused, and the hint lists those drives', () => {
   expect(() => findDrive(state, '/mnt/disk1')).toThrow(
     refusal('`/mnt/disk1` matches 2 drives.', /^Specify one of: store-01\S+disk1, store-02\S+disk1\.$/),
   );
 });
 
 it.each(['store-02:/mnt/disk3', 'disk3', '/mnt/disk', 'store-01', 'store-01.example.net:9001/mnt/disk3'])(
-  'the unknown drive %s is refused with all drives',
+  'the unknown drive name %s is refused, and the hint lists all drives',
   (name) => {
     expect(() => findDrive(state, name)).toThrow(
       refusal(`There is no drive \`${name}\`.`, /^Specify one of:( \S+){5}$/),

@@ -25,7 +25,7 @@ describe('a comparison', () => {
     return scene.list(differences, (each) => `${(each.first ?? each.second)!.name}:${each.code}`);
   };
 
-  it('finds missing names and other sizes and contents, apart from directories and excluded names', async () => {
+  it('reports names that only one side has and names whose size or content differs, and ignores directories and excluded names', async () => {
     const scene = new Scene(
       's/a s/b s/c s/d s/e/ s/f= s/link>../u s/none>none u/g x/b/b=22 x/b/c=2 x/b/d x/b/e/ x/b/f= x/b/h',
     );
@@ -127,7 +127,7 @@ describe('a comparison', () => {
     expect([isEqual, add.mock.calls]).toEqual([false, []]);
   });
 
-  it('writes its cache only if that has changed, and keeps the pairs that a filter has hidden', async () => {
+  it('writes its cache of equal files and objects only if the cache has changed, and keeps the entries of names that a filter excludes', async () => {
     const scene = new Scene('x/b/a x/b/c');
     for (const key of ['a', 'c']) scene.y.set(`b/${key}`, '1', { etag: 'opaque' });
     const [write, get] = [onBuiltin(vi.spyOn(fs.promises, 'writeFile')), vi.spyOn(scene.y, 'get')];
@@ -173,7 +173,7 @@ describe('a comparison', () => {
     },
   );
 
-  it('keeps a pair of equal entries in its cache until a complete run no longer sees them', async () => {
+  it('remembers that a source and a target entry are equal until a complete run no longer sees them', async () => {
     const scene = new Scene();
     const open = (): Promise<KnownPairs> => KnownPairs.open(scene.config, scene.at('s'), scene.at('t'));
     const names = Array.from({ length: 1100 }, (_, index) => String(index));
@@ -211,7 +211,7 @@ it('a comparison reads nothing that an earlier run has copied, and a dry run cac
   expect(reads).toEqual([0, 1, 1, 0]);
 });
 
-it('a comparison keeps the cached pairs that a failed run has not reached', async () => {
+it('a run that fails keeps the cached comparison results of the names that it has not reached', async () => {
   const scene = new Scene();
   scene.x.set('b/k', '1', { etag: 'opaque' });
   const options = { memoryDir: scene.config };

@@ -192,7 +192,7 @@ it.each([
   },
 );
 
-it('mirror removes nothing if a directory of the source cannot be read, and ends its backups if the server is gone', async () => {
+it('mirror removes nothing if a directory of the source cannot be read, and tries no further backups once the server refuses connections', async () => {
   const scene = new Scene('s/a s/d/ x/b/a x/b/y x/b/z x/k/z');
   const enter = vi
     .spyOn(LinkTrail.prototype, 'enter')

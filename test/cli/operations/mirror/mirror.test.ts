@@ -465,7 +465,7 @@ describe('watching', () => {
 });
 
 describe('removal', () => {
-  it('removes nothing beyond --max-delete', async () => {
+  it('removes nothing at all if the number of removals would exceed --max-delete', async () => {
     for (const name of ['src/f', 'down/d/a', 'down/d/b']) file(name, '1');
     const refused = await mirror(folder('src'), folder('down'), { isRemoving: true, deleteMax: 1 });
     expect(refused).toMatchObject({ removed: [], failed: [expect.stringContaining('2 removals exceed')] });

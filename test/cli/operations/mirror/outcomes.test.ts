@@ -158,7 +158,7 @@ describe('a target entry that another client creates after the listing', () => {
     expect(readFileSync(scene.path('t/l'), 'utf8')).toBe('late');
   });
 
-  it('is not detected on a server without conditional writes', async () => {
+  it('cannot be guarded against on a server that refuses If-None-Match with 501, so mirror copies without that condition', async () => {
     const scene = new Scene('s/a s/b');
     const { put } = scene.x;
     const spy = vi

@@ -35,16 +35,19 @@ it.each([
   ['s x/b', 's/a'],
   ['x/c t', 't/a'],
   ['x/c y/b', ''],
-])('mirror requests the properties of an unchanged pair of %s only once', async (route, file) => {
-  const scene = untagged('s/a');
-  scene.x.set('c/a', '1', { headers: attributes(0o100640) });
-  const options = { ...(file ? UPDATING : PRESERVE), memoryDir: scene.config };
-  await mirror(scene, route, options);
-  if (file) await settled(scene, file);
-  await mirror(scene, route, options);
-  const head = vi.spyOn(scene.x, 'head');
-  expect([await mirror(scene, route, options), head.mock.calls]).toEqual(['', []]);
-});
+])(
+  'mirror sends no further HEAD request for an unchanged file or object once it has compared the metadata: source and target %s',
+  async (route, file) => {
+    const scene = untagged('s/a');
+    scene.x.set('c/a', '1', { headers: attributes(0o100640) });
+    const options = { ...(file ? UPDATING : PRESERVE), memoryDir: scene.config };
+    await mirror(scene, route, options);
+    if (file) await settled(scene, file);
+    await mirror(scene, route, options);
+    const head = vi.spyOn(scene.x, 'head');
+    expect([await mirror(scene, route, options), head.mock.calls]).toEqual(['', []]);
+  },
+);
 
 it('--preserve applies a new mode even after a run without it, and replaces a hard-linked file instead of changing its mode', async () => {
   const scene = untagged('t/a t/b t/plain x/b/plain');

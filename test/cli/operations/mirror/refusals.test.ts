@@ -89,7 +89,7 @@ describe('a symbolic link', () => {
     expect(listener.take()).toBe('+x/b/m.rclonelink -x/b/n.rclonelink');
   });
 
-  it('in the target does not pass the attributes of the source on to its destination', async () => {
+  it('in the target is not followed by --preserve, so the file that it points to keeps its mode', async () => {
     const scene = new Scene('s/l t/l>real t/real');
     fs.chmodSync(scene.path('s/l'), 0o700);
     const { mode } = fs.statSync(scene.path('t/real'));
@@ -126,7 +126,7 @@ it('mirror creates no bucket if those of the target cannot be listed', async () 
   expect([...scene.y.buckets]).toEqual(['b']);
 });
 
-it('mirror excludes a mount point in the target, and excludes a folder object only when it rolls back a bucket', () => {
+it('mirror leaves a mount point in the target alone, and an extra folder object only when it rolls a bucket back with --rewind', () => {
   const scene = new Scene();
   const excludedBy = (isRollback: boolean, obstacle?: Error): string =>
     new MirrorFilter({

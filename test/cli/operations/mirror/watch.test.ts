@@ -260,7 +260,7 @@ describe('a watch of a directory', () => {
     ]);
   });
 
-  it('removes nothing after a name has failed in an earlier comparison', async () => {
+  it('does not remove the copy of a deleted file while another changed file could not be copied', async () => {
     const scene = new Scene('s/a=ab s/b=cd');
     const { change, after } = await watch(scene, REMOVE);
     await change('b', 'ab');

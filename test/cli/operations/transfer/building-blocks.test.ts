@@ -257,7 +257,7 @@ it('a download target is classified as a file or a standard stream, and a direct
   ]);
 });
 
-it('a transfer writes aligned and other blocks at their positions, and reports a failed sync', async () => {
+it('a download writes blocks at their offsets whether or not they are aligned for direct I/O, and reports a failed sync', async () => {
   const path = new Scene().path('f');
   const fd = openSync(path, 'w');
   const writer = new BlockWriter(fd);
@@ -319,7 +319,7 @@ it('cuts an empty stream into one part, and reuses the memory of a part of the s
   ]);
 });
 
-it('reading ahead plans items up to a limit, reports reaching the limit, and stops when its reader stops', async () => {
+it('reading a list of transfers ahead announces each item, signals when the look-ahead limit is reached, and ends when its consumer stops', async () => {
   const [seen, onEnd] = [[] as string[], vi.fn()];
   const items = readAhead(
     Readable.from([1, 2, 3, 4, 5, 6]),
@@ -434,7 +434,7 @@ describe('a stored digest', () => {
     [{ name: 'md5', hex: '00' }, 'abxd', 'Mismatch'],
     [{ name: 'crc32', hex: '00', partCount: 2 }, 'abcd', 'ok'],
   ])(
-    'verifies a download if it matches, and a mismatching ETag or composite checksum is settled by a second read: %j, second read "%s"',
+    'accepts a download that matches it; if an ETag or a composite checksum does not match, a second read must return the same bytes: %j, second read "%s"',
     async (digest, second, expected) => {
       const halves = [0, 2].map((first, index) => ({
         number: index + 1,
@@ -604,7 +604,10 @@ it.each([
     { 'x-amz-checksum-algorithm': 'CRC64NVME', 'x-amz-checksum-type': 'FULL_OBJECT' },
     { ChecksumCRC64NVME: 'AAAAAAAAAAA=' },
   ],
-])('a transfer names the checksum %s when it creates and completes an upload', async (name, headers, element) => {
-  const checksum = parseChecksum(name ?? '');
-  expect([checksum?.uploadHeaders, (await checksum?.compute([]))?.element]).toEqual([headers, element]);
-});
+])(
+  'the --checksum algorithm determines the checksum fields of CreateMultipartUpload and CompleteMultipartUpload: %s',
+  async (name, headers, element) => {
+    const checksum = parseChecksum(name ?? '');
+    expect([checksum?.uploadHeaders, (await checksum?.compute([]))?.element]).toEqual([headers, element]);
+  },
+);

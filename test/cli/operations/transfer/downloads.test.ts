@@ -159,7 +159,7 @@ describe('a download', () => {
     },
   );
 
-  it('keeps its temporary file after a failure only if that has a complete range, also of an earlier run', async () => {
+  it('keeps its temporary file after a failure only if this run or an earlier one has completed a range in it', async () => {
     const scene = new Scene(`x/b/k=${LARGE}`);
     const counts: number[] = [];
     for (const failingByte of [0, PART, PART]) {
@@ -212,7 +212,7 @@ describe('a download', () => {
     },
   );
 
-  it('to a pipe is not split, and is written once after an attempt that had no output', async () => {
+  it('to a pipe uses no range requests, and is retried without duplicate output if the failed attempt had written nothing', async () => {
     const scene = new Scene('x/b/k=12345');
     const piped = scene.pipe('pipe');
     const get = alterGets(scene.x, (_, count) => count <= 2 && bodyOf('wrong length'));

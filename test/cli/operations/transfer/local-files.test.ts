@@ -64,7 +64,7 @@ describe('the target of a download', () => {
     expect([readlinkSync(path('dangling')), readFileSync(path('later'), 'utf8')]).toEqual(['later', 'new']);
   });
 
-  it('a file keeps its mode, and its owner', async () => {
+  it('keeps its mode and owner if it is an existing file', async () => {
     writeFileSync(path('secret'), 'old');
     chmodSync(path('secret'), 0o640);
     if (process.getuid?.() === 0) execFileSync('chown', ['1234:4321', path('secret')]);
@@ -74,7 +74,7 @@ describe('the target of a download', () => {
     expect([mode, uid, gid]).toEqual([before.mode, before.uid, before.gid]);
   });
 
-  it('a named pipe is written once it has a reader', async () => {
+  it('may be a named pipe, which is written once it has a reader', async () => {
     execFileSync('mkfifo', [path('pipe')]);
     const received = receive('through', 'pipe');
     expect(await text(spawn('cat', [path('pipe')]).stdout)).toBe('through');
@@ -82,7 +82,7 @@ describe('the target of a download', () => {
     expect(statSync(path('pipe')).isFIFO()).toBe(true);
   });
 
-  it('a directory is refused, and no temporary file is left', async () => {
+  it('is refused if it is a directory, and no temporary file is left', async () => {
     await expect(receive('new', '.')).rejects.toThrow(/is a directory/);
     expect(readdirSync(root)).toEqual(['source']);
   });

@@ -466,7 +466,7 @@ it.each([
   },
 );
 
-it('a copy starts again after BadDigest, and keeps an upload for the next run if it cannot be listed or aborted', async () => {
+it('a copy starts again after BadDigest, and a multipart upload that could not be aborted, or whose parts could not be listed, is resumed by a later run', async () => {
   const scene = new Scene(`f=${LARGE}`);
   vi.spyOn(scene.x, 'put').mockRejectedValueOnce(s3Error(400, 'BadDigest'));
   expect(await run(scene, 'f', 'x/b/k')).toBe('copied');

@@ -453,7 +453,7 @@ describe('a run of cp or mv', () => {
   });
 
   it.each(['resolves', 'rejects'])(
-    'that is interrupted while a step %s reports no failure and starts nothing',
+    'that is interrupted while it prepares an item reports no failure and prepares no further item, even if the preparation %s',
     async (outcome) => {
       const [scene, stop] = [new Scene('d/a d/b'), new AbortController()];
       const prepare = vi.fn(
@@ -520,7 +520,7 @@ describe('a run of cp or mv', () => {
 });
 
 describe('totals that are shown', () => {
-  it('include what a second listing has counted ahead of the plan', async () => {
+  it('include the files that a separate listing has counted before the transfer reaches them', async () => {
     const [totals, hidden] = [new TransferTotals(true), new TransferTotals()];
     const rest = vi.fn(async function* (_stop: AbortSignal) {
       yield* await Promise.resolve([{ sizeBytes: 2 }, { sizeBytes: 3 }]);

@@ -74,7 +74,7 @@ describe('an OpenID provider', () => {
     expect(await refusal(source, eve.token, ada.accessToken)).toMatch(/belongs to a different user/);
   });
 
-  it('can sign with the secret of the client if it announces that', async () => {
+  it('may sign tokens with the client secret (HS256) only if its discovery document lists that algorithm', async () => {
     const claims = part({ ...claimsOf(ada.token), sub: 'bob' });
     const sign = (secret: string): string => {
       const text = `${part({ alg: 'HS256', kid: 'app' })}.${claims}`;

@@ -176,14 +176,14 @@ function candidates(header: string, upload: object, documents: Record<string, st
   return [...new Set(all.map((headers) => headers[header]))];
 }
 
-it("a part is also evaluated without the retention of its upload if the bucket's default, which has the same mode, may have set it", () => {
+it("UploadPart is authorized both with and without the retention mode of its multipart upload if that mode may have come from the bucket's default retention", () => {
   const modes = (ObjectLockConfigXML: string): unknown =>
     candidates('x-amz-object-lock-mode', { metaUser: withLock(new Map(), { retention }) }, { ObjectLockConfigXML });
   expect(modes(OBJECT_LOCK_DOCUMENT)).toEqual(['COMPLIANCE']);
   expect(modes(objectLockDocument({ mode: 'COMPLIANCE', unit: 'Days', count: 1 }))).toEqual(['COMPLIANCE', undefined]);
 });
 
-it('a part is also evaluated without the encryption of its upload if a default of the same type and key may have set it', () => {
+it('UploadPart is authorized both with and without the encryption of its multipart upload if that encryption may have come from a default of the same type and key', () => {
   const sealed = (kind: string, more = {}): object => ({
     metaSys: new Map([
       ...internal(more),

@@ -72,7 +72,7 @@ describe('a bucket policy', () => {
     ]);
   });
 
-  it('is parsed once, and names anonymous access as the cause of a refusal', async () => {
+  it('is parsed only once, and the refusal of an anonymous request has the cause "anonymous"', async () => {
     const { authority } = authorityOf('', undefined);
     const settings = withPolicy().bucketSettings();
     const read = (): ReturnType<typeof bucketPolicyFor> =>
@@ -122,7 +122,7 @@ describe('the permission check of a request', () => {
     },
   );
 
-  it("names the paths of the user's policies and of the session policy, and none for an anonymous request", () => {
+  it("lists the resource paths that the user's policies and session policy grant, and none for an anonymous request", () => {
     const granting = (path: string): Policy =>
       parseStoredPolicy({ Statement: [{ Effect: 'Allow', Action: 's3:*', Resource: `arn:aws:s3:::${path}` }] });
     const { authority } = authorityOf('', '', { policiesOf: () => [granting('b/${aws:username}/*')] });

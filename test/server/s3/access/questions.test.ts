@@ -198,7 +198,7 @@ describe('an admin call', () => {
     },
   );
 
-  it("needs a permission for another user's access keys, and for the caller's own keys only if the caller may not manage them", () => {
+  it("on access keys needs its admin permission for another user's keys, and for the caller's own keys only if the caller may not manage those as their owner", () => {
     const { call } = callOf({});
     const demands = [
       ['ada', 'Own'],

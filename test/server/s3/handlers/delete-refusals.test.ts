@@ -32,7 +32,7 @@ describe.each([
   ],
   ['has an unreadable site state', new Map([['SiteStateJSON' as const, Buffer.from('{"version": 99}')]])],
 ] as const)('a bucket that %s', (_, documents) => {
-  it('refuses a forced deletion, which would miss the versions that have not arrived', async () => {
+  it('refuses a forced deletion of a prefix, which would miss the versions that site replication has yet to deliver', async () => {
     await api.store.makeBucket('bkt', {});
     await send('PUT', 'dir/key', {}, 'text');
     await api.store.updateBucket('bkt', documents);
@@ -42,7 +42,7 @@ describe.each([
     expect(await kinds()).toEqual(['object']);
   });
 
-  it('refuses to delete a missing version whose lock or ETag it cannot check', async () => {
+  it('answers ServiceUnavailable to the deletion of a version that it lacks, because it cannot check the object lock of that version', async () => {
     await api.store.makeBucket('bkt', { objectLock: true });
     await api.store.updateBucket('bkt', documents);
     expect(await send('DELETE', `key?versionId=${randomUUID()}`)).toMatchObject({ code: 'ServiceUnavailable' });

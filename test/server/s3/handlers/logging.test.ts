@@ -96,7 +96,7 @@ it('server access logging refuses a target that cannot receive the logs, with th
   await setting('logs');
 });
 
-it('a bucket policy returns both its service statements and its anonymous statements', async () => {
+it('GetBucketPolicy returns a statement for the logging service beside the others, although the policy document that MinIO reads omits it', async () => {
   await makeBuckets('both');
   const forAll = {
     Effect: 'Allow',

@@ -117,7 +117,7 @@ onEachStore((backend) => {
       expect(await codeOf(complete('aborted', aborted, parts))).toBe('NoSuchUpload');
     });
 
-    it('may be aborted in any state, as programs do on exit', async () => {
+    it('that was already completed can be aborted without an error, and its object stays', async () => {
       const UploadId = await create('done');
       await complete('done', UploadId, [await upload('done', UploadId, 1, TAIL)]);
       const abort = (bucket: string, id = UploadId) =>
@@ -127,7 +127,7 @@ onEachStore((backend) => {
       expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'done' }))).ContentLength).toBe(TAIL.length);
     });
 
-    it('that was completed is no longer found once the object is replaced', async () => {
+    it('that was completed cannot be completed again (NoSuchUpload) once its object has been overwritten', async () => {
       const UploadId = await create('overwritten');
       const parts = [await upload('overwritten', UploadId, 1, TAIL)];
       await complete('overwritten', UploadId, parts);

@@ -112,7 +112,7 @@ onEachStore((backend) => {
       expect(await request(api.port, { method, target, timeMs: Date.now() })).toMatchObject({ headers });
     });
 
-    it('defaults to binary/octet-stream', async () => {
+    it('has the Content-Type binary/octet-stream if the upload names none', async () => {
       await request(api.port, { method: 'PUT', target: '/photos/untyped', body: 'x', timeMs: Date.now() });
       expect((await s3.send(new HeadObjectCommand({ Bucket, Key: 'untyped' }))).ContentType).toBe(
         'binary/octet-stream',

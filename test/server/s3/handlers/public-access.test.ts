@@ -41,7 +41,7 @@ const putPolicy = (Bucket: string, principal = '*'): Promise<unknown> =>
   s3.send(new PutBucketPolicyCommand({ Bucket, Policy: policyFor(Bucket, principal) }));
 const status = async (path: string): Promise<number> => (await fetch(`http://127.0.0.1:${api.port}/${path}`)).status;
 
-it('a restricted bucket denies anonymous access until the block is removed', async () => {
+it('a bucket with RestrictPublicBuckets denies anonymous access until its public access block is deleted', async () => {
   const Bucket = 'restricted';
   await s3.send(new CreateBucketCommand({ Bucket }));
   await s3.send(new PutObjectCommand({ Bucket, Key: 'k', Body: 'hello' }));

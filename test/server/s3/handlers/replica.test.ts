@@ -120,7 +120,7 @@ describe('a replica', () => {
     expect((await target.send('HEAD', 'copy')).headers).not.toHaveProperty('x-amz-replication-status');
   });
 
-  it('gets 412 only if the same version exists, and replaces any other with its ID', async () => {
+  it('gets 412 if an identical version exists, and replaces a version with the same ID but other content or time unless that version is locked', async () => {
     const target = await Target.start();
     for (const id of [ONE, 'null']) {
       await target.put(id, 'first');
@@ -186,7 +186,7 @@ describe('a replica', () => {
     },
   );
 
-  it('with SSE-C is stored with its sealed key, or refused', async () => {
+  it('that is encrypted with SSE-C is stored with the sealed key from its headers, and is refused if its size or key headers are invalid', async () => {
     const target = await Target.start();
     const size = (bytes: number): Headers => ({ 'x-minio-replication-actual-object-size': String(bytes) });
     const uploadId = await target.begin({ ...SEALED_KEY, 'x-minio-replication-encrypted-multipart': '' });
@@ -253,7 +253,7 @@ describe('a metadata update', () => {
     expect(await target.head(ONE)).toMatchObject({ ...hold('ON'), 'x-amz-tagging': 'v=here' });
   });
 
-  it('is refused, never with 412, where it cannot be applied', async () => {
+  it('is refused with a status other than 412 if it shortens a compliance retention, or names another ETag, another source or a missing version', async () => {
     const target = await Target.start();
     await target.put(ONE, 'words', retained('COMPLIANCE', 2200));
     expect((await target.update(ONE, { ...retained('COMPLIANCE', 2100), ...changed('retention', 2) })).status).toBe(

@@ -33,7 +33,7 @@ function signal(): { promise: Promise<void>; resolve: () => void } {
 }
 
 describe('a plain body', () => {
-  it('is stored under its MD5', async () => {
+  it('is stored, and its MD5 becomes the ETag', async () => {
     const answer = await request(api.port, { method: 'PUT', target: '/photos/plain', body: 'hello' });
     expect(answer).toMatchObject({ status: 200, headers: { etag: '"5d41402abc4b2a76b9719d911017c592"' } });
     expect(await read('/photos/plain')).toBe('hello');

@@ -78,7 +78,7 @@ describe('encryption of a new object', () => {
     expect(requestedEncryption(requestWith(named(GOOD)))).toMatchObject({ kind: 'SSE-C', key: KEY });
   });
 
-  it('is refused for conflicting headers, as are source keys without a copy source', () => {
+  it('is refused if its headers conflict, or if the SSE-C key of a copy source is sent without x-amz-copy-source', () => {
     for (const headers of [
       { ...named(GOOD), [SSE]: 'AES256' },
       { [SSE]: '' },
@@ -92,7 +92,7 @@ describe('encryption of a new object', () => {
     expect(requestedEncryption(requestWith({ ...source, 'x-amz-copy-source': 'a/b' }))).toBeUndefined();
   });
 
-  it('is not accepted on a read', () => {
+  it('cannot be requested on a read: x-amz-server-side-encryption gets BadRequest there', () => {
     expect(() => refuseEncryptionOnRead(requestWith({ 'x-amz-server-side-encryption': 'AES256' }))).toThrow(
       expect.objectContaining({ code: 'BadRequest' }),
     );

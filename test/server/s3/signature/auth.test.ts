@@ -43,7 +43,7 @@ describe('a signature in the Authorization header', () => {
     expect((await get({ target: '/photos/it%27s%281%29' })).status).toBe(200);
   });
 
-  it('covers header values whose last byte is a space in latin1, and white space as clients join it', async () => {
+  it('is accepted for a header value that ends with the byte 0xA0, and for one with tabs whether or not the client collapsed them before signing', async () => {
     const latin1 = (text: string) => Buffer.from(text).toString('latin1');
     const put = (value: string, joined?: RegExp) =>
       request(api.port, {
@@ -84,7 +84,7 @@ describe('a signature in the Authorization header', () => {
     expect(await get({ accessKey: 'nobody' })).toMatchObject({ status: 403, code: 'InvalidAccessKeyId' });
   });
 
-  it('need not list the payload hash, which it covers anyway', async () => {
+  it('is accepted without x-amz-content-sha256 in SignedHeaders, but not if that header was changed', async () => {
     const unlisted = 'x-amz-content-sha256';
     expect((await get({ unlisted })).status).toBe(200);
     expect((await get({ unlisted, unsigned: { [unlisted]: 'UNSIGNED-PAYLOAD' } })).code).toBe('SignatureDoesNotMatch');
@@ -219,7 +219,7 @@ describe('a presigned URL', () => {
   const fetchUrl = (target: string, method = 'GET', headers: Record<string, string> = {}) =>
     rawRequest(api.port, { method, target, headers: { host: '127.0.0.1', ...headers } });
 
-  it('keeps the metadata, class and tags that its signer moved into it', async () => {
+  it('stores the metadata, storage class and tags that are given as signed query parameters', async () => {
     const query = 'x-amz-meta-artist=Bj%C3%B6rk&x-amz-storage-class=REDUCED_REDUNDANCY&x-amz-tagging=a%3Db';
     const put = await rawRequest(api.port, {
       method: 'PUT',
@@ -242,7 +242,7 @@ describe('a presigned URL', () => {
     expect(await fetchUrl(old)).toMatchObject({ status: 403, code: 'AccessDenied' });
   });
 
-  it('is refused from the far future', async () => {
+  it('is refused if it is dated more than 15 minutes in the future', async () => {
     expect(await fetchUrl(presign({ method: 'GET', path: '/photos/cat', timeMs: NOW_MS + 16 * 60_000 }))).toMatchObject(
       { status: 403, code: 'AccessDenied' },
     );
@@ -308,7 +308,7 @@ describe('a presigned URL', () => {
     expect((await rawRequest(api.port, { method: 'PUT', target, headers, body: 'x' })).status).toBe(200);
   });
 
-  it('applies the lock and the delete conditions that its signer moved into it', async () => {
+  it('applies a legal hold and a delete condition that are given as signed query parameters', async () => {
     await api.store.makeBucket('locked', { objectLock: true, versioning: 'enabled' });
     const hold = presign({ method: 'PUT', path: '/locked/a', query: 'x-amz-object-lock-legal-hold=ON' });
     expect((await fetchUrl(hold, 'PUT', { 'content-length': '0' })).status).toBe(200);
@@ -423,7 +423,7 @@ describe('signature version 2', () => {
     },
   );
 
-  it('covers names of downloads in any script', async () => {
+  it('is accepted in a URL whose response-content-disposition has a non-ASCII file name', async () => {
     const expires = NOW_MS / 1000 + 60;
     const disposition = 'attachment; filename="Übersicht 日本.txt"';
     const signature = v2(`GET\n\n\n${expires}\n/photos/cat?response-content-disposition=${disposition}`);
