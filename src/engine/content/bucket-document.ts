@@ -1,6 +1,7 @@
 /**
- * A bucket document with secrets: the remote targets. With a KMS, MinIO encrypts it like an SSE-S3 object that has the
- * bucket's name, and keeps the sealed key as JSON in a second document. Without one, both servers store it unencrypted.
+ * A bucket document with secrets: the bucket's replication targets. With a KMS, MinIO encrypts it like an SSE-S3 object
+ * that has the bucket's name, and keeps the sealed key as JSON in a second document. Without a KMS, MinIO and mts store
+ * it unencrypted.
  */
 import { StorageError } from '../../shared/base/index.js';
 import { openSealed } from './dare.js';

@@ -2,6 +2,8 @@
  * Worker threads that encrypt and decrypt the packages of large objects without blocking the event loop. They start on
  * demand and do not keep the process alive when idle. WebCrypto is not used, because its cost per call falls on the
  * event loop.
+ *
+ * A package is an encrypted piece of up to 64 KiB. To seal is to encrypt, and to open is to decrypt.
  */
 import { availableParallelism } from 'node:os';
 import {
@@ -15,7 +17,10 @@ import {
 } from '../../shared/base/index.js';
 import type { Opened, PackagePosition } from './dare.js';
 
-/** A message to a cipher thread. The thread responds in order to all but memory messages. */
+/**
+ * A message to a cipher thread, which responds in order. `RetainedMemory` gets no response: it only hands over a shared
+ * buffer that later requests refer to.
+ */
 export type CipherRequest = OpenRequest | SealRequest | RetainedMemory;
 
 interface OpenRequest extends PackagePosition {

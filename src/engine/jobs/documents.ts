@@ -1,4 +1,9 @@
-/** The stored form of jobs: the index, and each job's parameters and checkpoints. */
+/**
+ * The stored form of jobs: the index, and each job's parameters and checkpoints.
+ *
+ * A job has one task per erasure set, and a checkpoint is the saved progress of one task. A run is one start of a job;
+ * a job that is resumed keeps its run.
+ */
 import {
   storedDocument,
   type SchemaBuilders,

@@ -18,7 +18,10 @@ export async function readIndex(context: JobContext): Promise<readonly JobEntry[
   return (await context.objects.load(INDEX_PATH, indexDocument))?.jobs ?? [];
 }
 
-/** Stores the entry that `change` returns in place of the one with its ID, and drops the oldest ended jobs. */
+/**
+ * Stores the entry that `change` returns in place of the one with its ID, and drops the oldest ended jobs. Nothing is
+ * written if `change` returns an existing entry unchanged.
+ */
 export async function changeIndex(
   context: JobContext,
   change: (entries: readonly JobEntry[], lock: Held) => JobEntry | Promise<JobEntry>,
@@ -44,7 +47,11 @@ async function removeDocuments({ objects }: JobContext, { run, sets }: JobEntry)
   await Promise.allSettled(paths.map((path) => objects.remove(path, unshared('the index no longer names this run'))));
 }
 
-/** Finds a job's sets. Removing a pool changes the indexes of the later ones, so pools are found by their arguments. */
+/**
+ * Finds a job's erasure sets in the current deployment. Removing a pool changes the indexes of the later ones, so a
+ * pool is found by its drive arguments. If those were edited, the pool at the same index is taken, provided that the
+ * number of pools has not shrunk and its arguments are not those of another of the job's pools.
+ */
 export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
   return entry.sets.map(([poolIndex, setIndex]) => {
     const atIndex = pools.length >= entry.pools.length ? pools[poolIndex] : undefined;

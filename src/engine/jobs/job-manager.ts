@@ -1,4 +1,9 @@
-/** Starts, cancels and resumes jobs, and runs this node's share of them. */
+/**
+ * Starts, cancels and resumes jobs, and runs this node's share of them.
+ *
+ * A job has one task per erasure set, and a `TaskGroup` runs the tasks of one job. The index is the stored list of all
+ * jobs, which each node reads in periodic rounds. A run is one start of a job, and each resume begins a new attempt.
+ */
 import { errorMessage, isStorageError, pause, StorageError, type Random } from '../../shared/base/index.js';
 import { allSets } from '../cluster/index.js';
 import { isTransient, tryLease, JOBS_PREFIX, type JobContext } from './context.js';

@@ -1,4 +1,4 @@
-/** Sums the records of a job's tasks into its status. */
+/** Sums the records (the saved progress) of a job's tasks into its status. A job has one task per erasure set. */
 import { estimatedTimeLeftMs } from '../../shared/base/index.js';
 import { FAILURES_MAX, NOTHING, plus, type TaskRecord } from './task.js';
 import type { Amount, JobHeader, JobStatus, TaskStatus } from './types.js';

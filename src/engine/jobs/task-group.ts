@@ -1,4 +1,10 @@
-/** The tasks of one run of a job, as one node sees them. It decides which of them this node runs, and runs those. */
+/**
+ * The tasks of one run of a job, as one node sees them. It decides which of them this node runs, and runs those.
+ *
+ * A job has one task per erasure set, and a node runs a task only while it holds its lease, a cluster-wide lock. A
+ * task's record is its progress, which is saved as its checkpoint. A run is one start of a job, each resume begins a
+ * new attempt, and a round is one call of `round`.
+ */
 import { setMaxListeners } from 'node:events';
 import { errorMessage, errorStack, isStorageError } from '../../shared/base/index.js';
 import type { ErasureSet } from '../cluster/index.js';

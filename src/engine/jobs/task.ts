@@ -1,4 +1,8 @@
-/** A running task: its checkpoint, progress, failed items and throttle. */
+/**
+ * A running task: its checkpoint, progress, failed items and throttle.
+ *
+ * A task is one erasure set's part of a background job. Its checkpoint is the stored `TaskRecord`.
+ */
 import { setMaxListeners } from 'node:events';
 import { StorageError } from '../../shared/base/index.js';
 import type { ErasureSet, Held } from '../cluster/index.js';
@@ -80,7 +84,7 @@ export class TaskRun<State = unknown> implements Task<State> {
   #error = '';
   #paces = 0;
   #progress: { readonly marks: readonly unknown[]; readonly atMs: number } | undefined;
-  /** The throttle's total when this task last continued after a pause. */
+  /** `Throttle.pausedMs` when this task last continued. Any later increase is a pause that this task worked through. */
   #pausedMs: number;
   #saving: Promise<void> = Promise.resolve();
   readonly #waiting = new Set<() => void>();
@@ -142,8 +146,8 @@ export class TaskRun<State = unknown> implements Task<State> {
     const since = (this.#pausedMs = throttle.pausedMs);
     const paces = this.#paces;
     const result = await work();
-    // Charge the throttle for the pauses during which this work kept running. If the work called `pace`, it has already
-    // been charged up to its last call.
+    // Tell the throttle about the pauses during which this work kept running, so that a later pause makes up for them.
+    // If the work called `pace`, the time up to its last call has been reported already.
     throttle.charge(this.#paces === paces ? since : this.#pausedMs);
     return result;
   }

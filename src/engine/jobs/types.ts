@@ -15,7 +15,7 @@ export interface FailedItem {
   readonly reason: string;
 }
 
-/** The last key up to which a walk is complete. */
+/** The last key up to which a task has processed its erasure set. `pass` counts its walks over the set's keys. */
 export interface WalkPosition {
   readonly pass: number;
   readonly bucket: string;
@@ -38,7 +38,10 @@ export interface Task<State = unknown> {
   count(name: string, by?: number): void;
   /** The value of such a counter, including what the task counted before an interruption. */
   counted(name: string): number;
-  /** The work that was left when this run began. Once every task has given it, the sum replaces `JobRequest.total`. */
+  /**
+   * Reports the work that was left when the task last started or continued. Once every task has reported it, these
+   * amounts and the work done before them replace `JobRequest.total`.
+   */
   expect(remaining: Amount): void;
   /** Records an item that was not processed. The job continues, and ends as `failed`. */
   fail(item: FailedItem, bytes?: number): void;
@@ -170,7 +173,10 @@ export interface Jobs {
   status(id: string): Promise<JobStatus>;
   /** The `params` that the job was started with. */
   params(id: string): Promise<unknown>;
-  /** Waits a few seconds for the tasks to stop and `finish` to return; after that the state is still `canceling`. */
+  /**
+   * Waits a few seconds for the tasks to stop and `finish` to return. If they take longer, returns the state
+   * `canceling`.
+   */
   cancel(id: string): Promise<JobStatus>;
   /** A canceled job continues at its checkpoints. Of a failed job, the sets with failed items are processed again. */
   resume(id: string): Promise<JobStatus>;

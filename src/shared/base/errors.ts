@@ -1,6 +1,6 @@
 /**
- * The errors of the storage layers. Each interface (S3, admin, command line) maps a code to its message with one table;
- * no other code builds user-facing messages from an error.
+ * The errors of the storage layers. Each interface (S3, admin, command line) has one table that maps a code to its own
+ * status and error.
  */
 
 /** The errors of a single drive. Seen only by `drive`, `cluster` and `store`. */
@@ -208,7 +208,11 @@ export function assert(claim: unknown, sentence: string): asserts claim {
   if (!claim) throw new Error(`assertion failed: ${sentence}`);
 }
 
-/** The refusal of `mts server --isolated`. @param action what the server does not do: `write to tiers` */
+/**
+ * The error of a server that was started with `--isolated`, and so changes nothing outside its own drives.
+ *
+ * @param action what the server does not do: `write to tiers`
+ */
 export function isolatedError(action: string): StorageError {
   return new StorageError(
     'server-isolated',

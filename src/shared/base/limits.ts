@@ -8,7 +8,7 @@ export const NAME_BYTES_MAX = 255;
 export const PART_NUMBER_MAX = 10_000;
 /** S3: every part but the last is at least 5 MiB. */
 export const PART_SIZE_MIN = 5 * 1024 * 1024;
-/** Amazon S3 takes at most 5 GiB in one PUT or part, so clients split there. mts and MinIO take a whole object. */
+/** Amazon S3 takes at most 5 GiB in one PUT or part, so clients split there. mts and MinIO accept larger ones. */
 export const PUT_SIZE_MAX = 5 * 1024 * 1024 * 1024;
 /** S3: an object is at most 5 TiB. */
 export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;

@@ -2,7 +2,8 @@
 const MIB = 1024 * 1024;
 export const MEMORY_BUDGET_BYTES_MIN = 16 * MIB;
 /**
- * The cap on the working memory. One event loop cannot keep more data moving, and the pages stay resident once used.
+ * The cap on `workingMemory`. More would not speed up transfers, because one event loop cannot keep more data moving,
+ * and memory that was used once stays resident.
  */
 const WORKING_BYTES_MAX = 128 * MIB;
 

@@ -1,6 +1,6 @@
 /**
- * Pulls from `items` ahead of the reader, at most `limit` items, so that slow planning and slow work overlap.
- * `onItem` is called as soon as each item is pulled, and `onEnd` after the last.
+ * Pulls from `items` ahead of the reader, at most `limit` items, so that producing the items and processing them
+ * overlap. `onItem` is called as soon as each item is pulled, and `onEnd` after the last.
  */
 export async function* readAhead<T>(
   items: AsyncIterable<T>,

@@ -1,8 +1,8 @@
 /**
  * Allocates buffers that live as long as a request. glibc cannot return freed memory that lies below an allocation in
- * use, so a process stays as large as at its busiest moment. During a burst of load, each large buffer therefore gets
- * its own mapping, which returns to the system when it is freed. The page faults cost over a millisecond per MiB, so a
- * server without request workers never does this.
+ * use, so a process stays as large as at its busiest moment. During a burst of load (`setBurst`), each large buffer
+ * therefore gets its own mapping, which returns to the system when it is freed. The page faults cost over a millisecond
+ * per MiB, so a server that runs as a single process never does this.
  */
 
 /** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */

@@ -24,7 +24,9 @@ export class Revalidated<T> {
     return this.#unexpired?.value ?? this.#start();
   }
 
-  /** Reads ahead of the expiry. `get` returns the previous value meanwhile. */
+  /**
+   * Reads the state again before it expires, so that `get` need not wait. `get` returns the previous value meanwhile.
+   */
   async renew(): Promise<void> {
     const previous = this.#unexpired;
     if (previous?.isSettled !== true) return void (await this.get());

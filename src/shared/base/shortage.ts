@@ -19,7 +19,7 @@ const CAUSE_DEPTH_MAX = 8;
 export function shortageOf(error: unknown, depth = 0): Shortage | undefined {
   if (!(error instanceof Error) || depth === CAUSE_DEPTH_MAX) return undefined;
   const code = errorCode(error);
-  // The module loader of a starting thread reports no errno.
+  // If a starting thread runs out of descriptors while it loads a module, only the error's message shows that.
   if (code === 'ERR_INVALID_PACKAGE_CONFIG' && error.message.includes('too many open files')) return 'files';
   let shortage = code === 'ERR_WORKER_INIT_FAILED' ? threadShortage(error) : SHORTAGES.get(code);
   const causes: readonly unknown[] = error instanceof AggregateError ? error.errors : [error.cause];
@@ -27,7 +27,10 @@ export function shortageOf(error: unknown, depth = 0): Shortage | undefined {
   return shortage;
 }
 
-/** A thread that cannot start names the errno only in its message. EAGAIN is the limit of tasks, or no room for a stack. */
+/**
+ * A thread that cannot start names the errno only in its message. EAGAIN counts as a lack of memory: the system's limit
+ * of threads is reached, or there is no room for a stack.
+ */
 function threadShortage({ message }: Error): Shortage | undefined {
   const name = message.replace(/.*\s/, '');
   return name === 'EAGAIN' ? 'memory' : SHORTAGES.get(name);
@@ -48,7 +51,7 @@ interface Refusal {
   readonly headers?: Readonly<Record<string, unknown>>;
 }
 
-/** These errors also come with `Retry-After`, but mean that the server is starting or has lost its quorum. */
+/** These errors also come with `Retry-After`, but are no overload: the server is starting or has lost its quorum. */
 const OUTAGE_CODES: ReadonlySet<unknown> = new Set(['XMinioServerNotInitialized', 'SlowDownRead', 'SlowDownWrite']);
 
 /**

@@ -11,9 +11,11 @@ export function startThread(
   youngHeapMb: number,
   { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData' | 'env'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
-  // Create the shared burst flag now, because the new thread inherits it only if it already exists.
+  // Create the flag that tells all threads of a burst of load now, because the new thread shares it only if it already
+  // exists.
   burstFlag();
-  // Node rejects --input-type for script files, and threads inherit it from a program given on the command line.
+  // Threads inherit Node's flags. After `node --input-type=module -e ...` the thread would fail to start, because Node
+  // rejects that flag for a script file, so it then gets no flags.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));
   return new (process.getBuiltinModule('node:worker_threads').Worker)(script, {
     ...options,

@@ -5,6 +5,8 @@
  * A slab is the piece of the arena that one holder gets. The memory is divided into slots, each of which is one large
  * slab, two medium or seven small ones. Slabs are reused in LIFO order and new slots are opened only when none is free,
  * so pages that were never needed are never touched.
+ *
+ * A stripe is one block of an object together with its parity shards.
  */
 import { assert } from '../base/index.js';
 

@@ -13,7 +13,7 @@ let arena: Arena | undefined;
 let body: ErasureBackend | undefined;
 const codecs = new Map<number, Codec>();
 
-/** The codec of a shape; the same one for each call. k >= 1, m >= 0 (0 for a single drive), k+m <= 16. */
+/** The codec for k data and m parity shards; the same one for each call. k >= 1, m >= 0, k+m <= 16. */
 export function erasureCodec(dataShards: number, parityShards: number): Codec {
   assert(
     dataShards >= 1 && parityShards >= 0 && dataShards + parityShards <= SET_DRIVES_MAX,
@@ -33,7 +33,10 @@ export function erasureBodyName(): BodyName {
   return processBody().name;
 }
 
-/** The memory of the process's arena. Once it is sent to a thread, messages can refer to offsets in it. */
+/**
+ * The memory of the arena, in which this process keeps the blocks of transfers. Once it is sent to a thread, messages
+ * can refer to offsets in it.
+ */
 export function arenaMemory(): SharedArrayBuffer {
   return processArena().memory.buffer;
 }

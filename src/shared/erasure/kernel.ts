@@ -12,8 +12,9 @@ export interface ErasureBackend {
 }
 
 /**
- * Shards of one k+m shape. Shard arrays are in shard-index order: data first, then parity. All shards of a call have the same
- * length, which may be 0. They may lie anywhere; in the arena they are worked on in place, elsewhere they are copied in and out.
+ * Codes k data shards and m parity shards. Shard arrays are in shard-index order: data first, then parity. All shards
+ * of a call have the same length, which may be 0. They may lie in any memory, but those outside the WebAssembly memory
+ * of the implementation are copied in and out.
  */
 export interface Codec {
   readonly dataShards: number;

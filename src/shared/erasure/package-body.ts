@@ -1,10 +1,10 @@
 /**
  * The portable implementation: the wasm of the package @subspace/reed-solomon-erasure.wasm, which needs no SIMD. It
- * supports one matrix (MinIO's), needs contiguous shards and rebuilds only data shards, so it is a codec of its own
- * rather than a kernel.
+ * supports one matrix (MinIO's), needs contiguous shards and rebuilds only data shards. So it implements `Codec`
+ * directly, instead of the matrix multiplication that the other implementations provide.
  *
- * Its wasm is called directly: the package's own wrapper frees the flags that it passes to `reconstruct`, although the callee has done so
- * already, and from the second call on the heap is corrupt (version 0.2.5). It also saves two copies.
+ * Its wasm is called directly, which also saves two copies. The package's own wrapper frees the flags that it passes to
+ * `reconstruct` a second time, which corrupts the heap (version 0.2.5).
  */
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/index.js';

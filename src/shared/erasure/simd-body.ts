@@ -1,6 +1,7 @@
 /**
- * The fast implementation: the AssemblyScript kernel of assembly/kernel.ts, which works in the arena's memory. Shards
- * outside it, and outputs that overwrite their inputs, are copied through windows at the start of that memory.
+ * The fast implementation: the AssemblyScript kernel of assembly/kernel.ts. It can reach only its WebAssembly memory,
+ * which also holds the blocks of transfers. Shards outside that memory, and outputs that overwrite their inputs, are
+ * copied through scratch buffers ("windows") at its start.
  */
 import { readFileSync } from 'node:fs';
 import { assert, copyBytes } from '../base/index.js';

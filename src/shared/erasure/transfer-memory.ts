@@ -1,5 +1,5 @@
 /**
- * Divides the memory budget among transfers. Blocks that are moving are in *slabs*, pieces of the arena, which together
+ * Divides the memory budget among transfers. Blocks that are moving are in *slabs*, shared buffers which together
  * are the *working memory*. If a transfer's client stalls and others need memory, the transfer gives its slabs back and
  * *parks* its incomplete block in the rest of the budget.
  *
@@ -39,7 +39,7 @@ const STEP_MS = 1;
 export interface Lease extends Slab {
   /** True if the holder may keep the slab for as long as its client takes, for example in a socket write. */
   tryPin(): boolean;
-  /** Stops counting a slab that only a late drive still uses, so that a hung disk takes no memory from the others. */
+  /** Stops counting a slab that only an unfinished drive call still uses, so that a hung drive starves no transfer. */
   abandon(): void;
 }
 
@@ -227,7 +227,10 @@ export class TransferMemory {
   }
 }
 
-/** A slab outside the arena: for the 10 MiB blocks of old releases, and while hung drives keep the arena full. */
+/**
+ * A slab outside the arena, the fixed memory that slabs normally come from. It is needed for the 10 MiB blocks of old
+ * MinIO releases, and while hung drives keep the arena full.
+ */
 function pooledSlab(size: number): Slab {
   const bytes = sharedMemory.take(size);
   return slabOf(bytes, () => sharedMemory.give(bytes));

@@ -63,7 +63,7 @@ export type BucketDocumentName = (typeof DOCUMENTS)[number];
 export interface BucketDocument {
   /** XML or JSON as stored; empty where it is not set. */
   readonly bytes: Uint8Array;
-  /** ZERO_TIME_NS: as old as the bucket. */
+  /** ZERO_TIME_NS if no time was recorded. The document then counts as being as old as the bucket. */
   readonly updatedNs: bigint;
 }
 

@@ -8,7 +8,7 @@
  * | uvarint   | number of parts; where the multipart flag is set                            |
  * | count * n | the parts' checksums; where the flag for them is set as well                |
  *
- * Encrypted objects keep the record sealed: it does not decode.
+ * An encrypted object stores these bytes encrypted, so the caller must decrypt them first.
  */
 import { PART_NUMBER_MAX } from '../base/index.js';
 import { corrupt } from './corrupt.js';

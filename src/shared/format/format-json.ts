@@ -68,7 +68,8 @@ export function decodeFormatJson(bytes: Uint8Array): FormatJson {
   if (xlVersion !== '2' && xlVersion !== '3')
     throw corrupt(`format.json has the unsupported erasure format version "${shorten(xlVersion)}"; expected 1 to 3`);
   const driveId = idOf(xl, 'this', 'this drive');
-  // The two IDs are only ever erased together; anything else is corruption.
+  // A MinIO release of 2025 that upgrades an old drive erases the drive ID and the deployment ID together. A file that
+  // lacks only the drive ID is corrupt.
   if (driveId === '' && (deploymentId !== '' || xl['this'] === undefined)) throw corrupt('format.json has no drive ID');
   const sets = setsOf(xl['sets']);
   const isSingle = format === 'xl-single';
@@ -127,7 +128,7 @@ function decodeFs(document: JsonObject, deploymentId: string): FormatJson {
 }
 
 function decodeXl1(xl: JsonObject): FormatJson {
-  // Releases of 2025 look for the drive's id under another name than those of 2016 to 2018 wrote.
+  // MinIO releases of 2016 to 2018 wrote the drive's ID as `disk`. Releases of 2025 call the member `drive`.
   const driveId = idOf(xl, xl['disk'] === undefined ? 'drive' : 'disk', 'this drive');
   const sets = setsOf([xl['jbod']]);
   checkMembership(driveId, sets);

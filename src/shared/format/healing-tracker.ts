@@ -31,7 +31,7 @@ const COUNTERS: ReadonlySet<string> = new Set([...TOTALS, ...RESUMES, ...SKIPS])
 export type HealingCounter = (typeof TOTALS)[number] | (typeof RESUMES)[number] | (typeof SKIPS)[number];
 
 export interface HealingTracker {
-  /** The drive's UUID; another drive's tracker does not apply. */
+  /** The drive's UUID. A tracker with another drive's ID does not apply to the drive that it is found on. */
   readonly driveId: string;
   readonly poolIndex: number;
   readonly setIndex: number;

@@ -1,6 +1,7 @@
 /**
- * `.minio.sys/mts/maintenance.json`: the drives that were taken offline and the nodes that are cordoned. Every drive in
- * use has a plain copy, because the state must be readable and changeable without a quorum. Counters order the copies.
+ * `.minio.sys/mts/maintenance.json`: the drives and nodes that an operator has taken out of service. Every drive in use
+ * has a plain copy, because the state must be readable and changeable without a quorum. Of two copies, the one with the
+ * higher `generation` is newer.
  */
 import { storedDocument } from '../encoding/index.js';
 
@@ -52,7 +53,8 @@ export function mergeMaintenance(a: MaintenanceState, b: MaintenanceState): Main
   const ended = new Map(endings.map((ending) => [keyOf(ending), ending]));
   const isInForce = (entry: MaintenanceEntry): boolean =>
     entry.generation > (ended.get(keyOf(entry))?.generation ?? 0) &&
-    // Only an interrupted command leaves two lists of one generation. What they disagree on was never confirmed.
+    // Two copies of one generation differ only after an interrupted command, which never reported success. Keep only
+    // the entries that both have.
     (older.generation < newer.generation || older.entries.some((other) => isSameEntry(other, entry)));
   return {
     deploymentId: a.deploymentId,

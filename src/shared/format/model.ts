@@ -1,6 +1,6 @@
 /**
- * One object version in memory, whatever generation wrote it. Every generation's codec decodes into these types; only
- * today's (xl.meta 1.3) encodes from them.
+ * One object version in memory, whichever MinIO release wrote it. The metadata of every release decodes into these
+ * types, and only the current format (xl.meta 1.3) is encoded from them.
  */
 
 import type { FileHashAlgorithm } from '../hash/index.js';
@@ -15,7 +15,7 @@ export interface ErasureLayout {
   readonly parityShards: number;
   /** Object bytes coded together; 1 MiB today, 10 MiB before 2021. */
   readonly blockSizeBytes: number;
-  /** `distribution[slot]` is the 1-based shard index that the drive in that slot holds. */
+  /** `distribution[i]` is the 1-based index of the shard that the i-th drive of the set holds. */
   readonly distribution: readonly number[];
 }
 
@@ -23,15 +23,18 @@ export interface ObjectPart {
   readonly number: number;
   /** Stored bytes (after compression and encryption). */
   readonly size: number;
-  /** Original size; -1 if the writer did not know it (2017 objects healed by a 2025 release have 0 despite a size). */
+  /**
+   * Size before compression and encryption; -1 if the writer did not know it. It is wrongly 0 in objects of 2017 that a
+   * MinIO release of 2025 has healed.
+   */
   readonly actualSize: number;
-  /** Only in objects and unfinished uploads of old generations. */
+  /** Only in objects and unfinished uploads that old MinIO releases wrote. */
   readonly etag?: string;
   /** S2 index of a compressed part, kept as it is. */
   readonly index?: Uint8Array;
   /**
-   * The hash of this drive's part file, if the file has no bitrot frames (2016 to 2019). Only a drive's own record says
-   * how to verify its file: another drive's copy may be framed.
+   * The hash of this drive's whole part file (2016 to 2019); later releases put a hash before each block instead. Only
+   * a drive's own metadata says how to verify its file, because another drive may have the part in the other form.
    */
   readonly fileHash?: FileHash;
 }
@@ -66,7 +69,7 @@ export interface DeleteMarker {
   readonly versionId: string;
   readonly modTimeNs: bigint;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** A free version: only tells the scanner to delete tiered data; invisible everywhere. */
+  /** A free version: a hidden marker that only tells the scanner to delete data from a remote tier. */
   readonly isFree: boolean;
   readonly writtenBy?: number;
 }

@@ -30,8 +30,8 @@ export interface PoolState {
 }
 
 /**
- * True if a pool must not receive new data: it is being decommissioned, or was. MinIO resumes a failed decommission at
- * startup and does not rescan the finished buckets.
+ * True if a pool must not receive new data: it is being decommissioned, or was. That includes a failed decommission:
+ * MinIO resumes it at startup and skips the finished buckets, so new objects in those would never be moved.
  */
 export function isDecommissioning(pool: PoolState): boolean {
   return pool.decommission !== undefined && !pool.decommission.isCanceled;
@@ -109,7 +109,10 @@ export interface DecommissionRecord extends Omit<Decommission, 'encoded'> {
   readonly startFreeBytes: number;
   readonly totalBytes: number;
   readonly freeBytes: number;
-  /** MinIO walks only these when it resumes. `.minio.sys/config` stands for that prefix. */
+  /**
+   * The buckets that remain to be moved; MinIO resumes only these. System prefixes such as `.minio.sys/config` are
+   * listed like buckets.
+   */
   readonly queuedBuckets: readonly string[];
   readonly doneBuckets: readonly string[];
   readonly bucket: string;

@@ -11,7 +11,7 @@ export interface ResyncRecord {
   readonly state: (typeof STATES)[number];
   readonly startedNs: bigint;
   readonly updatedNs: bigint;
-  /** Only older versions are sent. */
+  /** The resync sends only the versions from before this time. */
   readonly beforeNs: bigint;
   readonly sentCount: number;
   readonly sentBytes: number;

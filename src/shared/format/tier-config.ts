@@ -20,7 +20,7 @@ export interface Tier {
   /** Empty for an unknown type. */
   readonly type: (typeof TYPES)[number];
   readonly remote: TierRemote;
-  /** The stored form, with the settings that `remote` lacks. It is written back unchanged. */
+  /** The tier's stored bytes, which are written back unchanged to keep the settings that `remote` does not have. */
   readonly encoded?: Uint8Array;
 }
 

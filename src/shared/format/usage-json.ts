@@ -17,7 +17,7 @@ export interface BucketUsage {
   readonly size: number;
   /** Keys with at least one version that is not a delete marker. */
   readonly objects: number;
-  /** Delete markers left out. */
+  /** The number of versions, without delete markers. */
   readonly versions: number;
   readonly deleteMarkers: number;
   /** Range name (`LESS_THAN_1024_B`) -> versions of that size. */
@@ -48,7 +48,7 @@ const SIZES: readonly (readonly [string, number])[] = [
   ['BETWEEN_128_MB_AND_512_MB', 512 * MB],
   ['GREATER_THAN_512_MB', Infinity],
 ];
-/** Sum of the four ranges before 1 MB, for readers of before 2024. */
+/** The sum of the four ranges from 1 KB to 1 MB, which MinIO releases before 2024 read as one range. */
 const OLD_SUM = 'BETWEEN_1024B_AND_1_MB';
 const COUNTS: readonly (readonly [string, number])[] = [
   ['UNVERSIONED', 1],

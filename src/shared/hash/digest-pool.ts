@@ -152,7 +152,10 @@ class DigestThread {
     });
   }
 
-  /** The requests of one turn of the event loop are sent together, so that their chunks fill the MD5 lanes. */
+  /**
+   * The requests of one turn of the event loop are sent together, so that the thread can hash the chunks of several
+   * bodies at once, in the lanes of a SIMD MD5.
+   */
   #post(request: DigestRequest, transfer: readonly ArrayBuffer[] = []): void {
     this.#transfers.push(...transfer);
     if (this.#requests.push(request) > 1) return;

@@ -12,11 +12,11 @@ import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 import { RangeHasher } from './range-hasher.js';
 
 interface Body {
-  /** All digests, or all but MD5. */
+  /** All digests, except MD5 if `md5` computes it. */
   readonly digest: InlineDigest;
   /** MD5 in the lanes. */
   readonly md5: ScheduledMd5 | undefined;
-  /** Set with the first chunk of a body that has ranges. */
+  /** Set with the first chunk of a body whose byte ranges need a SHA-256 each, as in an upload with signed chunks. */
   ranges?: RangeHasher;
 }
 
@@ -59,7 +59,7 @@ function update(stream: number, chunk: Uint8Array, added: readonly HashedRange[]
   digest.update(chunk);
   const hashes = added && (body.ranges ??= new RangeHasher()).update(chunk, added);
   const done = (): void => {
-    // A chunk outside shared memory is this thread's own copy.
+    // Free the chunk if it is this thread's own copy. `freeMemory` leaves shared memory alone.
     freeMemory(chunk);
     answer({ stream, hashes });
   };

@@ -12,7 +12,10 @@ export interface HashedRange {
   readonly length: number;
 }
 
-/** The owner of ranges of a body that each need a SHA-256 of their own, and that become known as the body is read. */
+/**
+ * The owner of ranges of a body that each need a SHA-256 of their own, such as the signed chunks of an upload. The
+ * ranges become known as the body is read.
+ */
 export interface RangeOwner {
   /** From now on a digest thread hashes the ranges. Without this call the owner hashes them itself. */
   delegate(): void;

@@ -1,4 +1,4 @@
-/** Hashes over whole shard files, as releases of 2016 to 2019 kept them beside the file instead of frame by frame in it. */
+/** Bitrot hashes over whole shard files, as MinIO wrote them from 2016 to 2019. Later releases hash each block. */
 import { createHash } from 'node:crypto';
 import { createHighwayHash } from './highwayhash.js';
 

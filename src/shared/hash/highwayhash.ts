@@ -23,7 +23,8 @@ interface Addon {
 }
 
 const native = await loadNative();
-// Loading the wasm hasher costs a megabyte and a half in each thread, and the drives' threads seldom hash small pieces.
+// Worker threads use the native hasher for small input too. They seldom hash any, and the wasm hasher would cost each
+// of them 1.5 MB.
 const small: Hasher = native === undefined || isMainThread ? await WasmHighwayHash.loadModule() : native;
 const large = native ?? small;
 
@@ -36,7 +37,10 @@ async function loadNative(): Promise<Hasher | undefined> {
   }
 }
 
-/** The package's own file for this platform needs glibc 2.34; see packaging/bundle/old-glibc.ts. */
+/**
+ * Loads the copy of the addon that the build has patched to run on older glibc (packaging/bundle/old-glibc.ts). The
+ * package's own file needs glibc 2.34.
+ */
 function loadOwnCopy(): Hasher {
   const module = { exports: {} as Addon };
   process.dlopen(module, fileURLToPath(new URL('../../../bundles/highwayhasher-linux-x64.node', import.meta.url)));
@@ -52,7 +56,7 @@ export function highwayHash256(data: Uint8Array): Uint8Array {
   return (data.length < NATIVE_SIZE_MIN ? small : large).hash256(KEY, data);
 }
 
-/** Writes the bitrot hash of `data` into the first 32 bytes of `target`: the head of a frame. */
+/** Writes the bitrot hash of `data` into the first 32 bytes of `target`. */
 export function highwayHash256Into(target: Uint8Array, data: Uint8Array): void {
   target.set(highwayHash256(data));
 }

@@ -76,7 +76,7 @@ export class Md5Kernel {
       // Unlike `set`, `fill` copies from shared memory with memcpy.
       this.#memory.fill(at === 0 ? bytes : bytes.subarray(at), window, window + byteCount);
     });
-    // Lanes without a stream hash what is left over in their windows.
+    // With, say, three streams, the fourth SIMD lane hashes stale bytes. Its result is ignored.
     const blockCount = byteCount / MD5_BLOCK_SIZE;
     if (lanes.length === 1) this.#exports.hash1(blockCount);
     else if (lanes.length <= 4) this.#exports.hash4(blockCount);

@@ -1,4 +1,9 @@
-/** Schedules the chunks of several MD5 streams onto the kernel's lanes, keeping each stream's chunks in order. */
+/**
+ * Schedules the chunks of several MD5 streams onto the kernel's lanes, keeping each stream's chunks in order.
+ *
+ * The kernel hashes up to eight streams at once, one in each SIMD lane. A window is the most bytes of a stream that it
+ * takes in one step.
+ */
 import { MD5_LANES_MAX, type Md5Kernel } from './md5-kernel.js';
 import type { Md5Stream } from './md5-stream.js';
 
@@ -56,7 +61,7 @@ export class Md5Lanes {
     }
     for (const stream of active) {
       if (stream.bytes.length > 0) continue;
-      // The next chunk begins after the callback, which may read the stream's state.
+      // Call back before the next chunk begins, because the callback may read the stream's state.
       this.#jobs.get(stream)?.shift()?.done();
       this.#enqueue(stream, this.#dequeue(stream));
     }

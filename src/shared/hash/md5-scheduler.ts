@@ -1,4 +1,7 @@
-/** Runs the MD5 lanes of a thread in slices, on the chunks that have arrived. */
+/**
+ * Computes the MD5 of several bodies at once, one in each SIMD lane. It works in slices of a few milliseconds, between
+ * which the event loop runs.
+ */
 import { Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';

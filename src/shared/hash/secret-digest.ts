@@ -1,7 +1,10 @@
 /** Digests of secret keys that can be stored, because each guess is slow. */
 import { scrypt } from 'node:crypto';
 
-/** A digest takes 8 MiB and about 20 ms. A higher cost would also slow each removal of an account, which stores one. */
+/**
+ * A digest takes 8 MiB and about 20 ms. A higher cost would also slow down the removal of a user or access key, which
+ * stores the digest of its secret key.
+ */
 const SCRYPT_COST = 8192;
 
 export const slowDigest = (secret: string, salt: string): Promise<string> =>

@@ -2,7 +2,7 @@
 import type { OnReadOpts, Socket } from 'node:net';
 
 const SLAB_BYTES = 256 * 1024;
-/** The socket is paused once this many buffers are full. TLS still delivers the records that it has received. */
+/** The socket is paused once this many buffers are full. TLS may fill more, with data that it has already received. */
 const FULL_SLABS_MAX = 2;
 
 export class ReadingSocket {

@@ -60,14 +60,14 @@ async function httpConnect(socket: Socket, proxy: Proxy, url: URL): Promise<void
   const [{ statusCode: status = 0 }] = (await once(sent, 'connect')) as [IncomingMessage];
   if (status >= 200 && status < 300) return;
   const advice = status === 407 ? CHECK_CREDENTIALS : `check that the proxy allows and reaches it, or set NO_PROXY`;
-  // The status decides whether the request is retried.
+  // Attach the HTTP status, from which callers decide whether to retry.
   throw Object.assign(new Error(`the proxy refused a tunnel to ${path} with HTTP ${status}; ${advice}`), { status });
 }
 
 async function socksConnect(socket: Socket, proxy: Proxy, url: URL, timeoutMs: number): Promise<void> {
   const { user = '', password = '' } = proxy.credentials ?? {};
   const destination = { host: bareHost(url), port: portOf(url) };
-  // The library would throw in an event listener, which ends the process.
+  // Check the lengths here. The SOCKS library would throw inside an event listener, which ends the process.
   if ([user, password, destination.host].some((text) => Buffer.byteLength(text) > 255))
     throw new Error('SOCKS5 limits host names, user names and passwords to 255 bytes');
   const { SocksClient } = await import('socks');
@@ -79,7 +79,7 @@ async function socksConnect(socket: Socket, proxy: Proxy, url: URL, timeoutMs: n
     existing_socket: socket,
     timeout: timeoutMs,
   }).catch(({ message }: Error) => {
-    // The library's errors have no code, and the code decides whether the request is retried.
+    // Prefer the socket's error. The library's errors have no code, and callers decide from the code whether to retry.
     if (socket.errored) throw socket.errored;
     if (socket.readableEnded) throw failure('the proxy closed the connection', 'ECONNRESET');
     const advice = /authentication/i.test(message) ? `; ${CHECK_CREDENTIALS}` : '';

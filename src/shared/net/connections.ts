@@ -1,6 +1,7 @@
 /**
  * The accepted connections of all listeners in this process. Each has a file descriptor, so beyond a limit the one that
- * has been idle for longest is closed. Connections with a request in progress, and those of peers, are never closed.
+ * has been idle for longest is closed. Connections with a request in progress, and those of other nodes, are never
+ * closed.
  */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -15,7 +16,10 @@ export interface ConnectionLimits {
   readonly openMax: number;
 }
 
-/** The most idle connections of health probes that are kept open. Without a limit they could take all descriptors. */
+/**
+ * Up to this many idle connections of health probes are exempt from being closed. Without a limit they could take all
+ * descriptors.
+ */
 const PROBES_MAX = 32;
 
 class Connections {

@@ -88,7 +88,7 @@ export function bind(server: NetServer, { host, port, flag = '--address ' }: Lis
     const onError = (error: NodeJS.ErrnoException): void => reject(listenFailure(error, host, port, flag));
     server.once('error', onError);
     server.listen({ port, ...(host !== undefined && { host }), backlog: 1024 }, () => {
-      // A failed accept, as without a free file descriptor, concerns one connection.
+      // Ignore later errors. They are failed accepts, as without a free file descriptor, and concern one connection.
       server.off('error', onError).on('error', () => undefined);
       resolve();
     });
@@ -203,7 +203,7 @@ class HttpListener implements Listener, ConnectionServer {
   adopt(socket: Socket): void {
     this.#adopted.add(socket);
     socket.once('close', () => this.#adopted.delete(socket));
-    // As in the sockets that Node's servers accept themselves.
+    // Set this as Node's servers do on the sockets that they accept themselves.
     socket.allowHalfOpen = this.scheme === 'http';
     this.#server.emit('connection', socket);
     if (this.scheme === 'http') socket.resume();
@@ -226,7 +226,8 @@ class HttpListener implements Listener, ConnectionServer {
 
   async close(limitMs: number): Promise<void> {
     this.#closing ??= Promise.all([
-      // This only stops accepting. The HTTP server's own `close` also calls `closeIdleConnections`, so it comes last.
+      // First only stop accepting. The HTTP server's own `close` comes last, because it closes the idle connections,
+      // which would cut off a response that is still being sent.
       new Promise((resolve) => NetServer.prototype.close.call(this.#server, resolve)),
       ...[...this.#adopted].map((socket) => new Promise((resolve) => socket.once('close', resolve))),
     ]).then(() => this.#server.close());
@@ -255,7 +256,10 @@ class HttpListener implements Listener, ConnectionServer {
     this.#server.closeIdleConnections();
   }
 
-  /** Upgraded connections stay open until the last request ends, because requests may need them. */
+  /**
+   * Once a closing listener has no requests left, closes the upgraded connections. Those come from other nodes, and
+   * stay open until then because requests may need them.
+   */
   #hangUpIfDone(): void {
     if (this.#closing === undefined || this.#exchanges.size > 0) return;
     for (const socket of this.#upgraded) socket.destroy();
@@ -344,7 +348,7 @@ class HttpListener implements Listener, ConnectionServer {
     const bytes = socket.bytesRead + socket.bytesWritten;
     exchange.idleMs = bytes === exchange.bytes ? exchange.idleMs + this.#server.timeout : this.#server.timeout;
     exchange.bytes = bytes;
-    // A body that is not being read is held back by the server, not by the client.
+    // The server waits for the client's body only if it is reading. Otherwise it is the server that delays the upload.
     const isReading = request.readableFlowing !== false && request.readableLength === 0 && !socket.isPaused();
     const waitsForBody = !request.complete && isReading;
     const waitsForReader = response.writableLength > 0;

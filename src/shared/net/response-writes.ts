@@ -7,16 +7,16 @@ export class ClientDisconnected extends Error {
 }
 
 /**
- * Like `response.end`, after `writeHead`. If a request arrives on a TLS socket that has not yet emitted `drain`, Node.js
- * pauses its parser and then fails on the request's body. The last byte therefore follows only after the others were
- * written, so that the client cannot send its next request earlier.
+ * Like `response.end`, after `writeHead`, but works around a bug in Node.js. If a request arrives on a TLS socket that
+ * has not yet emitted `drain`, Node.js pauses its parser and then fails on the request's body. The last byte therefore
+ * follows only after the others were written, so that the client cannot send its next request earlier.
  */
 export function endResponse(response: ServerResponse, body: Uint8Array | string = '', onSent?: () => void): void {
   const { socket } = response;
   const mustDrain =
     socket !== null &&
     'encrypted' in socket &&
-    // The headers may take the rest of the socket's buffer.
+    // Compare with a quarter of the socket's buffer, because the headers may take the rest.
     (socket.writableNeedDrain || response.writableLength + Buffer.byteLength(body) > socket.writableHighWaterMark / 4);
   if (!mustDrain) return void response.end(body, onSent);
   const bytes = typeof body === 'string' ? Buffer.from(body) : body;

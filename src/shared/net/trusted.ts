@@ -2,7 +2,7 @@
 import { rootCertificates } from 'node:tls';
 import { trustedCaCertificates } from '../http/index.js';
 
-/** @param authorities the operator's. All PEM. */
+/** @param authorities the CA certificates that the operator has added. These and the results are PEM. */
 export function trusted(authorities: readonly string[]): Promise<string[]> {
   return Promise.resolve(trustedCaCertificates([], authorities) ?? [...rootCertificates]);
 }

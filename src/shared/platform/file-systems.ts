@@ -1,4 +1,4 @@
-/** What each file system is known to support. Drives take no shortcut on one that is not in this table. */
+/** What each file system is known to guarantee. On any other, the code for drives relies on none of this. */
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { isErrno } from '../base/index.js';
@@ -29,7 +29,8 @@ export function bytesOfFileSystem(
   usage: Pick<fs.StatsFs, 'blocks' | 'bfree' | 'bavail' | 'bsize'> & { readonly frsize?: number },
 ): { readonly totalBytes: number; readonly usedBytes: number; readonly freeBytes: number } {
   const { blocks, bfree, bavail, bsize, frsize = 0 } = usage;
-  // On virtiofs, `bsize` is only the transfer size. Older versions of Node.js do not report the unit of the counts.
+  // The block counts are in units of `frsize`. Older versions of Node.js report only `bsize`, which is usually equal,
+  // but on virtiofs is the transfer size.
   const unit = frsize > 0 ? frsize : bsize;
   return { totalBytes: blocks * unit, usedBytes: (blocks - bfree) * unit, freeBytes: bavail * unit };
 }

@@ -18,7 +18,7 @@ export function limitHeaps(): () => void {
 /** The same for the main thread's young generation alone. */
 export function limitYoungGeneration(): () => void {
   const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks');
-  // V8 resets the factor whenever a thread starts, so it is set after each collection.
+  // V8 resets `--semi-space-growth-factor` whenever a thread starts, so it is set again after each collection.
   const observer = new PerformanceObserver(limitYoungHeap);
   observer.observe({ entryTypes: ['gc'] });
   limitYoungHeap();

@@ -39,19 +39,20 @@ export function detachParser(socket: Socket): boolean {
   const { freeParser } = (process.getBuiltinModule('node:_http_common') ?? {}) as HttpInternals;
   const { parser } = socket as Socket & { readonly parser?: unknown };
   const isOfParser = ({ name }: { readonly name: string }): boolean => PARSER_LISTENER.test(name);
-  // A listener that stayed would feed the next parser a second time.
+  // Give up if the socket has a `data` listener that is not recognized as the parser's. It would stay attached, and
+  // could pass each packet to the next parser a second time.
   if (freeParser === undefined || !parser || !socket.listeners('data').every(isOfParser)) return false;
   for (const event of socket.eventNames())
     for (const listener of socket.listeners(event).filter(isOfParser)) socket.off(event, listener as () => void);
-  // Bytes that are put back must wait for the next parser.
+  // Stop the flow, so that bytes which the caller puts back with `unshift` wait for the next parser.
   Object.assign(socket, { readableFlowing: null });
   freeParser(parser, null, socket);
   return true;
 }
 
 /**
- * Passes the head of the next response through `rewrite` before the client's parser sees it. A parser that no longer
- * listens for `data` would see the original head.
+ * Passes the head of the next response through `rewrite` before the client's parser sees it, by intercepting the
+ * socket's `data` events. If a future Node.js reads the socket in another way, its parser gets the original head.
  */
 export function rewriteResponseHead(socket: Socket, bytesMax: number, rewrite: (head: string) => string): void {
   const emit = socket.emit.bind(socket) as (event: string | symbol, ...values: unknown[]) => boolean;

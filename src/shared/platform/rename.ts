@@ -30,7 +30,7 @@ function* attempts(from: string, to: string): Generator<number, void> {
 
 function replace(from: string, to: string): void {
   const target = fs.lstatSync(to, { throwIfNoEntry: false });
-  // Throws ENOTEMPTY, as rename(2) would.
+  // As rename(2) does, replace a directory only if it is empty. Otherwise this throws ENOTEMPTY.
   if (target?.isDirectory() === true) fs.rmdirSync(to);
   const isReadOnly = target?.isFile() === true && (target.mode & 0o200) === 0;
   if (isReadOnly) fs.chmodSync(to, 0o666);

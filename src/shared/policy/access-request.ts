@@ -10,7 +10,10 @@ export interface AccessRequest {
   readonly bucket: string;
   readonly key: string;
   readonly conditionValues: ConditionValues;
-  /** The action that AWS requires for the operation, if `action` stands in for it. A Deny of either applies. */
+  /**
+   * The action that AWS requires for the operation, if MinIO authorizes it as `action` instead. For example,
+   * `s3:GetBucketAcl` is authorized as `s3:GetBucketPolicy`. A Deny of either applies.
+   */
   readonly awsAction?: string | undefined;
   /** The key of the object whose ACL a bucket action reads or writes. */
   readonly aclKey?: string | undefined;

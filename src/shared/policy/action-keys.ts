@@ -1,4 +1,4 @@
-/** Which condition keys exist for which action. A key that does not exist for an action is absent in its decisions. */
+/** Which condition keys exist for which action. If a key does not exist for an action, conditions see it as absent. */
 import { matchesWildcard, suggestion } from '../base/index.js';
 import type { ActionFamily } from './actions.js';
 import { CONDITION_KEYS, keyName } from './condition-keys.js';
@@ -29,7 +29,7 @@ const LEGAL_HOLD = 's3:object-lock-legal-hold';
 const REQUEST_TAGS = ['s3:RequestObjectTagKeys', 's3:RequestObjectTag'];
 const NEW_OBJECT = ['s3:x-amz-storage-class', ...ENCRYPTION, ...RETENTION, LEGAL_HOLD, ...REQUEST_TAGS];
 
-/** The keys that parts take from their multipart upload, without their namespace. */
+/** The condition keys whose values an UploadPart takes from its CreateMultipartUpload, without their namespace. */
 export const UPLOAD_KEYS: ReadonlySet<string> = new Set([...NEW_OBJECT, REMAINING_DAYS].map(keyName));
 
 interface ActionKeys {

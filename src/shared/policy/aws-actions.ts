@@ -17,7 +17,10 @@ export const AWS_ONLY_ACTIONS: readonly string[] = [
   ...OTHERS.split(/\s+/),
 ].map((name) => `s3:${name}`);
 
-/** STS and KMS have actions here too, so the AWS names are listed: a misspelt one must not pass for one of them. */
+/**
+ * AWS's STS and KMS actions that no request here needs. They are listed by name, because this server has `sts:` and
+ * `kms:` actions of its own, and a misspelling of one of those must still be refused.
+ */
 const AWS_STS_AND_KMS_ACTIONS: readonly string[] = `sts:AssumeRole sts:AssumeRoleWithSAML sts:GetCallerIdentity
   sts:GetFederationToken sts:GetSessionToken kms:Decrypt kms:DescribeKey kms:Encrypt kms:GenerateDataKey kms:ReEncryptFrom
   kms:ReEncryptTo`.split(/\s+/);

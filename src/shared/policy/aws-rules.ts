@@ -97,8 +97,8 @@ export function namesResource(statement: Statement, request: AccessRequest, matc
     if (service === 'admin:') return namesOneOf(statement, 's3', [bucket, `${bucket}/`], matching);
     if (!isOfKey) return true;
   } else if (!actions.includes('*') && !actions.includes('*:*')) {
-    // The statement matched through a NotAction or a pattern such as `*Policy`. With S3 resources, it is meant for S3
-    // only.
+    // The statement matched this admin, STS or KMS action only through a NotAction or a pattern such as `*Policy`. It
+    // applies only if its resource is `*` or names the KMS key. With S3 resources, it is meant for S3 only.
     return resources.some(
       (one) => (one.kind === 'any' && isEverything(one)) || (isOfKey && isNamed(one, 'kms', [bucket], matching)),
     );

@@ -4,7 +4,10 @@ import type { Policy } from './policy.js';
 import { LOOKUP_STEPS } from './variables.js';
 
 const STEPS_PER_DECISION = 30_000;
-/** A decision reads a policy once by MinIO's rules, and once for each action and name that AWS's rules involve. */
+/**
+ * A generous count of how often a decision reads a policy: once by MinIO's rules, and by AWS's once for each action
+ * that the request needs and each spelling of its resource.
+ */
 const PASSES = 8;
 const STEPS_PER_PATTERN = 20;
 /** The most steps that one decision may take, because no other request is served meanwhile. */

@@ -1,4 +1,7 @@
-/** Proves that some policies grant no more than others. Where it cannot, the answer is no. */
+/**
+ * Proves that some policies (the inner side) grant no more than others (the outer side). If it finds no proof, the
+ * result is false. A grant is an Allow of the inner side, and an Allow of the outer side is "held".
+ */
 import { matchesWildcard, type StepBudget } from '../base/index.js';
 import { changesBucket, isBucketAction } from './actions.js';
 import { actionPairs, namesAction, namesResource, needOf } from './aws-rules.js';
@@ -13,7 +16,7 @@ const STEPS_MAX = 3_000_000;
 const VARIABLES = /\$\{[^}]*\}/g;
 
 export interface Comparison {
-  /** Variables and identity keys have the same values on both sides. */
+  /** Both sides belong to one user, so policy variables and keys such as `aws:username` have the same values. */
   readonly isSameUser: boolean;
   readonly rules: Rules;
 }
@@ -143,7 +146,8 @@ class Proof {
       resources.length === 0 ||
       resources.some(({ kind, pattern }) => {
         if (kind === 'kms' || (this.#budget.steps -= 10) < 0) return false;
-        // MinIO matches a bucket with a trailing slash, so `*-prod` grants nothing on it without `*-prod/*`.
+        // MinIO appends a slash to a bucket's name before it matches it. So `*-prod` grants no bucket action, unless
+        // the statement also has `*-prod/*`.
         const missesSlash =
           isBucketAction(action) && !pattern.includes('/') && /[*?]/.test(pattern) && !pattern.endsWith('*');
         if (missesSlash && !resources.some((one) => one.pattern === `${pattern}/*`)) return false;

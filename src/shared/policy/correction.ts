@@ -18,7 +18,10 @@ const isOfServer = (action: string): boolean => /^(?:admin|kms|sts):/.test(actio
  * Admin actions that a statement can limit to buckets. Moved to a statement without resources, they would cover all.
  */
 const OF_SINGLE_BUCKETS = ['GetBucketQuota', 'SetBucketQuota', 'GetBucketTarget', 'SetBucketTarget'];
-/** Each of these also authorizes a part of another operation, and cannot be granted for that part alone. */
+/**
+ * Each of these also authorizes a part of another operation, and cannot be granted for that part alone. For example,
+ * `s3:PutObjectTagging` is needed for an upload with tags, but also allows changing the tags of existing objects.
+ */
 const WITH_TWO_USES = ['s3:PutObjectTagging', 's3:ListAllMyBuckets'];
 
 export class Correction {
@@ -44,7 +47,10 @@ export class Correction {
     this.#conditions = conditions.map(({ source }) => source);
   }
 
-  /** Keeps the server actions that are listed by name. Those that only a wildcard granted are not restored. */
+  /**
+   * Moves the admin, KMS and STS actions into statements of their own. Those that only a wildcard such as `*` granted
+   * are dropped.
+   */
   separateServerActions(): void {
     if (this.#isNotAction) {
       this.#actions = [...this.#actions, 'admin:*', 'kms:*'];

@@ -57,7 +57,9 @@ export const evaluateForBucket = (
 export const decideForBucket = (policy: Policy, who: string, request: AccessRequest, rules?: Rules): Decision =>
   evaluateForBucket(policy, who, request, rules).decision;
 
-/** Evaluates a bucket policy for a service that writes objects whose keys begin with `request.key`. */
+/**
+ * Evaluates a bucket policy for a service, such as access logging, that writes objects below the prefix `request.key`.
+ */
 export const decideForService = (policy: Policy, service: string, request: AccessRequest): Decision =>
   withinBudget(
     [policy],

@@ -14,8 +14,8 @@ const KEYS_WITH_SETS = /:(?:groups|aud|scope|RequestObjectTagKeys)$/;
 const COPY_SOURCE = /^\/?(?![^/]*(?:\.\.|\.-|-\.)|(?:\d+\.){3}\d+\/)[a-z\d][\w.:-]{1,61}[a-z\d]\/./is;
 
 /**
- * The statement applies if any of the results holds. Whatever is no valid condition stays as it is, for MinIO to refuse.
- * Throws policy-invalid.
+ * Returns alternatives, each for a copy of the statement: the original conditions hold if any of them does. An invalid
+ * condition stays as it is, for MinIO to refuse. Throws policy-invalid.
  */
 export function minioConditions(conditions: unknown): readonly Conditions[] {
   if (!isRecord(conditions)) return refuse('expected an object with at least one operator');
@@ -70,7 +70,7 @@ const isCopySource = (value: unknown): boolean => COPY_SOURCE.test(String(value)
 
 function storedValue(operator: string, key: string, value: unknown): unknown {
   if (operator === 'Bool' || operator === 'Null') {
-    // MinIO accepts "True" and "1" for Bool, but no request then matches.
+    // Write the value in its canonical form. MinIO accepts "True" and "1" for Bool, but no request then matches.
     const truth = typeof value === 'string' ? booleanOf(value) : value;
     if (typeof truth !== 'boolean') return value;
     return operator === 'Bool' ? String(truth) : truth;
@@ -80,7 +80,8 @@ function storedValue(operator: string, key: string, value: unknown): unknown {
     refuse(`MinIO stores this as a JSON number, which is exact only up to ${Number.MAX_SAFE_INTEGER}`);
   }
   if (typeof value !== 'string') return value;
-  // MinIO takes a single IPv6 address for its /32 network, and until September 2023 refused single addresses.
+  // Always write the prefix length. MinIO takes a single IPv6 address for its /32 network, and until September 2023
+  // refused single addresses.
   if (operator.endsWith('IpAddress')) return networkOf(value);
   if (operator.startsWith('Date')) return wholeSeconds(operator, key, value);
   const isBase64 = operator === 'BinaryEquals' && /^(?:[a-z\d+/]{4})*[a-z\d+/]{2}[a-z\d+/=]=$/i.test(value);
@@ -95,6 +96,6 @@ function wholeSeconds(operator: string, key: string, time: string): string {
     refuse('MinIO stores times in whole seconds; remove the fraction');
   if (operator === 'DateLessThanEquals' || operator === 'DateGreaterThan') return whole;
   const next = new Date(Date.parse(whole) + 1000);
-  // MinIO cannot read a later year, and no request is made then.
+  // Do not round up into the year 10000, which MinIO cannot parse. No request is made that late, so nothing changes.
   return next.getUTCFullYear() > 9999 ? whole : next.toISOString().replace('.000', '');
 }

@@ -32,7 +32,8 @@ export function minioPolicy(document: unknown, isOfBucket: boolean): MinioPolicy
   const statements = [Statement].flat().flatMap((written, position) =>
     within(['Statement', position], () =>
       statementsOf(written, isOfBucket).filter((statement) => {
-        // MinIO drops statements as duplicates if they print alike, and it prints a list with spaces between its items.
+        // MinIO drops a statement as a duplicate if its text equals an earlier one's, and that text joins lists with
+        // spaces. So `["a b"]` and `["a", "b"]` count as equal. Refuse such a pair, and drop exact duplicates here.
         const [asPrinted, exact] = [textOf(statement, ' '), textOf(statement, '\0')];
         const earlier = printed.get(asPrinted);
         if (earlier !== undefined && earlier !== exact)
@@ -45,12 +46,15 @@ export function minioPolicy(document: unknown, isOfBucket: boolean): MinioPolicy
   return { ...(ID !== undefined && { ID }), ...(Version !== undefined && { Version }), Statement: statements };
 }
 
-/** For comparisons between servers: a policy equals what MinIO has stored for it. */
+/** The form in which MinIO would store the policy, so that a policy compares equal to its copy on a MinIO server. */
 export function comparablePolicy(document: unknown, isOfBucket: boolean): unknown {
   return (isRecord(document) && unlessStorageError(() => minioPolicy(document, isOfBucket))) || document;
 }
 
-/** True if MinIO misreads a condition of a policy that cannot be rewritten, such as that in a signed session token. */
+/**
+ * True if MinIO would misread a condition: a single IPv6 address, or a Bool other than "true" or "false". It is for
+ * policies that cannot be rewritten, such as the one in a signed session token.
+ */
 export function isMisreadByMinio(document: unknown): boolean {
   return parseEachStatement(document, false).some((statement) =>
     statement?.conditions.some(({ source: [operator, , values] }) =>
@@ -84,7 +88,8 @@ function fieldsOf(value: unknown, names: readonly string[]): Readonly<Record<str
   if (!isRecord(value)) return refuse('expected an object');
   const fields = new Map<string, unknown>();
   for (const [written, member] of Object.entries(value)) {
-    // An unset variable of a template leaves empty text, and without these fields a statement applies to more requests.
+    // Refuse empty text here, which an unset variable of a template leaves. Dropping the field would make the statement
+    // apply to more requests.
     if (member === '' && /^(?:Condition|Resource)$/i.test(written)) refuse('must not be empty', written);
     if (isUnset(member)) continue;
     const name = names.find((one) => one.toLowerCase() === written.toLowerCase());
@@ -117,7 +122,7 @@ function statementsOf(written: unknown, isOfBucket: boolean): MinioStatement[] {
   const principals = within(['Principal'], () => principalsOf(Principal));
   if (!isOfBucket && principals.some((name) => name !== '*'))
     refuse('MinIO would ignore this field, and apply the statement to every identity that has the policy', 'Principal');
-  // A KMS statement without resources applies to all keys, also in the releases that know no ARN for keys.
+  // For all KMS keys, omit the resource. That means the same, and also works in releases that know no ARN for keys.
   const isOfAllKeys = isOfKms && textsOf(fields['Resource'], 'Resource').some((one) => /^\*+$/.test(one));
   const statement = {
     Effect,

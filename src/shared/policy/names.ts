@@ -1,12 +1,12 @@
 /** Validates names and keys by the rules of MinIO, which can open the same drives. */
 import { StorageError } from '../base/index.js';
 
-/** In UTF-8 bytes: in some scripts, two characters are a valid name. */
+/** Lengths are counted in UTF-8 bytes, so two non-ASCII characters are long enough. */
 const ACCESS_KEY = { min: 3, max: 20 };
 const SECRET_KEY = { min: 8, max: 40 };
 export const USER_SECRET_LENGTH_MAX = 1024;
 const LASTS_MS = { min: 15 * 60_000, max: 365 * 24 * 3_600_000 };
-/** As in MinIO, only the first character is restricted. */
+/** The display name of an access key. As in MinIO, it must start with a letter. Control characters are refused. */
 const NAME = /^[a-z]\P{Cc}*$/iu;
 const NAME_BYTES_MAX = 32;
 const DESCRIPTION_BYTES_MAX = 256;

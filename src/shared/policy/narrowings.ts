@@ -1,4 +1,8 @@
-/** Finds the statements of a stored policy that grant less by AWS's rules than they do on MinIO. */
+/**
+ * Finds the statements of a stored policy that grant less by AWS's rules than they do on MinIO.
+ *
+ * A narrowing is one such statement. Where possible, it comes with corrected statements that restore its meaning.
+ */
 import { tryParseJson, type StepBudget } from '../base/index.js';
 import type { AccessRequest } from './access-request.js';
 import { ACTION_NAMES, changesBucket, isBucketAction } from './actions.js';
@@ -142,7 +146,10 @@ class Analysis {
     ];
   }
 
-  /** On MinIO, a NotResource for all buckets also exempts the actions that concern no bucket. */
+  /**
+   * Finds the admin and KMS actions that a Deny now applies to. MinIO exempted them if the Deny had a NotResource for
+   * all buckets.
+   */
   #serverDenial(statement: Statement, correction: Correction): readonly string[] {
     const denied = (statement.notResources.length === 0 ? [] : SERVER_ACTIONS).filter(
       (action) =>
@@ -155,7 +162,10 @@ class Analysis {
     return [`the Deny takes effect for ${listed(denied)}`];
   }
 
-  /** Actions that MinIO checks under another name. */
+  /**
+   * Finds the actions that MinIO checks under another name, so that the statement treats them differently by AWS's
+   * rules.
+   */
   #actions(statement: Statement, correction: Correction): readonly string[] {
     const { isDeny, actions, notActions } = statement;
     const id = JSON.stringify([isDeny, actions, notActions]);
@@ -188,7 +198,7 @@ class Analysis {
     const names = (one: string): boolean => minio.namesAction(statement, one, this.budget);
     const namesByAws = (one: Statement): boolean => aws.namesAction(one, aws.needOf(action, standIn), this.budget);
     const checked = [CHECKED_AS[standIn] ?? standIn, ...(LISTING_ACTIONS.includes(standIn) ? ['s3:ListBucket'] : [])];
-    // MinIO enforces a Deny of DeleteObjectVersion.
+    // A Deny of DeleteObjectVersion is no change, because MinIO enforces it too.
     if (statement.isDeny) return action !== 's3:DeleteObjectVersion' && !checked.every(names) && namesByAws(statement);
     return checked.some(names) && !namesByAws(statement);
   }
@@ -206,7 +216,10 @@ class Analysis {
     });
   }
 
-  /** Bucket actions: MinIO matches resources against the bucket name with a trailing slash. */
+  /**
+   * Finds the bucket actions that are affected because MinIO matches resources against `BUCKET/`, and AWS against
+   * `BUCKET`.
+   */
   #buckets(statement: Statement, correction: Correction): readonly string[] {
     const { isDeny, resources, notResources } = statement;
     const actions = S3_ACTIONS.filter((one) => isBucketAction(one) && minio.namesAction(statement, one, this.budget));
@@ -231,7 +244,8 @@ class Analysis {
     });
     if (buckets.length === 0) return [];
     if ((isDeny ? notResources : resources).length > 0) correction.addBuckets(buckets, [...changed]);
-    // Here the patterns would have to be removed instead, which would also grant the objects that they match.
+    // For a Deny's Resource or an Allow's NotResource, the patterns would have to be removed instead. That would also
+    // grant the objects that they match, so there is no correction.
     else correction.giveUp();
     const subject = `${listed([...changed])} on the bucket ${listed(buckets)}`;
     return [`${isDeny ? 'the Deny takes effect for' : 'it does not grant'} ${subject}`];

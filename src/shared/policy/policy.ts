@@ -116,7 +116,7 @@ export function parseEachStatement(document: unknown, isOfBucket: boolean): read
   });
 }
 
-/** The statements that a bucket's policy has for services. Throws policy-invalid. */
+/** The statements of a bucket policy whose principal is a service, such as access logging. Throws policy-invalid. */
 export function parseServicePolicy(document: unknown, bucket: string): Policy {
   return parse(document, (fields) => bucketStatementOf(fields, bucket, true));
 }
@@ -241,7 +241,7 @@ function checkForIdentity({ family, actions, resources, notResources, conditions
 
 function checkForBucket(statement: Statement, bucket: string): void {
   const { actions, notActions, resources, notResources, conditions } = statement;
-  // MinIO accepts such a statement, but then cannot return the policy.
+  // Refuse NotAction. MinIO accepts it in a bucket policy, but then cannot return that policy.
   if (notActions.length > 0) refuse('is not supported in bucket policies; list the actions in Action', 'NotAction');
   checkResourcesGiven(resources, notResources);
   const named = resources.length > 0 ? resources : notResources;

@@ -5,7 +5,7 @@ import { normalName } from './distinguished-name.js';
 import type { Policy } from './policy.js';
 import { refuse } from './refusal.js';
 
-/** The server has one account, so an ARN may name any. */
+/** The ARN of an AWS account. The server has only one account, so any account ID matches every requester. */
 const ACCOUNT_ARN = /^arn:[\w-]+:iam::[^:]*:root$/;
 const USER_ARN = /^arn:[\w-]+:iam::[^:]*:user\/(.+)$/s;
 /** The role of an OpenID provider. */
@@ -20,7 +20,7 @@ interface Signer {
 
 export interface PrincipalNames {
   readonly exact: readonly string[];
-  /** In lower case: a directory accepts a login name in any case. */
+  /** The names from LDAP, in lower case, because an LDAP server accepts a login name in any case. */
   readonly ofDirectory: readonly string[];
 }
 
@@ -38,7 +38,7 @@ export function principalNames({ accessKey, user, groups, claims }: Signer): Pri
     accessKey,
     ...['username', 'preferred_username', 'email', 'sub', 'roleArn'].map((name) => claims[name]),
   );
-  // The user may have logged in by another attribute than the one in their DN.
+  // For LDAP, take both the login names and the first value of the DN. They differ if users log in by email, say.
   const names = 'ldapUser' in claims ? texts(...ldapNamesIn(claims), /^[^=]*=([^,]*)/.exec(user)?.[1], user) : [];
   return { exact, ofDirectory: [...names, ...groups.filter((group) => group.includes('='))].map(folded) };
 }

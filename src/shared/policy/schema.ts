@@ -135,8 +135,8 @@ export function validatePolicy(input: unknown, bucket?: string): PolicyDocument 
 }
 
 /**
- * A policy that is in effect on a peer site. One that would be refused as a new policy stays as it is, and is evaluated
- * like any stored one. Throws policy-invalid for a document that is no policy at all.
+ * Accepts a policy that site replication has received from another site. One that would be refused as a new policy
+ * stays as it is, because it is already in effect there. Throws policy-invalid for a document that is no policy at all.
  */
 export function heldPolicy(input: unknown, bucket?: string): PolicyDocument {
   try {

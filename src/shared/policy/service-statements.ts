@@ -19,8 +19,8 @@ const entryOf = (value: unknown, name: string): readonly [string, unknown] | und
     : undefined;
 
 /**
- * An Allow with one of these operators on a service key is also a service statement, because it can never match a
- * direct client request. Operators that match when the key is absent are excluded.
+ * An Allow with one of these operators on `aws:SourceArn` or `aws:SourceAccount` also counts as a statement for
+ * services, because only their requests have those keys. Operators that match an absent key are not listed.
  */
 const OF_CALLS_BY_SERVICES = /^(?:Arn|String)(?:Equals|Like)$/;
 

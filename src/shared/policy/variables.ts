@@ -16,7 +16,9 @@ export interface Matching {
 /** A name ends at the next `$`, so that many unclosed variables do not take quadratic time. */
 const VARIABLE = /\$\{(\$|[^$}]*)\}/g;
 const WITH_DEFAULT = /^([^,]+), ?'(.*)'$/s;
-/** What the lookup of a condition key costs, in steps. */
+/**
+ * What the lookup of a condition key costs, in steps of the evaluation budget. A step is about one compared character.
+ */
 export const LOOKUP_STEPS = 100;
 /** What `literal` can cost for each character. */
 const ESCAPE_STEPS = 3;
@@ -27,7 +29,10 @@ const ESCAPE_STEPS = 3;
  */
 const literal = (text: string): string => text.replaceAll('*', '\uFDD0').replaceAll('?', '\uFDD1');
 
-/** Empty if the request has no value; undefined if the name is not that of a variable. */
+/**
+ * Undefined if the variable is to stay in the text: its name is unknown, or by MinIO's rules it has no value. By AWS's
+ * rules, a variable without a value gives an empty string.
+ */
 function valueOf(name: string, { rules, conditionValues }: Matching): string | undefined {
   if (rules === 'minio') return (COMMON_KEYS.includes(name) && conditionValueOf(conditionValues, name)[0]) || undefined;
   if (name === '*' || name === '?' || name === '$') return name;

@@ -8,7 +8,7 @@ import type { Rules } from './variables.js';
 /** Called for each policy that is loaded or stored. `subject` names it: `policy "readers"`. */
 export type PolicyListener = (subject: string, document: unknown, kind?: 'bucket' | 'session') => void;
 
-/** More warnings about source addresses, or about short-lived session policies, would add nothing. */
+/** The most warnings of one kind: about source addresses, named principals, or short-lived session policies. */
 const WARNINGS_MAX = 20;
 /** Beyond this many subjects, a warning may be repeated. */
 const REMEMBERED_MAX = 10_000;

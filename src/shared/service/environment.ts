@@ -36,7 +36,10 @@ const NAMED_BY_IMAGE = new Set(['access_key', 'secret_key', 'kms_master_key', 'c
 /** Where containers find the secrets that are mounted for them. */
 const SECRETS_FOLDER = '/run/secrets';
 
-/** Reads the files that the environment names; file variables stay set only for missing files. Throws a UsageError. */
+/**
+ * Returns the environment with the values of the files that it names. A variable that names a file is removed once the
+ * file is read, so that `missingFile` can find the others. Throws a UsageError.
+ */
 export async function withFiles(environment: Environment, secretsFolder = SECRETS_FOLDER): Promise<Environment> {
   const own = await withSecrets(environment, secretsFolder);
   const path = own[CONFIG_FILE];

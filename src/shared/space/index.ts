@@ -24,8 +24,8 @@ const SPACE_CATEGORIES = [
 export type SpaceCategory = (typeof SPACE_CATEGORIES)[number];
 
 /**
- * A drive reports the first four categories together as `objects`. The inodes of `unreadable` count the paths that it
- * could not measure, and `recent` is what a removal has kept because of its age.
+ * A drive reports the first four categories together as `objects`. The `inodes` of `unreadable` count the paths that it
+ * could not measure. `recent` is the unused files that a cleanup has kept because they are too new.
  */
 export type SpaceKind = SpaceCategory | 'objects' | 'unreadable' | 'recent';
 export type SpaceTally = Partial<Record<SpaceKind, SpaceUse>>;
@@ -46,7 +46,7 @@ export interface FileSystemUse extends SpaceUse {
   readonly atMs: number;
 }
 
-/** The count of an erasure set, or of a drive without a server. */
+/** The measured space of an erasure set, or of a drive without a server. */
 export interface SpaceCount {
   /** One for each drive that was measured completely. The tallies cover only those. */
   readonly fileSystems: readonly FileSystemUse[];
@@ -99,7 +99,7 @@ export function spaceReport(counts: readonly SpaceCount[], atMs: number, nowMs: 
   const fileSystems = [...new Map(drives.map((use) => [use.id, use])).values()];
   const used = totalOf(fileSystems);
   const explained = totalOf(SPACE_CATEGORIES.map((category) => useOf(all, category)));
-  // Some file systems, such as btrfs, do not count their inodes.
+  // Some file systems, such as btrfs, report no inodes. Take the counted ones then, or the remainder would be negative.
   if (fileSystems.some(({ inodes }) => inodes === 0)) used.inodes = explained.inodes;
   addSpace(all, 'remainder', used.bytes - explained.bytes, used.inodes - explained.inodes);
   const counted = {
@@ -120,7 +120,7 @@ function bucketSpace(bucket: string, tally: SpaceTally): BucketSpace {
   return { bucket, ...totalOf(BUCKET_CATEGORIES.map((category) => useOf(tally, category))), ...bytes } as BucketSpace;
 }
 
-/** A tally has fractions, because drives share a version and hard links share a file. */
+/** Rounds a tally. It has fractions, because each drive counts its share of a version, and each hard link of a file. */
 export function useOf(tally: SpaceTally, kind: SpaceKind): SpaceUse {
   return { bytes: Math.round(tally[kind]?.bytes ?? 0), inodes: Math.round(tally[kind]?.inodes ?? 0) };
 }
@@ -135,7 +135,7 @@ export interface ReclaimOptions {
   readonly olderThanMs: number;
   /** False omits the search for orphaned data, which reads the metadata of every object. */
   readonly withOrphans: boolean;
-  /** From the result of a dry run. Limits the run to what that has found. */
+  /** The `shown` of a dry run's result. Only what that dry run has found is then removed. */
   readonly shown?: string | undefined;
 }
 

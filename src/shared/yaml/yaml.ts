@@ -11,7 +11,8 @@ const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] }
 const NEEDS_QUOTES = ['BAD_SCALAR_START', 'BLOCK_AS_IMPLICIT_KEY', 'TAG_RESOLVE_FAILED', 'UNEXPECTED_TOKEN'];
 
 /**
- * Characters that pasted text often has. They are checked first, because the parser's error would name another line.
+ * Mistakes that pasted text often has. If parsing fails, they are reported instead of the parser's error, which would
+ * name another line.
  */
 const PASTED = [
   [/^ *```/, 'remove the Markdown fence'],

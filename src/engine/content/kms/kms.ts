@@ -55,10 +55,14 @@ export interface Kms {
   /** Throws kms-key-exists, kms-unsupported, name-invalid. */
   createKey(keyName: string): void | Promise<void>;
   listKeys(): readonly string[] | Promise<readonly string[]>;
-  /** Tests a key by sealing and unsealing, bypassing any cache. Never throws StorageErrors. */
+  /**
+   * Tests a key by sealing and unsealing, bypassing any cache. The KMS's errors are returned, not thrown. It throws if
+   * this process lacks file descriptors or memory, because that says nothing about the key.
+   */
   check(keyName: string): KeyErrors | Promise<KeyErrors>;
   /**
-   * Maps each server's address to the reason why it is unavailable, or to undefined if it is healthy. Never rejects.
+   * Maps each server's address to the reason why it is unavailable, or to undefined if it is healthy. Rejects only if
+   * this process lacks the resources to ask a server whose state it has never seen.
    */
   status(): ReadonlyMap<string, string | undefined> | Promise<ReadonlyMap<string, string | undefined>>;
   close(): void | Promise<void>;

@@ -249,7 +249,10 @@ function parseCiphertext(ciphertext: Uint8Array): Ciphertext {
   };
 }
 
-/** Undefined if it is not the legacy JSON format; a current ciphertext may begin with any byte. */
+/**
+ * Parses the JSON form of a ciphertext, which mts and older MinIO releases write. Undefined for the binary form. That
+ * can begin with `{` and end with `}` by chance, so invalid JSON is not an error.
+ */
 function parseOld(ciphertext: Uint8Array): Ciphertext | undefined {
   if (ciphertext[0] !== 0x7b || ciphertext.at(-1) !== 0x7d) return undefined;
   const document = tryParseJson(Buffer.from(ciphertext).toString('utf8')) ?? {};

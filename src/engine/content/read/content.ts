@@ -38,9 +38,12 @@ interface Piece extends ClientPart {
   readonly to: number;
 }
 
-/** Where to start reading a part, before and after decryption, and how many original bytes precede the range. */
+/**
+ * Where to start reading a part. `start` and `end` are the range of its stored bytes, and `firstPackage` is the number
+ * of the encrypted package at `start`. A compressed part can be decoded only from the start of a chunk, so `skipOpened`
+ * bytes are dropped after decryption. Of the decoded bytes, `skip` precede the requested range.
+ */
 interface Entry {
-  /** Range of the stored bytes, and the bytes to skip after decryption. */
   readonly start: number;
   readonly end: number;
   readonly firstPackage: number;
@@ -132,7 +135,8 @@ export class Content {
       const { start, end, firstPackage, skip } = packagesOf(storedSize, from, to);
       return { start, end, firstPackage, skipOpened: 0, skip };
     }
-    // Releases of 2023-12 to 2024-10 wrote wrong indexes for parts of up to 8 MiB, which gain nothing from one.
+    // Ignore the index of a part of up to 8 MiB. MinIO releases of 2023-12 to 2024-10 wrote wrong indexes for such
+    // parts, and decoding them from the start costs little.
     const seek = from === 0 || index === undefined || size <= INDEXED_BYTES_MIN ? undefined : this.#find(index, from);
     const { compressed, uncompressed } = seek ?? { compressed: 0, uncompressed: 0 };
     const skip = from - uncompressed;
@@ -142,7 +146,7 @@ export class Content {
     return { start, end: storedSize, firstPackage, skipOpened, skip };
   }
 
-  /** An unreadable index is ignored. */
+  /** Undefined if the index is unreadable. The part is then decoded from its start. */
   #find(index: Uint8Array, from: number): { readonly compressed: number; readonly uncompressed: number } | undefined {
     const key = this.#objectKey;
     return unlessStorageError(() =>

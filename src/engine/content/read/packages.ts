@@ -1,4 +1,7 @@
-/** Decrypts the packages of a stream as they arrive; long runs are decrypted in a worker thread. */
+/**
+ * Decrypts the packages of a stream (authenticated pieces of 64 KiB) as they arrive. Many consecutive packages are
+ * decrypted in a worker thread.
+ */
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 import { openInThread } from '../cipher-pool.js';
 import { damaged, openInPlace, PACKAGE_BYTES, streamNonceOf, type PackageRange } from '../dare.js';

@@ -24,7 +24,8 @@ export class Block {
   ) {}
 
   /**
-   * Undefined if a small block holds the whole body, or if no slab can be spared for as long as the client may take.
+   * Undefined if a small block holds the whole body, or if the shared memory has no slab to spare. The slab must be
+   * pinned, that is, exempt from being taken back, because it is held for as long as the client takes to send.
    */
   static tryLarge(bodySize = Infinity): Block | undefined {
     const slab = bodySize > SMALL_BYTES ? transferMemory.trySpare('encryption', SLAB_BYTES, 1) : undefined;

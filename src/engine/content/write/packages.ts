@@ -68,7 +68,7 @@ export function sealBytes(bytes: Uint8Array, key: Uint8Array): Buffer {
   return sealed;
 }
 
-/** The inverse of `openValue`. */
+/** Encrypts a small metadata value of an object, such as its ETag, with a key that is derived from `name`. */
 export function sealValue(objectKey: Uint8Array, name: string, bytes: Uint8Array): Buffer {
   return sealBytes(bytes, createHmac('sha256', objectKey).update(name).digest());
 }

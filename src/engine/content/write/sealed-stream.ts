@@ -15,7 +15,9 @@ export interface ClientBytes {
   /** Each buffer is valid until the next is requested. */
   readonly stream: AsyncIterable<Uint8Array>;
   readonly digests: readonly DigestName[];
-  /** Signed chunks, which a digest thread hashes along with the digests. */
+  /**
+   * The ranges of a body that was sent in signed chunks. A digest thread hashes each of them along with the digests.
+   */
   readonly ranges?: RangeOwner | undefined;
 }
 
@@ -77,7 +79,10 @@ export class SealedStream implements AsyncIterable<Uint8Array> {
   }
 }
 
-/** Yields all remaining packages. If there is a second large block, it is filled while the first is encrypted. */
+/**
+ * Yields all remaining packages. If memory for a second large `Block` is free, one is filled while the other is
+ * encrypted.
+ */
 async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, true> {
   let current = first;
   let other: Block | undefined;
@@ -98,9 +103,11 @@ async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, t
 }
 
 /**
- * Yields the packages that complete an erasure block, and returns true at the end of the body. The consumer may pause
- * for long once it has a full erasure block. The block's last byte and the rest of that package are therefore yielded
- * as a copy, after `block` has been released for other uploads.
+ * Yields packages until the encrypted stream has completed an erasure block, the 1 MiB that the store codes at a time.
+ * Returns true at the end of the body.
+ *
+ * The consumer can pause for long once it has the last byte of an erasure block, and would hold the memory of `block`
+ * meanwhile. That byte and the rest of its package are therefore yielded as a copy, after `block` has been released.
  *
  * @param offset of the first package in the encrypted stream
  */
@@ -124,7 +131,7 @@ async function* sealErasureBlock(read: Read, block: Block, offset: number): Asyn
   return sealing.isEnd;
 }
 
-/** Fills a block, with at most `packageCount` packages, and starts its encryption. */
+/** Fills a `Block` with the plaintext of at most `packageCount` packages, and starts its encryption. */
 type Read = (block: Block, packageCount?: number) => Promise<Sealing>;
 
 /** A block that is being encrypted. */

@@ -58,8 +58,8 @@ export function unrecoverableReason(
 }
 
 /**
- * True if every drive's state is conclusive: ok, missing or outdated. A corrupted drive is conclusive only if the
- * version would lack a quorum even with it.
+ * True if no drive can be hiding what the version needs to be readable. A drive that is offline or gave no clear
+ * response can. So can a corrupted drive, unless the other drives already show that the version lacks a quorum.
  */
 export function isCertain({ state, data }: SurveyedVersion): boolean {
   return state.metas.every((meta, slot) => {

@@ -1,5 +1,8 @@
 /**
  * Heals an xl.meta that is unreadable on some drives: rewrites it if the object exists, removes it if it is deleted.
+ *
+ * A slot is a drive's position in the set. A version is agreed if a quorum of drives has the same metadata for it, and
+ * undecided if that depends on drives that did not respond.
  */
 import { errorMessage, inSlices } from '../../../shared/base/index.js';
 import { halfOf, type Held } from '../../cluster/index.js';
@@ -12,8 +15,9 @@ import type { HealSubject, Survey, SurveyedVersion } from './survey.js';
 import { removeUnreadable } from './unreadable.js';
 
 /**
- * Replaces an unreadable xl.meta with all versions at once: written one by one, the remaining versions would appear
- * absent. Defers to a later heal if any version is undecided. Returns true if anything was written.
+ * Replaces an unreadable xl.meta with all agreed versions at once. If they were healed one by one, the drive would seem
+ * to confirm meanwhile that the remaining versions do not exist. Does nothing if there is only one version, or if any
+ * is undecided. Returns true if anything was written.
  */
 export async function rewriteDamaged(subject: HealSubject, look: Survey, lock: Held): Promise<boolean> {
   const { set, volume, path } = subject;
@@ -72,6 +76,8 @@ export function remnantsOf({ responses }: Survey): number[] {
  * A remnant is an unreadable xl.meta of an object that all other drives lack. It is removed if its drive is known to
  * have missed a change. Otherwise it goes to `onRemnant`, because the other drives may have lost the object. Undefined
  * if there is no remnant.
+ *
+ * @param loss set if the object has been diagnosed as lost. Its files are then never removed here.
  */
 export async function healRemnants(
   subject: HealSubject,

@@ -27,9 +27,9 @@ export interface Diagnosis {
   readonly entry: XlVersionEntry | undefined;
   readonly isLost: boolean;
   readonly reason: string;
-  /** The remains look the same as those of a deletion by MinIO that some drives missed. */
+  /** Too few drives have the version, but it would look the same if MinIO had deleted it while they were offline. */
   readonly mayBeDeleted?: boolean;
-  /** Such a deletion is also the likelier explanation. */
+  /** A deletion by MinIO is the likelier explanation. */
   readonly isProbablyDeleted?: boolean;
 }
 
@@ -85,7 +85,10 @@ export function isDeletableByMinio(volume: string, path: string, entry: XlVersio
   return version !== undefined && !isWrittenByMts(version) && !(volume === SYSTEM_VOLUME && PERMANENT.test(path));
 }
 
-/** True if the drives without the version's record still have its data, or lack its bucket. No deletion leaves that. */
+/**
+ * True if a majority of the drives still has the version's data directory, or if half of them lack the directory of a
+ * bucket that may still exist. A deletion leaves neither, so the missing metadata is then damage.
+ */
 async function showsDamage(
   subject: HealSubject,
   { responses }: Survey,
@@ -168,8 +171,8 @@ function diagnoseRemains(
   const lacking = slotsWhere(
     ({ kind }, slot) => (kind === 'meta' || kind === 'absent') && !holders.includes(slot) && !blank.has(slot),
   );
-  // A witness is a drive that lacks the version although the heal journal lists no missed change for it. So the version
-  // was either deleted, or removed from that drive by something other than this server.
+  // A witness is a drive that lacks the version although the heal journal lists no missed change for it. Unless the
+  // version was deleted, its files have vanished from that drive, for example because an operator removed them.
   const witnesses = lacking.filter((slot) => !behind.has(slot)).length;
   const shape = entry && storedAs(entry);
   const quorum = shape === undefined ? deleteQuorum(set.size) : writeQuorum(shape.dataShards, shape.parityShards);
@@ -191,8 +194,8 @@ function diagnoseRemains(
   if (entry === undefined)
     return { entry, isLost: true, isProbablyDeleted, reason: 'no drive has readable metadata for it' };
   const count = held.filter((own) => own !== undefined && identityOf(own) === identityOf(entry)).length;
-  // Leave the version undecided if half of the drives have it, but with different parities. A parity upgrade was
-  // interrupted then, and its job restores the version from a safety copy.
+  // Give no diagnosis if half of the drives have the version, but with different parities. A job that rewrites versions
+  // with more parity was then interrupted, and it restores the version from the copy that it made first.
   const inAnyLayout = held.filter((own) => own?.header.modTimeNs === entry.header.modTimeNs).length;
   if (inAnyLayout > count && inAnyLayout >= halfOf(set.size)) return undefined;
   const mayBeDeleted = witnesses > 0 && holders.length < halfOf(set.size);
@@ -238,7 +241,8 @@ async function evidenceOf(
 
 /**
  * True for a system document whose remains are no loss: it belongs to a deleted bucket, or is neither lasting
- * configuration nor an open loss record. MinIO leaves such remains because it records no missed deletions.
+ * configuration nor an entry in the list of lost versions. MinIO leaves such remains because it records no missed
+ * deletions.
  */
 async function isObsoleteDocument(set: ErasureSet, path: string): Promise<boolean> {
   const [, bucket] = /^buckets\/([^/]+)\//.exec(path) ?? [];

@@ -1,4 +1,8 @@
-/** The changes that a heal makes on single drives. Many versions share a transaction, because each rewrites xl.meta. */
+/**
+ * The changes that a heal makes on single drives. Many versions share a transaction, because each rewrites xl.meta.
+ *
+ * A slot is a drive's position in its erasure set.
+ */
 import { errorMessage, getOrInsert, isStorageError } from '../../../shared/base/index.js';
 import type { Held } from '../../cluster/index.js';
 import { together, type Drive, type OneChange, type StageResult } from '../../drive/index.js';

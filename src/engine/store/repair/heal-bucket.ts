@@ -95,7 +95,10 @@ async function checkBucket(
   };
 }
 
-/** By slot: the error of the drive's repair, or undefined on success. Drives that need no repair are omitted. */
+/**
+ * By slot (a drive's position in the set): the error of the drive's repair, or undefined on success. Drives that need
+ * no repair are omitted.
+ */
 async function repair(
   set: ErasureSet,
   outcomes: readonly DriveOutcome<unknown>[],
@@ -105,7 +108,8 @@ async function repair(
   lock: Guard,
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
-  // If fewer than half of this set's drives have the bucket, the set is new, and its drives have lost none of its data.
+  // If fewer than half of this set's drives have the bucket, the set is new and never held its objects. `onLostBucket`,
+  // which has a drive rebuilt, is then not called.
   const existed = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(

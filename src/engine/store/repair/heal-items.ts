@@ -1,4 +1,7 @@
-/** The report of an object heal: an item for each version, with a drive for each slot. */
+/**
+ * The report of an object heal: an item for each version, which lists every drive of the set. A slot is a drive's
+ * position in the set, and a survey is the state of the object as it was found on all drives.
+ */
 import { errorMessage, StorageError, unlessStorageError, type StorageErrorCode } from '../../../shared/base/index.js';
 import {
   decodeObjectPath,
@@ -28,8 +31,8 @@ export interface VersionResult {
 }
 
 /**
- * `results` has one entry per version of `now`, in order, or the result for unreadable metadata. `before` is the
- * initial survey.
+ * `before` is the survey at the start of the heal, and `now` is the latest one. `results` has one entry per version of
+ * `now`, in order. If `now` has no readable version, its only entry is the result for the unreadable xl.meta.
  */
 export function healItems(
   subject: HealSubject,

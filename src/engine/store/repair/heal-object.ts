@@ -3,6 +3,8 @@
  * missing, outdated or corrupted. Nothing readable is ever deleted here. A dangling version, which too few drives have
  * to read it, is passed to `onDangling`. That may move its remains (the files on those drives) to the quarantine, a
  * directory from which they can be restored.
+ *
+ * A version that no heal can restore is a loss. `options.assess` identifies losses and stores them in a list.
  */
 import { inSlices, orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type Held } from '../../cluster/index.js';
@@ -104,7 +106,8 @@ async function healLocked(subject: HealSubject, options: LockedHealOptions): Pro
     remnant === undefined && results.length > 0 && results.every(({ outcome }) => outcome === 'quarantined');
   if (isBare && now.responses.some(({ kind }) => kind === 'corrupt')) {
     // All versions are in the quarantine, but some drive still has a corrupted xl.meta. Heal again to quarantine that
-    // file too. It belongs to the same versions, so pass their loss on as `closed` instead of listing a second one.
+    // file too. It belongs to the same versions, so pass their loss on as `closed` (already dealt with). Otherwise the
+    // file would be listed as a second loss.
     const [loss] = assessment?.lost.values() ?? [];
     const inherited = assessment && {
       ...assessment,
@@ -173,7 +176,8 @@ async function handleIfDangling(
   const isSplit = loss !== undefined && state.kind === 'undecided';
   if ((result.outcome !== 'dangling' && state.kind !== 'dangling' && !isSplit) || options.onDangling === undefined)
     return result;
-  // Keep the remains until the list of lost versions has stored the loss, because they are its only evidence.
+  // Keep the remains while it is unknown whether the version is lost, and until a loss has been stored in the list.
+  // Once they are gone, nothing else would show that the version existed.
   const isUndecided = loss === undefined && assessment?.harmless.has(state.versionId) === false && !isHidden(entry);
   if (isUndecided || loss?.state === 'unsaved') return { ...result, isUndecided };
   return options.onDangling({

@@ -20,7 +20,9 @@ export interface ObjectHealOptions {
   readonly confirm?: ((items: readonly HealItem[], silent: ReadonlySet<number>) => Promise<void>) | undefined;
   /** Slots that are known to have missed a change of the object. */
   readonly missedBy?: ReadonlySet<number> | undefined;
-  /** Called under the object's lock if a version is unreadable, before anything is changed. */
+  /**
+   * Called under the object's lock if a version is unreadable, before anything is changed. Decides whether it is lost.
+   */
   readonly assess?:
     | ((subject: HealSubject, look: Survey, options: ObjectHealOptions) => Promise<Assessment>)
     | undefined;
@@ -39,10 +41,10 @@ export interface Loss {
   readonly reason: string;
   /**
    * `open`: the loss is on the list. `closed`: it was restored or acknowledged. `unsaved`: it is not stored yet.
-   * `derived`: the server will write the document again.
+   * `derived`: the version is a system document that the server will write again by itself.
    */
   readonly state: 'open' | 'closed' | 'unsaved' | 'derived';
-  /** The version is reported as the remains of a deletion, but kept like a lost version. */
+  /** MinIO probably deleted the version, so it is reported as remains. Its files are kept in case it is a loss. */
   readonly isProbablyDeleted?: boolean;
 }
 
@@ -57,7 +59,7 @@ export interface Assessment {
   readonly keep: (versionIds: ReadonlySet<string>) => Promise<void>;
 }
 
-/** A version that too few drives have, whole or in parts. */
+/** A version whose metadata, or whose intact shards, are on too few drives to read it. */
 export interface DanglingVersion {
   readonly subject: HealSubject;
   /** The object's lock, to be checked before each change. */

@@ -2,7 +2,7 @@
 import { getOrInsert, Slots, StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 
-/** System objects, damage found by reads, missed writes, drive rebuilds, the scanner. */
+/** Highest first: system objects, damage found by reads, missed writes, drive rebuilds, the scanner. */
 const PRIORITIES = ['system', 'read', 'journal', 'drive', 'scanner'] as const;
 export type HealPriority = (typeof PRIORITIES)[number];
 
@@ -10,7 +10,7 @@ export class HealQueue {
   readonly #sets = new Map<ErasureSet, Slots>();
   #isClosed = false;
 
-  /** `concurrency`: the concurrency per set. */
+  /** @param concurrency the most heals that run at a time in one erasure set */
   constructor(readonly concurrency: number) {}
 
   /** Runs `work` in its turn and returns its result. Throws aborted if the queue is closed first. */

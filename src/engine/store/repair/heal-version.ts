@@ -1,4 +1,8 @@
-/** Writes versions that the set agrees on to the drives where they are missing, outdated or corrupted. */
+/**
+ * Writes versions that the set agrees on to the drives where they are missing, outdated or corrupted.
+ *
+ * A slot is a drive's position in the set, and a record is a version's entry in a drive's xl.meta.
+ */
 import { getOrInsert, inSlices, StorageError } from '../../../shared/base/index.js';
 import type { Drive, OneChange, VersionChange } from '../../drive/index.js';
 import { withShardIndex } from '../../../shared/format/index.js';
@@ -47,7 +51,10 @@ export async function healVersionsOnDrives(
 const drivesOf = (repairs: readonly Repair[]): Map<number, Drive> =>
   new Map(repairs.flatMap(({ wanting }) => [...wanting]));
 
-/** Splits repairs into transactions. Versions that share a data directory (copies in place) go into separate ones. */
+/**
+ * Splits repairs into transactions. Versions that share a data directory, as after a CopyObject of an object onto
+ * itself, go into separate ones, because each would rebuild the same part files.
+ */
 function* batchesOf(repairs: readonly Repair[], size: number): Generator<Repair[]> {
   let batch: Repair[] = [];
   let bytes = 0;
@@ -150,7 +157,10 @@ function resultOf(failures: ReadonlyMap<number, unknown>, wanting: ReadonlyMap<n
   return { outcome: 'failed', reason: failureReason(first).reason, healed, failures };
 }
 
-/** The record for one drive, with the shard if it is to be inline. An intact shard keeps its form. */
+/**
+ * The record for one drive, with the shard if it is to be inline. If the drive already has an intact inline shard, that
+ * is written again instead of a rebuilt one.
+ */
 export function changeFor(
   { data, shards, isNumberedBySlot }: SurveyedVersion,
   { agreed: { entry, version } }: AgreedState,

@@ -1,6 +1,8 @@
 /**
  * Finds buckets whose whole directory is gone from a drive. Such a drive must be rebuilt, because otherwise the objects
  * that it lacks would look deleted.
+ *
+ * A slot is a drive's position in its erasure set.
  */
 import { isBucketName } from '../../../shared/bucket/index.js';
 import { halfOf, type ErasureSet, type Guard } from '../../cluster/index.js';
@@ -34,7 +36,8 @@ export async function createMissingDirectory(
  * Finds the buckets whose directories are missing from some drives.
  * `incomplete`: a local drive lacks the bucket, and at least half of the set's drives have it.
  * `belowQuorum`: a local drive lacks it, and fewer than half have it.
- * `halfCreated`: it is on half of the drives in only one of `set` and `first`, the set that all are compared with.
+ * `halfCreated`: one of `set` and `first` has it on at least half of its drives, and the other does not, although all
+ * of its drives respond.
  */
 export async function missingDirectories(
   set: ErasureSet,

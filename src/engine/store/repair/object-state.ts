@@ -1,6 +1,8 @@
 /**
  * Pure functions that derive an object's actual and expected state on each drive from the drives' responses. The
  * correct version is decided as for reads (quorum.ts).
+ *
+ * A slot is a drive's position in the set.
  */
 import { framedFileSize, shardFileSize, shardSize } from '../../../shared/erasure/index.js';
 import type { FileHash, ObjectVersion, XlMeta, XlVersionEntry } from '../../../shared/format/index.js';
@@ -62,8 +64,8 @@ function versionState(
     return agreed && agreedState(agreed);
   }
   const decision = decideVersion(reports, versionId);
-  // If the latest record is only a guess and some drives have not responded, do not heal. That would overwrite the
-  // records that could settle the question once those drives are back.
+  // If the drives hold different metadata for the version, the choice among it is only a guess, and some drives have
+  // not responded, do not heal. That would overwrite metadata that may turn out to be right once they are back.
   const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
   if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
   const metas = responses.map((response, slot): HealDriveState =>

@@ -61,7 +61,10 @@ export function idOf({ subject, entry }: { subject: { volume: string; path: stri
   return hashOf(`${subject.volume}/${subject.path}\0${versionId}\0${modTimeNs}`);
 }
 
-/** Null versions from different sites can have the same time, so only their content distinguishes them. */
+/**
+ * The size and ETag, which become part of a null version's entry ID. Null versions from different sites can have the
+ * same time, and would otherwise get the same entry.
+ */
 export function contentOf(entry: XlVersionEntry): string {
   const version = decodeVersion(entry);
   return version.kind === 'object' ? `${version.size} ${findName(version.metaUser, 'etag')}` : '';
@@ -71,7 +74,7 @@ export function hashOf(name: string): string {
   return createHash('sha256').update(name).digest('hex').slice(0, 32);
 }
 
-/** Writes one drive's record of a version, with its inline data, to an entry. */
+/** Writes the version's metadata as this drive has it, with its inline data, to an entry. */
 export async function writeEntry(
   drive: Drive,
   id: string,
@@ -84,8 +87,8 @@ export async function writeEntry(
 }
 
 /**
- * Moves the shards of a version to the quarantine, before the caller removes its record under the same lock. No shard
- * moves until a write quorum has the entry, and a retry continues it. Throws write-quorum.
+ * Moves the shards of a version to the quarantine, before the caller removes the version from xl.meta under the same
+ * lock. No shard moves until a write quorum has the entry, and a retry continues that entry. Throws write-quorum.
  */
 export async function quarantineShards(
   { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: Held },

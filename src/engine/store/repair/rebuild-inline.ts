@@ -1,4 +1,8 @@
-/** Rebuilds the shards of a version that its drives keep in xl.meta. */
+/**
+ * Rebuilds the shards of a version that its drives keep in xl.meta.
+ *
+ * A shard is stored as a stream with one piece for each block of the object, and a bitrot hash before each piece.
+ */
 import { allocateBytes } from '../../../shared/base/index.js';
 import { blocksOf, erasureCodec, FRAME_HASH_SIZE, framedFileSize, type Block } from '../../../shared/erasure/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';

@@ -2,7 +2,8 @@
  * Rebuilds a version's shards onto the drives that lack them, stripe by stripe from any intact shards. The next stripe
  * is read while the previous one is written. Every frame that is read is verified.
  *
- * A slab is a buffer of the memory that all transfers share.
+ * A stripe is one block of the object with its parity. A frame is one shard's piece of a stripe, preceded by its bitrot
+ * hash. A slot is a drive's position in the set, and a slab is a buffer of the memory that all transfers share.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive, ShardWriter } from '../../drive/index.js';
@@ -36,7 +37,7 @@ export interface Rebuilt {
   readonly damaged: ReadonlySet<number>;
 }
 
-/** A rebuilt stripe, which holds a slab of the working memory until `release`. */
+/** A rebuilt stripe, which holds a slab until `release`. */
 interface Stripe {
   /** Hash and piece of the wanted shards, by 0-based index. */
   readonly frames: ReadonlyMap<number, Uint8Array>;

@@ -1,4 +1,7 @@
-/** A drive that is being rebuilt counts toward the write quorum, also before its rebuild has created the buckets. */
+/**
+ * Creates the directories of buckets on drives that are being rebuilt. Such a drive counts toward the write quorum, so
+ * a write could fail if the rebuild has not created the bucket there yet.
+ */
 import { isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { allSets, type ErasureSet } from '../../cluster/index.js';
 import { inUse, type StoreContext } from '../context.js';
@@ -9,7 +12,7 @@ export function hasRebuildingDrive(set: ErasureSet): boolean {
   return set.drives.some((drive) => drive?.state === 'online' && set.isHealing(drive));
 }
 
-/** Gives such drives the bucket's directory. A hung drive delays this only as long as it delays a write. */
+/** Gives the rebuilding drives the bucket's directory. A hung drive delays this only as long as it delays a write. */
 export async function prepareRebuildingDrives(context: StoreContext, bucket: string): Promise<void> {
   const looks = allSets(inUse(context)).flatMap((set) =>
     set.drives.flatMap((drive) =>
@@ -24,8 +27,9 @@ export async function prepareRebuildingDrives(context: StoreContext, bucket: str
 }
 
 /**
- * A write finds no bucket on the drives of a new pool or a rebuild that have not got its directory yet. This creates the
- * directory, and returns an error after which clients retry. Any other error is returned as it is.
+ * A write can fail with bucket-not-found because the drives of a new pool, or rebuilding drives, lack the directory of
+ * an existing bucket. This creates the directory, and returns an error after which clients retry. Any other error is
+ * returned as it is.
  */
 export async function retryableIfBucketExists(context: StoreContext, bucket: string, error: unknown): Promise<unknown> {
   if (!isStorageError(error, 'bucket-not-found')) return error;

@@ -52,11 +52,14 @@ export interface SurveyedVersion {
   readonly state: VersionState;
   /** The form in which shards are rebuilt; `none`: there is no data to rebuild. */
   readonly storage: 'none' | 'inline' | 'parts';
-  /** By slot, the state of the data that the agreed record would describe there; undefined where there is none. */
+  /**
+   * By slot, the state of the drive's shard. Undefined if the version has no data, or if the drive has no shard that
+   * the record of the quorum could point to, so that a heal must write a new one.
+   */
   readonly data: readonly (DataState | undefined)[];
-  /** The shards of which drives have any data, wherever they are: the sources of a rebuild. */
+  /** The shards that are at least partly usable, even if they lie on the wrong drive. A rebuild reads from these. */
   readonly shards: readonly CheckedShard[];
-  /** True where all records name their slot instead of their shard. */
+  /** True if every drive's record gives the drive's position as its shard index, as MinIO sometimes writes it. */
   readonly isNumberedBySlot?: boolean;
   /** Set where too few shards are left to decode the data: how many of them are intact. */
   readonly intactCount?: number;
@@ -173,7 +176,8 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
   const { version, entry } = described;
   const stored = await identifyShards(described);
   const isNumberedBySlot = areNumberedBySlot(described.shards, version);
-  // A record that names the wrong shard is outdated, even where the data is right.
+  // Count a drive as outdated if it holds another drive's shard, or if its record has the wrong shard index. The heal
+  // then corrects it, even if the data is intact.
   const metas = state.metas.map((meta, slot) => {
     const shard = stored.shards.find(({ source }) => source === slot);
     const isRight =
@@ -210,7 +214,7 @@ async function surveyShards(described: StoredVersion, state: AgreedState, scan: 
   };
 }
 
-/** True where the agreed record can be written over the drive's data as it is. */
+/** True if the drive's shard lies where the quorum's record points, so that a heal needs to write only the record. */
 function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
   return (
     isOnExpectedDrive(shard, version) && shard.own.dataDir === version.dataDir && version.dataDir !== LEGACY_DATA_DIR
@@ -218,9 +222,10 @@ function isReusable(shard: DriveShard, version: ObjectVersion): boolean {
 }
 
 /**
- * True if the shards must be compared with each other before a rebuild. Only multipart objects can have shards of two
- * different writes on healthy drives. They are compared in full before a shard is overwritten, and by samples before an
- * empty drive is filled.
+ * True if the shards must be compared with each other, to find one that has valid hashes but belongs to another write.
+ * A `parity` scan always compares. Other scans compare only multipart objects, because only those can have such shards
+ * on healthy drives: in a deep scan, before a damaged shard is overwritten, and before a missing shard is rebuilt if
+ * samples of the other shards disagree.
  */
 async function needsComparison(
   stored: StoredVersion,

@@ -11,7 +11,10 @@ export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
 /** The files of event queues and dead letters, on one drive of each node. */
 export const QUEUES_DIRECTORY = 'mts/events';
 
-/** Directories below `.minio.sys` that hold no objects: the files of one drive, and multipart uploads. */
+/**
+ * Directories below `.minio.sys` that are not healed as objects: plain files that belong to a single drive, and
+ * multipart uploads.
+ */
 export const WITHOUT_OBJECTS = [
   'tmp',
   'tmp-old',

@@ -16,7 +16,10 @@ import type { ChangedName } from '../../drive/index.js';
 export type HealScan = 'normal' | 'deep' | 'parity';
 
 export interface HealOptions {
-  /** Heals everything in a bucket or directory; if nothing is named exactly as the prefix, every key with it. */
+  /**
+   * Heals everything in a bucket or directory. If no object has the prefix as its exact name, heals every key that
+   * begins with it.
+   */
   readonly recursive: boolean;
   /** Reports what would be done, and changes nothing. */
   readonly isDryRun: boolean;
@@ -38,7 +41,7 @@ export interface HealDrive {
   readonly setIndex: number;
   readonly slot: number;
   readonly endpoint: string;
-  /** UUID; empty where the slot has no drive. */
+  /** UUID; empty if no drive is present at this position (slot) of the set. */
   readonly driveId: string;
   readonly before: HealDriveState;
   /** As `before` where nothing was done. */

@@ -1,4 +1,4 @@
-/** The files of an object whose xl.meta is unreadable, so that no record names its data. */
+/** The files of an object whose xl.meta is unreadable, so that its data directories can be found only by listing. */
 import type { Drive } from '../../drive/index.js';
 import type { Held } from '../../cluster/index.js';
 

@@ -1,6 +1,8 @@
 /**
  * Replaces the records (entries in xl.meta) of versions in one set, as for a change of tags. Inline data is written
  * again with its record.
+ *
+ * A slot is a drive's position in the set.
  */
 import { assert, inSlices, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
 import { deleteQuorum, writeQuorum, type Held } from '../../cluster/index.js';
@@ -34,7 +36,10 @@ export interface LockedVersion extends Pick<RecordUpdate, 'keepsRevision'> {
   readonly lock: Held;
 }
 
-/** The version was found with its inline data, under the object's lock. Copies in other pools stay. */
+/**
+ * The caller has looked up the version with its inline data, and holds the object's lock. If other pools have the
+ * version too, their copies are not changed.
+ */
 export async function writeInPlace(
   context: StoreContext,
   locked: LockedVersion,
@@ -83,7 +88,7 @@ export interface RecordUpdate {
   readonly keepsRevision?: boolean | undefined;
 }
 
-/** By slot. */
+/** The change for each slot, or the reason why that drive cannot take it. */
 type Step = readonly (OneChange | StorageError)[];
 
 /**

@@ -8,7 +8,7 @@ const PART_LENGTH_MAX = 4 * 1024 * 1024;
 /** Limits for white space and escapes, which the parser handles slowly, character by character. */
 const SPACES_MAX = 64 * 1024;
 const STRING_LENGTH_MAX = 2 * 1024 * 1024;
-/** An object is divided at the first field after this many characters. */
+/** `jsonParts` divides an object at the first field after this many characters. */
 const PART_LENGTH = 32 * 1024;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, NEWLINE, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x0a, 0x20];

@@ -73,7 +73,10 @@ export function parseJson(input: string | Uint8Array): unknown {
   return JSON.parse(text);
 }
 
-/** Names what other languages and tools leave in a file. Other text is not quoted, since it may be a secret. */
+/**
+ * A hint for a token that another language or tool left in the file, such as Python's `None`. Undefined for any other
+ * token, which messages must not quote because it may be a secret.
+ */
 function foreignWord(token: string): string | undefined {
   if (token.startsWith('```')) return 'remove the Markdown code fence';
   return /^(NaN|Infinity|undefined|None|True|False)$/.test(token) ? `${token} is not a JSON value` : undefined;

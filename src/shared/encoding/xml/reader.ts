@@ -11,7 +11,7 @@ let saxes: typeof Saxes | undefined;
 
 /** S3's documents are at most five levels deep. */
 const DEPTH_MAX = 12;
-/** A completion of 10,000 parts with a checksum each has 40,001 elements, and 80,001 with all five. */
+/** A CompleteMultipartUpload of 10,000 parts has 40,001 elements with one checksum each, and 80,001 with all five. */
 const ELEMENTS_MAX = 100_000;
 /** The longest text is a key of 1,024 bytes, each of them escaped. */
 const TEXT_LENGTH_MAX = 16 * 1024;
@@ -124,7 +124,8 @@ class TreeBuilder {
     if (current.children.length > 0 && piece.trim() === '') return;
     current.text += piece;
     if (current.text.length > this.limits.textLength) throw tooLong(this.limits.textLength);
-    // This makes V8 flatten the string. The parser builds it from one 32-byte piece for each escape and line break.
+    // Converting the text to a number makes V8 flatten the string, which frees memory. The parser has built it by
+    // concatenation, which costs 32 bytes for each escape and line break.
     Number(piece);
   }
 

@@ -22,7 +22,10 @@ export interface XmlSchema {
   readonly children: XmlChildren;
 }
 
-/** A stored document, or a server's response, may come from other software and is not checked against the schema. */
+/**
+ * Only a `new` document is checked against the schema. A stored document, or a server's response, may come from other
+ * software and must stay readable.
+ */
 export type DocumentSource = 'new' | 'stored';
 
 /** Throws document-malformed, document-unserved. */

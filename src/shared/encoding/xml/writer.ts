@@ -52,7 +52,7 @@ export function xmlRoot(root: string, inner: string): string {
   return `<${root} xmlns="${S3_NAMESPACE}">${inner}</${root}>`;
 }
 
-/** As xmlDocument, with UTF-8 in its middle. */
+/** As xmlDocument, as bytes. The content is `before`, then `bytes`, which is XML in UTF-8, then `after`. */
 export function xmlDocumentAround(root: string, before: string, bytes: Uint8Array, after: string): Uint8Array {
   return Buffer.concat([
     Buffer.from(`${XML_DECLARATION}<${root} xmlns="${S3_NAMESPACE}">${before}`),

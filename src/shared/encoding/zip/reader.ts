@@ -131,7 +131,7 @@ async function* inflated(stored: AsyncIterable<Uint8Array>, file: ZipFile): Asyn
   }
 }
 
-/** The store reuses a buffer as soon as the next one is requested, and the pipeline reads ahead. */
+/** Copies each buffer, because the source may reuse it once the next is requested, and the pipeline reads ahead. */
 async function* copies(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Buffer> {
   for await (const bytes of stream) yield Buffer.from(bytes);
 }

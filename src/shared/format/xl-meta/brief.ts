@@ -67,7 +67,7 @@ export function isBrief(record: Uint8Array): boolean {
   return record[0] === MARK;
 }
 
-/** The single version of a brief form, with those bytes as its record; undefined for an xl.meta. */
+/** The single version of a brief form, whose `record` is that form itself. Undefined if `bytes` is an xl.meta. */
 export function entryInBrief(bytes: Uint8Array): XlVersionEntry | undefined {
   return isBrief(bytes) ? new BriefEntry(bytes) : undefined;
 }

@@ -72,7 +72,10 @@ export function encodeVersion(version: Version, options: { readonly shardIndex: 
   return { header, headerBytes: encodeHeader(header), record: writer.toBytes() };
 }
 
-/** The entry of a record whose file has no header for it (xl.meta before minor 3) or one of an older kind. */
+/**
+ * Builds the entry of a record, and computes its header. Files before xl.meta 1.3 have no headers, and the headers of
+ * early 1.3 files lack fields.
+ */
 export function entryOfRecord(record: Uint8Array): XlVersionEntry {
   const version = decodeVersion({ record });
   const isLegacy = version.kind === 'object' && version.dataDir === LEGACY_DATA_DIR;
@@ -81,8 +84,9 @@ export function entryOfRecord(record: Uint8Array): XlVersionEntry {
 }
 
 /**
- * The entry that an xl.json becomes in an xl.meta. Releases of 2021 to 2025 sign the hashes of the drive's part files too, which no
- * two drives share; here the signature leaves them out, so that drives can be compared by their headers.
+ * The entry that an xl.json becomes in an xl.meta. Its header has a signature, a short hash of the record. MinIO
+ * releases of 2021 to 2025 include the hashes of the drive's part files in it, which differ on every drive. They are
+ * left out here, so that drives can be compared by their headers.
  */
 export function entryOfXlJson(object: XlJson): XlVersionEntry {
   const record = encodeLegacyRecord(object, RELEASE_SECONDS);
@@ -97,7 +101,7 @@ export function entryOfXlJson(object: XlJson): XlVersionEntry {
   return { header, headerBytes: encodeHeader(header), record };
 }
 
-/** A legacy version with other metadata, as the drive that holds this entry keeps it. */
+/** Replaces the metadata and time of a legacy version (one converted from xl.json) in one drive's entry. */
 export function withLegacyMetadata(
   entry: XlVersionEntry,
   changed: Pick<ObjectVersion, 'metaUser' | 'metaSys' | 'modTimeNs'>,
@@ -150,7 +154,7 @@ function legacyHeader(
   return { versionId, modTimeNs, type: 'legacy', ...none, signature: legacySignature(record) };
 }
 
-/** The four bytes that a version's header carries: the same on all drives of the set. */
+/** The four-byte hash of the record that a version's header carries. It is the same on all drives of the set. */
 export function signatureOfVersion(version: Version): Uint8Array {
   writer.reset();
   if (version.kind === 'object') {

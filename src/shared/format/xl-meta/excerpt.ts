@@ -6,6 +6,9 @@
  * | 1        | 2, with which no xl.meta begins                            |
  * | 8        | `horizonNs`: int64 BE                                      |
  * | the rest | an xl.meta with the selected versions, in the file's order |
+ *
+ * The index of an xl.meta is the section that lists the versions, each with a header and a record (its full metadata).
+ * Inline data follows the index.
  */
 import { unlessStorageError } from '../../base/index.js';
 import { corrupt } from '../corrupt.js';
@@ -27,7 +30,7 @@ const FEW_VERSIONS = 8;
  */
 const NEWEST_COUNT = 2;
 
-/** Every excerpt also has the records of the two newest versions, and of the version that replaced each listed one. */
+/** Every excerpt also has the records of the two newest versions, and of the next newer version of each listed one. */
 export interface VersionSelection {
   /** With their inline data. */
   readonly versionIds: readonly string[];

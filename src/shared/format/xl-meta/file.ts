@@ -82,9 +82,9 @@ export function parseXlMetaIndex(bytes: Uint8Array): XlMeta {
 }
 
 /**
- * Length of the file up to the inline data: all that parseXlMetaIndex needs. `bytes` may be a prefix of the file. With
- * 16 bytes or more the result is final, unless it is Infinity: in xl.json and xl.meta 1.0, the index extends to the
- * end.
+ * Length of the file up to the inline data: all that parseXlMetaIndex needs. `bytes` may be a prefix of at least 16
+ * bytes. If the prefix ends before the checksum, that is assumed to take 5 bytes, as MinIO and mts write it. Infinity
+ * for xl.json and xl.meta 1.0, which must be read to the end.
  */
 export function xlMetaIndexLength(bytes: Uint8Array): number {
   if (isXlJson(bytes)) return Infinity;
@@ -310,7 +310,8 @@ function entryOfOld(
   headerBytes: Uint8Array,
   record: Uint8Array,
 ): XlVersionEntry {
-  // Releases that wrote version 1 made no faulty indexes.
+  // Some MinIO releases that wrote metadata version 2 stored wrong seek offsets for small compressed parts, which
+  // `withoutFaultyIndexes` removes. Version 1 is older than that bug, so its records need not be decoded here.
   const sound = metadataVersion === OLD_METADATA_VERSION ? record : withoutFaultyIndexes(record);
   const longer = headerVersion === OLD_HEADER_VERSION && sound === record ? lengthened(headerBytes, record) : undefined;
   if (longer === undefined) return entryOfRecord(sound);

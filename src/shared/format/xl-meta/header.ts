@@ -23,7 +23,7 @@ const FLAG_FREE = 1;
 const FLAG_USES_DATA_DIR = 2;
 const FLAG_INLINE = 4;
 const TYPE_NAMES: readonly (XlVersionType | undefined)[] = [undefined, 'object', 'delete-marker', 'legacy'];
-/** Length of a header whose numbers are all small, as every release writes it. */
+/** Length of a version 3 header as every release writes it, the "usual" layout. A version 2 header has `SHORT_SIZE`. */
 const USUAL_SIZE = 38;
 const SHORT_SIZE = 36;
 /** Offset of the type in a header of the usual size. */

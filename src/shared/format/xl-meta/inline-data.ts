@@ -78,7 +78,7 @@ export function findInlineData(
   return inline;
 }
 
-/** A byte range of the file: a version in the index, or its ID and data in this section. */
+/** A byte range of the file: a version's metadata, or its ID and data in this section. */
 export interface Piece {
   readonly start: number;
   readonly end: number;

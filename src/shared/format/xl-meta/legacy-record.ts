@@ -86,7 +86,10 @@ export function encodeLegacyRecord(object: XlJson, releaseSeconds: number): Uint
   return writer.toBytes();
 }
 
-/** The same version's record for a drive that stores another shard, with bitrot frames. */
+/**
+ * The same version's record for a drive that stores another shard. It lists no hashes of whole part files, because that
+ * shard has a bitrot hash before each block ("frames").
+ */
 export function framedLegacyRecord(record: Uint8Array, shardIndex: number): Uint8Array {
   let numbers: readonly number[] = [];
   const decoder = new MsgpackReader(record);
@@ -162,8 +165,9 @@ export function legacyShardIndex(record: Uint8Array): number {
 }
 
 /**
- * The signature of a legacy record, computed without its metadata and the members that differ between drives. The other
- * members keep their encoding, so it is equal on all drives that the same release wrote.
+ * The signature of a legacy record: a short hash by which drives are compared. The shard index and the release name are
+ * left out, and the metadata is hashed separately. The other members keep their encoding, so the signature is equal on
+ * all drives that the same release wrote.
  */
 export function legacySignature(record: Uint8Array): Uint8Array {
   const reader = new MsgpackReader(record);

@@ -1,4 +1,7 @@
-/** Single members of a version's record, found without decoding the rest. */
+/**
+ * Single members of a version's record (its metadata in xl.meta), found without decoding the rest. A legacy version is
+ * one that was converted from the xl.json of a MinIO release before 2020.
+ */
 import { assert, unlessStorageError } from '../../base/index.js';
 import { corrupt } from '../corrupt.js';
 import { MsgpackReader } from '../msgpack/reader.js';
@@ -30,8 +33,8 @@ export function entryPartCount(entry: TypedRecord): number {
 }
 
 /**
- * The same version's entry for the drive with another shard. A legacy version's shard is then marked as framed, because
- * no whole-file hash is known. Entries other than objects are the same on all drives.
+ * The same version's entry for the drive with another shard. No whole-file hash of that shard is known, so a legacy
+ * version is marked as having a bitrot hash before each block. A delete marker is returned unchanged.
  */
 export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVersionEntry {
   assert(shardIndex >= 1 && shardIndex <= 127, 'a shard index takes one byte');

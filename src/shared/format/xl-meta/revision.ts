@@ -1,9 +1,9 @@
 /**
- * The order of changes in place, which keep a version's ID and mod time. Each such change by mts writes the internal
- * metadata `x-minio-internal-mts-revision`: `<number> <digest> <replaced digest>...`.
+ * The order of changes in place, such as new tags, which keep a version's ID and mod time. Each such change by mts
+ * writes the internal metadata `x-minio-internal-mts-revision`: `<number> <digest> <replaced digest>...`.
  *
- * MinIO and earlier releases of mts keep that entry when they change a record. The digest covers the rest of the
- * record, so it shows whether they did.
+ * MinIO and earlier releases of mts copy that value unchanged when they change the version's record. The digest covers
+ * the rest of the record, so a digest that no longer matches reveals such a change.
  */
 import { xxh64 } from '../../hash/index.js';
 import type { Version } from '../model.js';

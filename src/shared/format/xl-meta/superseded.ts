@@ -1,7 +1,7 @@
 /**
- * The internal metadata `x-minio-internal-mts-superseded` says that another pool may have a newer version of the key.
- * The mark is written before that version, whose write can still fail, so readers must ask the other pools. MinIO
- * ignores it.
+ * The internal metadata `x-minio-internal-mts-superseded` marks a version for which another pool may have a newer
+ * version of the key. The mark is written first, and the write of the newer version can still fail. So it only tells
+ * readers to ask the other pools. MinIO ignores it.
  */
 import { NULL_VERSION_ID, type Version } from '../model.js';
 import type { XlVersionEntry } from './types.js';

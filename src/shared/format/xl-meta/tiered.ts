@@ -1,7 +1,6 @@
 /**
- * Versions whose data MinIO transitioned to a tier: a remote server, identified by a name that only MinIO knows. The
- * record stays on the drives. When it is deleted, a *free version* replaces it and makes MinIO's scanner delete the
- * data from the tier.
+ * Versions whose data was transitioned to a tier, a remote server. Their records stay on the drives. When such a
+ * version is deleted, a hidden *free version* replaces its record, and makes the scanner delete the data from the tier.
  */
 import { unlessStorageError } from '../../base/index.js';
 import type { ObjectVersion } from '../model.js';

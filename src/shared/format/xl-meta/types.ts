@@ -3,7 +3,7 @@
  * remove versions without decoding what is in them.
  */
 
-/** Header type numbers of xl.meta. */
+/** `legacy`: an object that was converted from the xl.json of a MinIO release before 2020. */
 export type XlVersionType = 'object' | 'delete-marker' | 'legacy';
 
 export interface XlVersionHeader {
@@ -17,7 +17,10 @@ export interface XlVersionHeader {
   /** 0 for what is not an object. */
   readonly dataShards: number;
   readonly parityShards: number;
-  /** Four bytes, equal on all drives for the same version (not for a legacy version: it covers hashes of that drive's part files). */
+  /**
+   * A four-byte hash of the record, equal on all drives for the same version. That of a legacy version can differ,
+   * because MinIO includes the hashes of the drive's own part files.
+   */
   readonly signature: Uint8Array;
 }
 
@@ -25,7 +28,7 @@ export interface XlVersionEntry {
   readonly header: XlVersionHeader;
   /** The encoded header (msgpack array): equal on all drives for the same version (see signature), so comparing bytes compares versions. */
   readonly headerBytes: Uint8Array;
-  /** The encoded record (msgpack map). Differs between drives in EcIndex only (and in the order of its metadata maps). */
+  /** The encoded record (msgpack map). It differs between drives only in the shard index and the order of its maps. */
   readonly record: Uint8Array;
 }
 

@@ -39,7 +39,10 @@ export function changeVersions(
   return { versions: versions.concat(oldestFirst.reverse()), inline: data };
 }
 
-/** True for a version hidden from clients: a free version, or one whose deletion is pending replication. */
+/**
+ * True for a version that clients do not see: a free version, which only schedules the deletion of data on a tier, or a
+ * deleted version that stays until its deletion is replicated.
+ */
 export function isHidden({ header, record }: XlVersionEntry): boolean {
   if (header.isFreeVersion) return true;
   // Few records have that status, so a byte search avoids decoding the rest.

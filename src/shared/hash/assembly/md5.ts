@@ -22,7 +22,7 @@ export const states: usize = memory.data(128, 32);
  */
 const words: usize = memory.data(27 * 32, 32);
 
-/** Written and never read. */
+/** The target of `keepOrder`'s stores. It is never read. */
 const sink: usize = memory.data(32, 16);
 
 /** floor(2^32 * |sin(i + 1)|); from step 48 on one less, see `stepI`. */
@@ -247,7 +247,7 @@ export function hash4(blockCount: i32): void {
   v128.store(states, d, 96);
 }
 
-/** The steps that compute the arguments stay before the following ones. */
+/** Stores both values. V8 does not reorder stores, so the steps that compute them stay before the following steps. */
 // @ts-ignore
 @inline
 function keepOrder(first: v128, second: v128): void {

@@ -34,7 +34,10 @@ export interface PeerAddress {
   readonly scheme: 'http' | 'https';
   /** A socket of this machine, in place of host and port. */
   readonly socketPath?: string;
-  /** Asks for any request worker of the node. A node without workers responds from its only process. */
+  /**
+   * Lets a request worker (an additional process of the node that serves S3 requests) accept the connection. A node
+   * without workers responds from its only process.
+   */
   readonly isWorker?: boolean;
 }
 
@@ -139,7 +142,8 @@ function upgrade(
         ...(address.isWorker === true && { [WORKER_HEADER]: '1' }),
       },
     };
-    // The proofs are bound to the TLS channel, so whose name is on the certificate does not matter.
+    // The certificate is not verified. Both nodes prove that they know the root credentials, and those proofs cover the
+    // TLS session, so they fail if anyone else terminates it.
     const request =
       address.scheme === 'https'
         ? httpsRequest({ ...options, rejectUnauthorized: false, minVersion: 'TLSv1.3' })

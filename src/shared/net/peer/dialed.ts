@@ -18,7 +18,7 @@ interface PendingCall {
 }
 
 export interface DialedEvents {
-  /** The peer's cluster information arrived. */
+  /** The peer's cluster information arrived: the settings on which all nodes must agree. */
   clusterInfo(clusterInfo: unknown): void;
   /** The peer is closing the connection for this reason. */
   refused(reason: string): void;
@@ -188,7 +188,7 @@ export class DialedConnection {
     clearTimeout(this.#timer);
     this.#timerAtMs = deadlineAtMs;
     const waitMs = Math.max(0, deadlineAtMs - this.#clock.monotonicMs());
-    // First handle responses that arrived while this process itself was stalled.
+    // Expire calls only after `setImmediate`. If this process was stalled, their responses may be waiting to be read.
     this.#timer = setTimeout(() => setImmediate(() => this.#expire()), waitMs + 1);
     this.#timer.unref();
   }

@@ -22,7 +22,10 @@ import { FIRST_VERSION } from './versions.js';
 export const PEER_PATH = '/minio/mts/peer/v1';
 export const PEER_PROTOCOL = 'mts-peer';
 export const HELLO_HEADER = 'x-mts-peer';
-/** Marks the connection of a request worker, which a worker of the other node can serve itself. Not part of the proof. */
+/**
+ * Marks a connection from a request worker, an additional process of a node that serves S3 requests. A worker of the
+ * other node may accept it instead of the main process. The proofs do not cover this header.
+ */
 export const WORKER_HEADER = 'x-mts-worker';
 
 export const PROOF_BYTES = 32;

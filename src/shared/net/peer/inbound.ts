@@ -65,7 +65,7 @@ export class InboundConnection {
   readonly #incoming = new InFlightMap<number, Incoming>();
   #streamCount = 0;
   #heldBytes = 0;
-  /** No call is accepted before both sides' cluster information agrees. */
+  /** No call is accepted before both nodes have compared their cluster information, the settings that must be equal. */
   #isAgreed = false;
 
   constructor(
@@ -235,7 +235,7 @@ export class InboundConnection {
   }
 
   #fail(id: number, error: unknown): void {
-    // The connection cannot stay open with a response missing.
+    // If not even the error can be queued, close the connection. Otherwise the caller would wait for a lost response.
     if (this.#channel.send({ kind: KIND.failure, id, head: encodeFailure(error) }) !== undefined)
       this.#channel.close('the peer is not reading its responses');
   }

@@ -1,4 +1,4 @@
-/** Counts this process's connections to other nodes. The sockets count their bytes anyway, so requests pay nothing. */
+/** Counts this process's connections to other nodes and their bytes. Sockets count those anyway, so it is free. */
 import type { Socket } from 'node:net';
 
 export interface InternodeTraffic {

@@ -161,7 +161,7 @@ interface LinkEvents {
 /** The link of one connection kind: dials, holds the connection while it lasts, dials again. */
 class Link {
   state: PeerState = { kind: 'connecting', reason: 'the connection is being established' };
-  /** Set while both sides' cluster information agrees. */
+  /** Set while the connection is open and both nodes have accepted each other's cluster settings. */
   connection: DialedConnection | undefined;
   processId: string | undefined;
   readonly #closing = new AbortController();

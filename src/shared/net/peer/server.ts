@@ -50,7 +50,10 @@ export interface NodeOptions {
   readonly key: Uint8Array;
   /** The previous key, during a rolling rotation of the root credentials. */
   readonly formerKey?: Uint8Array | undefined;
-  /** The key is no secret, so only connections that this machine has opened itself are accepted. */
+  /**
+   * Set if the root credentials are the defaults, so that anyone can derive `key`. Only connections from this machine
+   * are then accepted.
+   */
   readonly isLocalOnly?: boolean;
   readonly clock: Clock;
   readonly log: Log;
@@ -303,7 +306,7 @@ function isFromThisMachine(request: IncomingMessage): boolean {
   return !isForwarded(request) && systemHosts.isOwnAddress(clientOf(request).address);
 }
 
-/** True if such a request asks for a request worker. */
+/** True if an upgrade request may be served by a request worker, an additional process of this node. */
 export function isWorkerUpgrade({ headers }: IncomingMessage): boolean {
   return headers[WORKER_HEADER] !== undefined;
 }

@@ -1,4 +1,9 @@
-/** One stream of values on a channel, the same on both sides. */
+/**
+ * One stream of values on a channel, the same on both sides.
+ *
+ * For flow control, a side may have only `STREAM_WINDOW_BYTES` in flight. The receiver reports the bytes that it has
+ * consumed as credit, which lets the sender continue.
+ */
 import { PeerError } from './errors.js';
 import type { PeerStream } from './peer.js';
 import type { Channel } from './framing/channel.js';

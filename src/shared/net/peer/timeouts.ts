@@ -6,7 +6,10 @@ export interface PeerTimeouts {
   readonly connectMs: number;
   /** Pause between two pings of a connection. */
   readonly pingMs: number;
-  /** A connection silent for this long (three pings) is dead. Writers wait this long, once, for a black-holed node. */
+  /**
+   * A connection that is silent for this long (three pings) is closed. If a node stops responding without closing its
+   * connections, writes stall for this long, and then continue without it.
+   */
   readonly deadMs: number;
   /** First reconnect delay; it doubles up to `retryLongestMs`, with jitter between 50% and 100% of its value. */
   readonly retryMs: number;

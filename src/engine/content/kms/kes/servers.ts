@@ -91,7 +91,10 @@ export class KesServers {
     return (await this.#connections).identity;
   }
 
-  /** Throws kms-away if no server responds, immediately if all are known to be offline, or if this process is overloaded. */
+  /**
+   * Throws kms-away if no server responds, or if this process lacks the resources to send the request. Servers that are
+   * known to be offline are skipped without a wait.
+   */
   async request(method: 'GET' | 'POST', path: string, body?: object): Promise<KesResponse> {
     const reasons: string[] = [];
     for (const server of this.#servers) {
@@ -130,7 +133,10 @@ export class KesServers {
     await (await this.#connections).agent.destroy();
   }
 
-  /** One failed request does not prove an outage: polls the server's status until it responds. */
+  /**
+   * Polls a server's status after a request got no response. Requests skip the server only while these polls fail too,
+   * because one failed request does not prove an outage.
+   */
   async #watch(server: Server): Promise<void> {
     if (server.isWatched) return;
     server.isWatched = true;

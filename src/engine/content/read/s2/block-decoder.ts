@@ -6,9 +6,9 @@ import { decodeBlock, readUvarint } from './block.js';
 const THREADED_BYTES_MIN = 256 * 1024;
 
 /**
- * This server writes Snappy blocks, which the native library decodes several times faster than `decodeBlock`, large
- * ones in a thread. The library does not support the S2 repeats that MinIO writes, so after the first one `decodeBlock`
- * decodes the rest of the stream.
+ * This server writes Snappy blocks, which the native library decodes several times faster than `decodeBlock`. MinIO
+ * writes S2, an extension of Snappy whose "repeat" elements the library rejects. After the first block that the library
+ * rejects, `decodeBlock` decodes the rest of the stream.
  */
 export class BlockDecoder {
   #isSnappy = true;

@@ -1,6 +1,7 @@
 /**
- * An authenticated connection between two nodes: messages, pings and closing. The messages of one turn of the event
- * loop are sent together, because sealing and writing a record costs more than a small call.
+ * An authenticated connection between two nodes: messages, pings and closing. Messages travel in records, each of which
+ * is sealed (authenticated, and usually encrypted) as a whole. That costs more than a small call, so the messages of
+ * one turn of the event loop share a record.
  */
 import type { Socket } from 'node:net';
 

@@ -57,7 +57,7 @@ export const HEAD_BYTES_MAX = 512 * 1024 * 1024;
 export const FIRST_VERSION_HEAD_BYTES_MAX = 64 * 1024 * 1024;
 /** Most data in one message: drive requests are at most 16 MiB. */
 export const DATA_BYTES_MAX = 64 * 1024 * 1024;
-/** Bytes of data that handlers hold: a bound on memory per connection. */
+/** The most message data that the handlers of one connection may hold in memory. Further calls are refused. */
 export const INCOMING_BYTES_MAX = 256 * 1024 * 1024;
 /** Bytes of partly received messages. One can begin in the record in which the previous one ends. */
 export const PARTIAL_BYTES_MAX = 2 * (HEAD_BYTES_MAX + DATA_BYTES_MAX);
@@ -68,7 +68,7 @@ export const LARGE_HEAD_BYTES = 16 * 1024 * 1024;
 export const OUTGOING_LARGE_BYTES_MAX = 2 * HEAD_BYTES_MAX;
 /** Calls in flight on one connection, far more than a server's requests need. */
 export const CALLS_MAX = 16_384;
-/** Streams open on one connection: a walk per listing and drive. */
+/** Streams open on one connection. Each running listing needs one for each drive of the other node. */
 export const STREAMS_MAX = 4096;
 /** Bytes of a stream's values that may be in flight unconsumed. One value may exceed it. */
 export const STREAM_WINDOW_BYTES = 1024 * 1024;

@@ -1,4 +1,9 @@
-/** Reassembles incoming frames into messages. */
+/**
+ * Reassembles incoming frames into messages.
+ *
+ * Frames arrive in records, each of which is authenticated as a whole. A message has a head (an encoded value) and
+ * optional data. If it does not fit into one frame, it continues in frames of kind `more`.
+ */
 import { copyBytes } from '../../../base/index.js';
 import {
   CALLS_MAX,
@@ -86,7 +91,8 @@ export class Inbox implements RecordSink {
       const frameBytes = start.readUInt32BE(at + 5);
       const from = at + FRAME_HEADER_BYTES;
       if (from + frameBytes === bodyBytes) {
-        // A tail is stored before the record's other frames are parsed. So it must not follow a frame with the same ID.
+        // A tail is stored before the record's other frames are parsed. If one of those has the same ID, the bytes of
+        // that message would be stored out of order, so the record is buffered instead.
         if (!isOfMessage(kind) || earlierIds.includes(id)) return undefined;
         this.#tail = this.#store(kind, id, start.subarray(from), frameBytes);
         return at;
@@ -126,7 +132,7 @@ export class Inbox implements RecordSink {
   #store(kind: number, id: number, start: Buffer, frameBytes: number): Partial | undefined {
     if (kind !== KIND.more) return this.#begin(kind as MessageKind, id, start, frameBytes);
     const partial = this.#partials.get(id);
-    // The rest of a message that this side dropped while it was in flight.
+    // Ignore the rest of a message that this side dropped while it was in flight.
     if (partial === undefined) return undefined;
     if (frameBytes > partial.totalBytes - partial.filled)
       throw new ProtocolError('a message exceeds its declared length');

@@ -1,6 +1,9 @@
 /**
  * The send queue of one connection. Short messages are batched into one record. Long and ordered messages are sent one
  * after another, in pieces between those batches. Large shards get records of their own, which are not encrypted.
+ *
+ * A record is a group of frames that is sealed (authenticated, and usually encrypted) as a whole. A message has a head
+ * (an encoded value) and optional data.
  */
 import {
   BATCH_BYTES,
@@ -65,7 +68,10 @@ export class Outbox {
     return this.#shortBytes + this.#lineBytes;
   }
 
-  /** Short, long and large messages have separate limits, so that a failure can be sent in place of a long response. */
+  /**
+   * There are separate limits for short messages, for long or ordered ones, and for those with a very large head. So a
+   * short error message can still be sent when there is no room for a long response.
+   */
   hasRoomFor(message: OutgoingMessage): boolean {
     if (isLarge(message)) return this.#largeBytes <= OUTGOING_LARGE_BYTES_MAX;
     const isShort = message.data === undefined && message.head.length <= BATCH_BYTES && message.inOrder !== true;

@@ -18,7 +18,7 @@ const LENGTH_BYTES = 4;
 const ENCRYPTED = 2 ** 31;
 /** Buffered beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
 const SPARE_BYTES = 32 * 1024;
-/** A shorter rest of a record is cheaper to buffer than to handle as a tail. */
+/** If less than this remains of a record, buffering it is cheaper than treating it as a tail (see `RecordSink`). */
 const TAIL_BYTES_MIN = 32 * 1024;
 const JOINED_BYTES_MAX = 2048;
 /** Smaller buffers are not worth the call that frees them. */
