@@ -40,7 +40,10 @@ interface StoredDocument {
   read(): Promise<StoredSettings>;
   /** True if the stored document cannot be parsed, so that `read` returns no settings. */
   isInvalid(): Promise<boolean>;
-  /** `typed` is saved in the history for replay. If `edit` throws, the error propagates and nothing changes. */
+  /**
+   * `typed` is the change as the user typed it, which is saved for `history`. If `edit` throws, the error propagates
+   * and nothing changes.
+   */
   change(edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>, typed?: string): Promise<void>;
   /** The latest changes, oldest first; 0 for all. `text` is undefined if it cannot be decrypted. */
   history(
@@ -136,7 +139,7 @@ export interface AdminRequest {
   /** True if an action is allowed on a bucket or KMS key, or with an empty name on the server. */
   readonly may: (action: ServerAction, resource: string) => boolean;
   readonly evaluate: (action: ServerAction, resource: string) => AccessResult;
-  /** The S3 API's own decisions, for the operations that a call stands for. */
+  /** The requester's S3 permissions, for a call that has the effect of an S3 operation. */
   readonly permission: Permission;
   /**
    * Throws unless the credentials are still valid and all that was demanded is still granted. Call it after a long
@@ -146,11 +149,11 @@ export interface AdminRequest {
   /** Aborted when the client hangs up or its access is revoked. */
   readonly signal: AbortSignal;
   /**
-   * Adds details to the history's entry for this call, such as names from its body. Never pass a secret.
-   * With `unrecorded` the call gets no entry, for example because it is a dry run.
+   * Adds details, such as names from the body, to this call's entry in the cluster's event history. Never pass a
+   * secret. With `unrecorded` the call gets no entry, for example because it is a dry run.
    */
   readonly note: (details: Readonly<Record<string, string | undefined>> | 'unrecorded') => void;
-  /** Adds an entry at once. For a call that changes several buckets, each of which can fail. */
+  /** Adds an entry to the event history at once. For a call that changes several buckets, each of which can fail. */
   readonly record: (details: Readonly<Record<string, string>>) => void;
   /** The whole body. Throws S3Errors. */
   body(sizeMax: number): Promise<Buffer>;

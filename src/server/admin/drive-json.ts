@@ -136,7 +136,7 @@ function wireHealInfo(heal: DriveHealStatus): object {
     finished: heal.isFinished,
     // MinIO's number for "a fresh drive".
     reason: 0,
-    // The estimates of the rebuild's job, so that every view shows the same.
+    // Pass on the estimates of the job that rebuilds the drive, so that this view agrees with the list of jobs.
     ...(job !== undefined && {
       mts: { percent: percentOf(job), remaining: job.etaMs === undefined ? undefined : nanoseconds(job.etaMs) },
     }),

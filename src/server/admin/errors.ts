@@ -89,7 +89,8 @@ const NOT_FOUND: Readonly<Partial<Record<StorageErrorCode, string>>> = {
 /**
  * The error response for any failure.
  *
- * @param method of the admin call. A call that may name several users, groups or policies reports which one is missing.
+ * @param method of the admin call. GET and DELETE name one user, group or policy, and get MinIO's fixed message if it
+ * is missing. Other calls may name several, so they keep the message that says which one.
  */
 export function describeError(
   error: unknown,

@@ -57,7 +57,7 @@ export function isAdminPath(url: string): boolean {
   return [ADMIN, KMS, METRICS_V2, METRICS_V3].some((start) => url.startsWith(start));
 }
 
-/** `isUnsealed`: bodies with secrets are unencrypted in both directions, for a caller without its own secret key. */
+/** `isUnsealed`: secrets in bodies are not encrypted. For the web console, whose browser holds no secret key. */
 export type AdminHandler = (
   message: IncomingMessage,
   response: ServerResponse,

@@ -11,7 +11,7 @@ export function jsonLines(values: (signal: AbortSignal) => AsyncIterable<object>
   return {
     contentType: 'application/json',
     async stream(write, signal) {
-      // The producer may run many operations at once.
+      // The producer may run many operations at once, each with a listener on the signal. Node.js would warn of that.
       setMaxListeners(0, signal);
       const keepAlive = setInterval(() => write(' '), KEEP_ALIVE_MS);
       try {

@@ -114,7 +114,7 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     slot: status.slot ?? -1,
     state: wordFor({ ...status, isOnline }),
     condition,
-    // The only remark on a healthy drive is that it needs healing.
+    // A healthy drive shows no remark, unless it is being healed.
     remark: condition === 'ok' && isOnline && !status.isHealing ? '' : status.remark,
     id: drive?.id ?? '',
     isHealing: status.isHealing,

@@ -1,4 +1,7 @@
-/** What the admin calls need from the nodes to take a drive or node out of service, and to bring it back. */
+/**
+ * What the admin calls need from the nodes to take a drive or node out of service, and to bring it back. The
+ * maintenance state, of which each node has a copy, lists the drives that are taken offline and the cordoned nodes.
+ */
 import type { MaintenanceView } from '../../engine/cluster/index.js';
 import type { MaintenanceResult } from '../../shared/health/index.js';
 import type { DriveReport, HealthReport } from './node-report.js';
@@ -21,7 +24,10 @@ export interface StepOutcome extends Pick<MaintenanceResult, 'files' | 'found'> 
 
 export interface NodeOutcome extends StepOutcome {
   readonly node: string;
-  /** `old`: it runs a release without these commands. `silent`: it is running, but its release is not known. */
+  /**
+   * Why the node did not take part. `down`: it is unreachable. `old`: it runs a release without these commands.
+   * `silent`: it is running but did not respond, so its release is not known.
+   */
   readonly failure?: { readonly kind: 'down' | 'old' | 'silent'; readonly reason: string };
 }
 

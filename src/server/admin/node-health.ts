@@ -1,4 +1,8 @@
-/** Collects the input of the health model: this node's own view for the probes, and every node's for maintenance. */
+/**
+ * Collects the state of drives and nodes from which the cluster's health is computed. Health probes use this node's own
+ * view. Decisions about stopping a node or drive use every node's, including the "journal": the writes that a drive has
+ * missed and that are not healed yet.
+ */
 import { errorMessage, withLimit } from '../../shared/base/index.js';
 import {
   allSets,
@@ -68,7 +72,7 @@ export class NodeHealth {
     this.#isStopping = true;
   }
 
-  /** This node's part of the facts. Never rejects. See `gatherNow` for `leaving`. */
+  /** This node's report. Never rejects. @param leaving a drive that is about to be taken offline, and is not queried */
   async report(leaving?: string): Promise<HealthReport> {
     const { self, statuses, store, cluster } = this.options;
     const { healing } = store;
@@ -125,7 +129,10 @@ export class NodeHealth {
     return { nodes: [], sets };
   }
 
-  /** Queries every node, after this call began. One query runs at a time, which its waiting callers share. */
+  /**
+   * Queries every node. The query begins after this call, so its result is current. Only one runs at a time, and all
+   * callers that arrive meanwhile share the next one.
+   */
   gather(): Promise<ClusterFacts> {
     this.#next ??= this.#last.then(async () => {
       this.#next = undefined;
@@ -137,9 +144,9 @@ export class NodeHealth {
   }
 
   /**
-   * Like `gather`, for a caller that has just exchanged the maintenance state.
-   * @param leaving a drive that is not queried. If it is frozen, its node could not report missed writes in time. The
-   * other drives that took those writes have the same journal entries.
+   * Like `gather`, but at once, for a caller that has just learned from the other nodes what is out of service.
+   * @param leaving a drive that is about to be taken offline. It is not queried, because if it hangs, its node could
+   * not report in time. Its journal entries are not needed: the other drives that took those writes have them too.
    */
   async gatherNow(leaving?: string): Promise<ClusterFacts> {
     return this.factsOf(await this.#reports(leaving));

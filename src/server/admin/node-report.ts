@@ -57,7 +57,7 @@ export interface DriveReport {
   readonly setIndex: number;
   readonly slot: number;
   readonly state: WireDriveState;
-  /** mts's more detailed state: `foreign` and `doubled` drives are `unknown` to MinIO. */
+  /** More detailed than `state`, where another deployment's drive and a duplicate drive ID are both `unknown`. */
   readonly condition: DriveCondition;
   /** What is wrong and what to do; empty for a healthy drive. */
   readonly remark: string;
@@ -75,10 +75,10 @@ export interface DriveReport {
   /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
-  /** Only the drive's own node knows this and the next field. Nodes of release 0.6 report neither. */
+  /** Error counts. Only the drive's own node knows them and `hardware`. Nodes of release 0.6 report neither. */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
-  /** Added by the requesting node, which knows it also while the drive's node is down. */
+  /** Set if an operator took it offline. The requesting node adds it, so it is there even if the owner is down. */
   readonly takenOffline?: MaintenanceEntry;
 }
 
@@ -111,11 +111,11 @@ export interface WorkerReport {
   readonly tierReads: readonly TierReadCounts[];
 }
 
-/** The endpoints of the drives that request workers do without. */
+/** The endpoints of the drives that a node's worker processes are not using. */
 export interface DriveUse {
   /** Their running uploads are not writing to these. */
   readonly skipped: readonly string[];
-  /** They take these for offline. */
+  /** The workers consider these offline. */
   readonly offline: readonly string[];
 }
 
@@ -135,7 +135,7 @@ export interface HealthReport {
   readonly reason: string;
   /** It is about to stop or restart. */
   readonly isStopping?: true;
-  /** Added by the requesting node, which knows it also while this one is down. */
+  /** Set if an operator marked it for maintenance. The requesting node adds it, so it is there even if this is down. */
   readonly cordon?: MaintenanceEntry;
   /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
   readonly drives: readonly DriveReport[];
@@ -182,10 +182,10 @@ export interface NodeReport extends HealthReport {
   readonly process: ProcessReport | undefined;
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
-  /** The losses that are not on the stored list. */
+  /** Lost versions that this node has found, but could not add to the cluster's stored list of losses yet. */
   readonly unreadable?: readonly LostVersion[];
   readonly peerTraffic: InternodeTraffic;
-  /** Its history's problems that last or have ended within a day. */
+  /** The problems in its event history that are still open, or ended within the last day. */
   readonly problems?: readonly Entry[];
 }
 

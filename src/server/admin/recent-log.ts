@@ -36,7 +36,7 @@ export class RecentLog implements Log {
     this.#keep('ERROR', message, fields);
   }
 
-  /** The last `count` records, oldest first. */
+  /** The last `count` records, oldest first; all of them for 0 or less. */
   last(count: number): readonly LogRecord[] {
     return count <= 0 ? [...this.#records] : this.#records.slice(-count);
   }

@@ -23,7 +23,7 @@ const WAITING_MAX = 64;
 
 /** The key derivations of each user. A user runs one at a time, so that no user can delay the others much. */
 const derivations = new Map<string, Slots>();
-/** Calls that have passed the queue once. They may have changed something, so their response is never refused. */
+/** Calls that have had one key derivation. They skip the queue for their response, as they may have changed data. */
 const admitted = new WeakSet<AdminRequest>();
 
 /** Throws SlowDown. */

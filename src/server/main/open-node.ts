@@ -113,7 +113,7 @@ export interface OpenNode {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
-  /** It has read and written nothing yet. */
+  /** The node's stored log of events. It has not read from or written to the drives yet. */
   readonly history: History;
   readonly admission: RequestQueue;
 }

@@ -1,6 +1,7 @@
 /**
- * Which admin calls the history records, and with which details. Every call that succeeds with a method other than GET
- * is a change, so a new route needs nothing here unless it only reads. A handler adds details with `request.note`.
+ * Which admin calls are recorded in the history, the cluster's stored log of events, and with which details. Every call
+ * that succeeds with a method other than GET counts as a change, so a new route needs nothing here unless it only
+ * reads. A handler adds details with `request.note`.
  */
 import type { Recorder, Requested } from '../../../shared/history/index.js';
 import type { Query } from '../../s3/index.js';

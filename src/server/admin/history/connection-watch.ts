@@ -1,6 +1,7 @@
 /**
- * Records the nodes that this node has lost. It first asks the others, to tell three cases apart: that node is offline,
- * only the link to it is broken, or this node itself is cut off from most of the cluster.
+ * Records in the event history the nodes to which this node has lost its connection. It first asks the others, to tell
+ * three cases apart: that node is offline, only the link to it is broken, or this node itself is cut off from most of
+ * the cluster.
  */
 import type { Clock } from '../../../shared/base/index.js';
 import type { ProblemFacts } from '../../../shared/history/index.js';
@@ -53,12 +54,13 @@ export class ConnectionWatch {
     return this.#minorityMs !== undefined;
   }
 
-  /** Call it every second. It does nothing unless a connection has changed. */
+  /** Call it every second. It does nothing unless a connection has changed, or a lost node is due for another check. */
   async look(): Promise<void> {
     const { clock } = this.tools;
     if (clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = Infinity;
-    // Nodes that return during the exchange have not been told yet, so they count as lost until the next look.
+    // Take both lists before the exchange. A node that returns during it gets no message about the open problems, so
+    // it counts as lost until the next call.
     const down = [...this.#losses].filter(([peer]) => peer.state.kind !== 'connected');
     const back = [...this.#losses].filter(([peer]) => peer.state.kind === 'connected');
     const { answered, reached } = await this.gossip.exchange(down.flatMap(([, { processId }]) => processId ?? []));
@@ -91,7 +93,8 @@ export class ConnectionWatch {
 
   /**
    * Handles a node that is connected again. If it has restarted, the outage is recorded even if it was too short for
-   * the nodes to tell each other. The ID of the process that ended links the entries of all nodes to one event.
+   * the nodes to tell each other. Every node attaches the ID of the process that ended to its entry, so that a reader
+   * of the history merges those entries into one event.
    */
   #recordReturn(peer: Peer, loss: Loss): void {
     if (peer.state.kind === 'connected') this.#losses.delete(peer);

@@ -1,4 +1,4 @@
-/** Records the problems and rebuilds of this node's own drives. It sends no message to other nodes. */
+/** Records the problems and rebuilds of this node's own drives in the event history. It asks no other node. */
 import type { DriveStatus } from '../../../engine/cluster/index.js';
 import type { ServerInfo } from '../../../shared/client/admin/types.js';
 import type { History } from '../../history/index.js';

@@ -1,4 +1,7 @@
-/** Evaluates the checks that need the reports of all nodes, and takes the daily sample. One node does this for all. */
+/**
+ * Runs the health checks that need the reports of all nodes, and takes the sample of used space that the event history
+ * stores once a day. One node does this for all.
+ */
 import { sum } from '../../../shared/base/index.js';
 import type { ServerInfo } from '../../../shared/client/admin/types.js';
 import type { DailySample, ProblemFacts } from '../../../shared/history/index.js';

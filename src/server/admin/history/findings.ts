@@ -1,4 +1,4 @@
-/** Runs the health checks for the history, and turns their problems into its facts. */
+/** Runs the health checks, and converts the problems that they find to the form that the event history stores. */
 import type { ServerInfo } from '../../../shared/client/admin/types.js';
 import { clusterState } from '../../../shared/health/status/cluster-state.js';
 import { phraseText } from '../../../shared/health/status/phrases.js';
@@ -26,7 +26,7 @@ export function findingsIn(info: ServerInfo, nowMs: number): ProblemFacts[] {
       const drive = DRIVE_CHECKS.includes(check) ? drives.get(subject) : undefined;
       const condition = conditionOf(problem);
       const isSlow = condition === 'slow' && drive?.latencyMs !== undefined;
-      // A drive's remark has advice after a semicolon, which is outdated once the problem has ended.
+      // Cut the advice after the semicolon from a drive's detail. The history outlives the problem, and so the advice.
       const reason = drive === undefined ? problem.detail : problem.detail.replace(/; .*/s, '');
       const detail = isSlow ? `${Math.round(drive.latencyMs)} ms per call` : reason.slice(0, DETAIL_LENGTH_MAX);
       const about = drive ? { drive: subject, node: drive.node } : NODE_CHECKS.includes(check) && { node: subject };

@@ -1,4 +1,7 @@
-/** The messages with which nodes agree on the identity of problems. They are sent after changes, and once a minute. */
+/**
+ * The messages with which nodes tell each other about the problems in their event histories, so that several
+ * observations of one problem become one event. They are sent after changes, and once a minute.
+ */
 import type { DailySample, ProblemFacts } from '../../../shared/history/index.js';
 import { PeerError, type Peer } from '../../../shared/net/index.js';
 import type { Cluster } from '../all-nodes.js';

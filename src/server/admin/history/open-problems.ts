@@ -1,7 +1,8 @@
 /**
- * The problems that this node currently observes. Several nodes observe a node that is down, or a set without a quorum.
- * They tell each other which problems they have open, and an entry links to that of another node if both are open for
- * the same check and subject at that moment. This link, not a comparison of times, makes them one event.
+ * The problems that this node currently observes, each with an entry in its event history. Several nodes observe a node
+ * that is down, or a set without a quorum. They tell each other which problems they have open ("claims"), and an entry
+ * links to that of another node if both are open for the same check and subject at that moment. This link, not a
+ * comparison of times, makes them one event.
  */
 import type { Entry, ProblemFacts } from '../../../shared/history/index.js';
 import type { History } from '../../history/index.js';
@@ -25,7 +26,10 @@ export interface Finding {
   readonly startMs?: number | undefined;
 }
 
-/** An entry gets one link for each other observer. The sum of a node that flaps would get them for each outage. */
+/**
+ * An entry gets one link for each other observer. The limit is for an entry that sums up many problems, such as the
+ * outages of a node that keeps failing, which would get new links for each of them.
+ */
 const LINKS_MAX = 64;
 
 const keyOf = ({ check, subject, severity }: ProblemFacts): string => `${check} ${severity} ${subject}`;

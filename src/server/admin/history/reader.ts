@@ -1,4 +1,4 @@
-/** Reads the history of all nodes. */
+/** Reads the history, the stored log of changes, problems and jobs. Each node has its own entries, which are merged. */
 import {
   cutoffOf,
   recentHistory,
@@ -16,7 +16,7 @@ import { REPORT_MS, type NodeReport } from '../node-report.js';
 
 export interface HistoryReader {
   read(query: HistoryQuery, signal: AbortSignal): Promise<HistoryResponse>;
-  /** From the nodes' reports and this node's own samples, without further messages. */
+  /** The recent problems from the nodes' reports, and this node's daily samples of used space. Sends no message. */
   recent(reports: readonly NodeReport[]): RecentHistory;
 }
 

@@ -1,5 +1,6 @@
 /**
- * Runs the loops that find problems for the history. Each has its own, so that a hung drive or node delays no other.
+ * Runs the three loops that find problems for the event history: of this node's drives, of its connections, and of the
+ * whole cluster. They are separate, so that a hung drive or node delays only one of them.
  */
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { errorMessage, scheduleAligned, withLimit } from '../../../shared/base/index.js';

@@ -15,7 +15,7 @@ export interface Scrape {
   nodes(): Promise<readonly NodeReport[]>;
   /** Every node of the cluster, including those that are offline. */
   cluster(): Promise<readonly NodeReport[]>;
-  /** The input of the health model, from `cluster`. */
+  /** The state of all sets, drives and nodes, computed from `cluster`. */
   health(): Promise<ClusterFacts>;
   /** The buckets that the endpoint covers; undefined if they cannot be listed. */
   buckets(): Promise<readonly string[] | undefined>;

@@ -56,7 +56,7 @@ function scrapeOf(context: AdminContext, isLocal: boolean, bucket?: string): Scr
     nodes: once(async () =>
       isLocal ? [await context.nodes.ownReport()] : (await cluster()).filter(({ state }) => state === 'online'),
     ),
-    // Without a quorum, the state of the drives must still be reported.
+    // Ignore a failed listing. Without a quorum, the scrape must still report the state of the drives.
     buckets: once(async () =>
       (await context.store.listBuckets({ skipsSettings: true }).catch(() => undefined))
         ?.map(({ name }) => name)

@@ -1,4 +1,6 @@
-/** Examines and reserves the directories of this node that a resize would use. They need not exist. */
+/**
+ * Examines and reserves this node's directories to which `mts cluster resize` would move the data. They need not exist.
+ */
 import { access, constants, mkdir, opendir, readFile, realpath, stat, statfs, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 

@@ -1,4 +1,7 @@
-/** The admin calls of a resize: the store's plan, with the arguments and the new drives of the nodes. */
+/**
+ * The admin calls of `mts cluster resize`, which moves all data to a new layout of drives. They combine the store's
+ * plan with the server arguments for each step, and with a check of the new drives on every node.
+ */
 import { plural, UsageError } from '../../../shared/base/index.js';
 import {
   allSets,
@@ -74,7 +77,7 @@ async function targetParity({ environment, settings }: AdminContext, steps: Resi
   }).standard;
 }
 
-/** The new drives of the nodes that are running. */
+/** Has each node check its new drives. With `mark`, the nodes also reserve them by writing it to a file there. */
 async function examine(
   { layout, deployment, health, nodes }: AdminContext,
   steps: ResizeArguments,
@@ -143,7 +146,10 @@ function argumentWarnings({ layout }: AdminContext, steps: ResizeArguments, { st
   return warnings;
 }
 
-/** Describes the data that a resize does not move, or moves only once, because it is kept on single drives. */
+/**
+ * Warnings about data that the resize may leave behind: undelivered events on nodes that leave, versions that were set
+ * aside in an old drive's quarantine directory instead of being deleted, and the remains of lost versions.
+ */
 async function leftBehind({ healing, nodes }: AdminContext, steps: ResizeArguments): Promise<string[]> {
   const [reports, quarantine, losses] = await Promise.all([
     nodes.reports(),

@@ -24,7 +24,7 @@ interface OpenConsole {
   setCertificate(certificate: Certificate): void;
 }
 
-/** How long requests in flight may take when the server closes. */
+/** How long requests in flight may still take when the server closes. */
 const CLOSE_MS = 1000;
 
 /** Throws a UsageError if it cannot listen on its address. */

@@ -14,7 +14,7 @@ interface Options {
   readonly endpoint: string;
   readonly region: string;
   readonly deploymentId: string;
-  /** undefined in a request worker, which forwards listeners to the node's main process. */
+  /** undefined in a worker process. That passes clients who listen for events on to the node's main process. */
   readonly admin: Pick<OpenAdmin, 'nodes' | 'closing'> | undefined;
   readonly tracer: Tracer;
   readonly clock: Clock;

@@ -1,4 +1,4 @@
-/** Holds S3 requests while the service is frozen. */
+/** Holds S3 requests while an operator has frozen the S3 API (`mts admin service freeze`), or during startup. */
 export class FreezeGate {
   #waiting: (() => void)[] | undefined;
   #listener: (isShut: boolean) => void = () => undefined;

@@ -14,8 +14,8 @@ export interface HealthOptions {
   /** undefined while the server starts. */
   readonly node: NodeHealth | undefined;
   /**
-   * True while the server has yet to apply its provisioning file or to open another port. Without these, it reports
-   * ready even while it starts, as MinIO does.
+   * True while the server has yet to apply its provisioning file or to open another port, such as SFTP. The readiness
+   * probe then fails. A server with neither reports ready even while it starts, as MinIO does.
    */
   readonly isUnready?: boolean;
   /** True if no storage class is configured. */
@@ -30,7 +30,8 @@ export function isHealthPath(url: string): boolean {
 
 /**
  * Handles a health probe. Returns false for any other request, including a CORS preflight.
- * @param isCordoned if true, only the readiness probe fails, so that load balancers drain the node and nothing kills it
+ * @param isCordoned true if an operator has marked this node for maintenance. The readiness probe then fails, so that
+ * load balancers drain the node. The liveness probe still succeeds, so that no orchestrator restarts it.
  */
 export function handleHealth(
   request: IncomingMessage,

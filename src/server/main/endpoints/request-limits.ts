@@ -1,4 +1,4 @@
-/** Divides the memory and the file descriptors of a process among the places that take them. */
+/** Divides the memory and the file descriptors of a process among requests, connections, uploads and drives. */
 import { charges, memoryBudget } from '../../../shared/base/index.js';
 import type { Settings } from '../../../shared/config/index.js';
 import { connections, type ConnectionLimits } from '../../../shared/net/index.js';
@@ -25,8 +25,8 @@ const FILE_SHARES = { busyConnections: 0.44, idleConnections: 0.07, partFiles: 0
 const UPLOADS_MIN = 2;
 const CONNECTIONS_MIN = 16;
 /**
- * The most requests that wait for admission. Each one of a worker can be an open call to the main process, and those
- * must leave room for the worker's calls that commit writes.
+ * The most requests that wait for admission. In a worker process, each of them can be an open call to the main process.
+ * Open calls are limited too, and the worker must still be able to make the calls that commit writes.
  */
 const WAITING_MAX = 4096;
 const DEFAULT_WAIT_MS = 10_000;
@@ -75,8 +75,8 @@ export function openRequestQueue(served: ServedSettings, layout: ClusterLayout):
 }
 
 /**
- * The limits on connections and open files. An upload counts on its own node for its part files on all drives. That
- * also bounds the files that other nodes' uploads open here, because every node applies the same limit.
+ * The limits on connections and open files. The node that receives an upload counts all of its part files, including
+ * those on other nodes' drives. Every node applies the same limit, which also bounds what their uploads open here.
  */
 export function fileLimits({ budgetBytes, filesMax, nodeCount, ownDriveCount, setSize }: Capacity): FileLimits {
   const reserved = RESERVED_FILES + RESERVED_FILES_PER_DRIVE * ownDriveCount + RESERVED_FILES_PER_NODE * nodeCount;

@@ -9,8 +9,8 @@ import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
 /**
- * How long a node waits for other nodes before it serves the recovery calls. Nodes that start together need less, and
- * their clients should get the response of the started server.
+ * How long a node waits for other nodes before it serves the few admin calls that help to diagnose that wait. Nodes
+ * that start together need less, and their clients should get the response of the started server.
  */
 const USUAL_WAIT_MS = 2000;
 const PEER_SITE_CALL =
@@ -26,7 +26,7 @@ interface Endpoints {
 }
 
 export class RequestRouter {
-  /** Shut by operators who freeze the service. */
+  /** Holds S3 requests while an operator has frozen the S3 API, and until the provisioning file is applied. */
   readonly gate = new FreezeGate();
   isCordoned: () => boolean = () => false;
   readonly #starting = new StartupHandler();
@@ -35,7 +35,10 @@ export class RequestRouter {
   #admin: OpenAdmin | undefined;
   readonly #listeners: Pick<Listener, 'close'>[] = [];
 
-  /** @param provisions true if the server applies a file first, for which the request workers must wait too */
+  /**
+   * @param provisions true if the server applies a provisioning file (MTS_APPLY_FILE) before it serves. The gate is
+   * shut until then, because it also holds the requests that worker processes receive.
+   */
   constructor({ provisions = false } = {}) {
     this.#provisions = provisions;
     this.#health = { node: undefined, hasDefaultClasses: () => true, isUnready: provisions };
@@ -50,7 +53,7 @@ export class RequestRouter {
     this.#health = { ...this.#health, isUnready: true };
   }
 
-  /** Lets peer sites deliver their changes while the server waits to apply its file. */
+  /** Lets other sites deliver their changes during startup, because applying the provisioning file waits for them. */
   servePeerSites(admin: RequestHandler): void {
     this.#starting.offerTo((request, response) => {
       const isOfPeer = PEER_SITE_CALL.test(request.url ?? '');
@@ -76,7 +79,7 @@ export class RequestRouter {
     });
   }
 
-  /** Serves the recovery calls while the node waits for others; `state` is undefined when the wait is over. */
+  /** Serves the admin calls of `api` while the node waits for others; `state` is undefined when the wait is over. */
   showWaiting(api: WaitingApi, state: WaitingState | undefined): void {
     const isShown = state !== undefined && state.waitedMs >= USUAL_WAIT_MS;
     this.#starting.offerTo(isShown ? (request, response) => api.handle(request, response, state) : undefined);

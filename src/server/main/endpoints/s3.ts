@@ -41,7 +41,7 @@ interface Tools {
   readonly store: Store;
   readonly kms: Kms | undefined;
   readonly authority: Authority;
-  /** The node's own listener, so that each policy is reported once. Default: a new one. */
+  /** Logs warnings about policies. Pass the node's own, so that each policy is reported once. Default: a new one. */
   readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
   readonly recorder: Recorder;

@@ -1,6 +1,7 @@
 /**
- * Keeps a process's caches of system documents (IAM, settings) in step with the drives. Notifications only make a
- * change take effect sooner: each process polls the change log, and reloads the documents that it names.
+ * Keeps a process's caches of system documents (IAM, settings) in step with the drives. A process that changes such a
+ * document adds its path to a change log on the drives. The others poll that log and reload the documents that it
+ * names, so a lost notification only delays a change.
  */
 import {
   CACHE_AGE_MAX_MS,
@@ -92,7 +93,7 @@ export class CacheSync {
     this.#caches.set(prefix, cache);
   }
 
-  /** Starts polling. Call it when all caches follow. */
+  /** Starts polling. Call it after every cache has been registered with `follow`. */
   start(): void {
     this.#poll.start();
     this.#reload.start({ isDelayed: true });
@@ -116,7 +117,7 @@ export class CacheSync {
     );
   }
 
-  /** Logs a change of these documents. It must not be acknowledged if this throws; logging is then retried. */
+  /** Logs a change of these documents. If this throws, do not report success to the client; logging is retried. */
   async record(paths: readonly string[]): Promise<void> {
     if (this.options.role === 'alone') return;
     try {

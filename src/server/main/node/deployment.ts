@@ -38,7 +38,7 @@ interface DeploymentTools {
   readonly drives: NodeDrives;
   /** undefined for a single-node server. */
   readonly peers: Peers | undefined;
-  /** Asks the other nodes which drives were taken offline, because this node's own drives may not know. */
+  /** Asks the other nodes which drives an operator has taken offline. This node may have been down at the time. */
   readonly askPeers: () => Promise<unknown>;
   readonly onWaiting?: ((state: WaitingState | undefined) => void) | undefined;
   readonly clock: Clock;
@@ -68,7 +68,7 @@ export function openNodeDeployment(
     standardClass,
     reducedClass,
     allowRootDrive,
-    // As in MinIO, a single drive can be anywhere.
+    // As in MinIO, a server with a single drive may have it on the root file system, so no threshold applies.
     rootThresholdBytes: layout.pools.flatMap((pool) => pool.drives).length > 1 ? rootThresholdBytes : undefined,
     withoutPools,
     isReadOnly,

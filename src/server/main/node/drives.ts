@@ -27,11 +27,11 @@ interface NodeDrivesOptions {
   readonly log: Log;
 }
 
-/** Limits concurrent saves of the drives' records, because each starts a thread. */
+/** Limits how many drives save their error counts (their "record") at once, because each save starts a thread. */
 const RECORD_SAVES_MAX = 4;
 
 const TAKEN_OFFLINE = 'it was taken offline, and `mts drive online` brings it back';
-/** A single node that lacks drives exits, so no command can reach it. */
+/** For a single node. It exits if too few drives are left, and `mts drive online` then has no server to reach. */
 const TAKEN_OFFLINE_HERE = `${TAKEN_OFFLINE}; if the server cannot start, delete .minio.sys/${MAINTENANCE_PATH} from all drives`;
 const STILL_HUNG =
   'a system call from before it was taken offline still hangs; the drive is used again when that call returns, or ' +
@@ -43,7 +43,7 @@ export class NodeDrives {
   /** The drives that are served to other nodes, by directory. */
   readonly #own = new Map<string, LocalDrive>();
   readonly #saves = new Slots(RECORD_SAVES_MAX);
-  /** Of this node's drives, by directory. */
+  /** For each of this node's drives, by directory: the switch that stops all its I/O when it is taken offline. */
   readonly #switches: ReadonlyMap<string, DriveSwitch>;
   /** The directories of this node's drives, by name. */
   readonly #paths: ReadonlyMap<string, string>;
@@ -102,8 +102,8 @@ export class NodeDrives {
   }
 
   /**
-   * @param isGuest opens a temporary instance that only inspects what is mounted; other nodes keep using the earlier
-   * one
+   * @param isGuest opens a temporary instance, which only inspects what is mounted. Requests from other nodes keep
+   * going to the instance that was opened before.
    */
   open({ path, name, node }: DriveEndpoint, { isGuest }: { readonly isGuest: boolean }): Drive {
     const { peers } = this.options;

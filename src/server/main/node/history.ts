@@ -1,4 +1,4 @@
-/** Opens this node's history, and connects what the server does by itself to it. */
+/** Opens this node's history, its stored log of events, and records lifecycle expirations and jobs there. */
 import type { OpenedDeployment } from '../../../engine/cluster/index.js';
 import type { JobStatus } from '../../../engine/jobs/index.js';
 import type { Expired, FsDrive } from '../../../engine/store/index.js';

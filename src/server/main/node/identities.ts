@@ -30,7 +30,7 @@ const LOCK_TIMEOUT_MS = 10_000;
 export interface IdentitySettings extends RootUser {
   /** The previous root credentials. */
   readonly former: RootUser | undefined;
-  /** See `RootSettings`. */
+  /** No root credentials were configured, so the default ones work only for clients on this machine. */
   readonly isRootLocalOnly: boolean;
   /** Variables that override stored settings. */
   readonly environment: Environment;
@@ -55,7 +55,7 @@ interface Tools {
 }
 
 export interface OpenIdentities {
-  /** Changes through these documents apply to all sites; those through `unrecorded` only to this one. */
+  /** Site replication sends changes through `documents` to all sites. Those through `unrecorded` stay on this one. */
   readonly documents: IamDocuments;
   readonly unrecorded: IamDocuments;
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
@@ -132,7 +132,10 @@ export const keysOf = (
 
 export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
-/** The documents below `IDENTITIES`. `lost` tracks lost documents, so that a loss is not taken for a deletion. */
+/**
+ * The documents below `IDENTITIES`. `lost` tracks the policies, attachments and groups that the drives have lost. Such
+ * a loss must not be taken for a deletion, which could remove a Deny.
+ */
 export function identityDocuments(documents: Documents, lost: LostDocuments | undefined): IamDocuments {
   const whole = (path: string): string => IDENTITIES + path;
   const own = (path: string): string => path.slice(IDENTITIES.length);

@@ -28,7 +28,7 @@ const DRIVE_WAIT_MS = 5000;
 const SPREAD_EVERY_MS = 2000;
 
 export interface IsolationFlags {
-  /** `--isolated`; see `S3Settings`. */
+  /** `--isolated`: the server changes nothing outside its drives, and applies no lifecycle rules. */
   readonly isIsolated?: boolean | undefined;
   /** `--end-isolation`. */
   readonly endsIsolation?: boolean | undefined;
@@ -147,7 +147,7 @@ async function onAnyDrive<T>(action: string, calls: readonly Promise<T>[]): Prom
   );
 }
 
-/** Omits the calls that are late. */
+/** Waits up to `DRIVE_WAIT_MS`. A call that has not ended by then is in neither list. */
 async function outcomesOf<T>(calls: readonly Promise<T>[]): Promise<{ values: T[]; errors: unknown[] }> {
   const [values, errors]: [T[], unknown[]] = [[], []];
   const settled = calls.map((call) =>

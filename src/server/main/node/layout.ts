@@ -86,8 +86,9 @@ export function ownFolders(layout: ClusterLayout, without: readonly string[] = [
 }
 
 /**
- * True for the one node that performs one-time tasks, such as formatting new pools. It is the first node or, during a
- * resize, the first node of the new drives, because the resize may be replacing the old first node.
+ * True for the one node that performs one-time tasks, such as formatting new pools. It is the first node in the
+ * arguments. While `mts cluster resize` moves the data to new drives, it is the first node of those, because the old
+ * first node may be about to leave.
  */
 export function isFirst({ nodes, pools }: ClusterLayout): boolean {
   return (pools.find(({ isAdded }) => isAdded)?.drives[0]?.node ?? nodes[0])?.isThisNode !== false;

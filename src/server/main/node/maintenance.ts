@@ -1,6 +1,7 @@
 /**
- * Keeps this node's drives, request workers and peers in step with the maintenance state. Nodes exchange the state when
- * they connect, during each command, and periodically in case a message was lost.
+ * Keeps this node's drives, request workers and peers in step with the maintenance state: which drives an operator has
+ * taken offline, and which nodes are cordoned. Nodes exchange the state when they connect, during each command, and
+ * periodically in case a message was lost.
  */
 import type { MaintenanceNodes, MaintenanceStep, NodeOutcome, StepOutcome } from '../../admin/index.js';
 import {
@@ -19,7 +20,7 @@ import type { NodeDrives } from './drives.js';
 import type { Peers } from './peers.js';
 
 const CALL = 'maintenance.exchange';
-/** Each is longer than the limits of the step's own waits together. */
+/** The deadline for asking another node to run each step. It exceeds the sum of the timeouts within that step. */
 const DEADLINES_MS = { read: 2000, save: 5000, apply: 20_000 } as const;
 /** How long `drive online` waits for the check of the disk, which continues afterwards. */
 const CHECK_MS = 10_000;
@@ -126,7 +127,10 @@ export class NodeMaintenance implements MaintenanceNodes {
     return { ...outcome, isSaved };
   }
 
-  /** Waits until a drive of this node is released, or until it is known what is mounted at its path. */
+  /**
+   * For a drive of this node that was taken offline, waits until no process has its files open. For one that was
+   * brought back, waits until it is known what is mounted at its path.
+   */
   async #awaitDrive(name: string): Promise<StepOutcome> {
     const { drives, peers } = this.options;
     let areQueuesMoved = false;

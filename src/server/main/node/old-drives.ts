@@ -1,7 +1,8 @@
 /**
- * The end of a resize on one node, at the first start with only the new layout. Each old drive keeps a marker: its
- * format.json and pool list, with which no release of mts or MinIO starts, and the new arguments. Only empty
- * directories and known bookkeeping are removed. Everything else stays, and is reported.
+ * Cleans up this node's old drives after `mts cluster resize` has moved the data to new ones, at the first start with
+ * only the new layout. Each old drive keeps a marker: its format.json and pool list, with which no release of mts or
+ * MinIO starts, and a file with the new arguments. Only empty directories and known bookkeeping are removed. Everything
+ * else stays, and is reported.
  */
 import { lstat, mkdir, readdir, readFile, realpath, rename, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
@@ -59,7 +60,7 @@ export async function retireOldDrives(start: Start): Promise<OldDrive[]> {
       if (drive === undefined || current.includes(drive.path)) drives.push({ endpoint });
       else emptied.push(drive);
     }
-  // Leave the drives alone if none has the marker of a resize: their pool was decommissioned in the ordinary way.
+  // Leave the drives alone if none has the file that a resize writes: their pool was decommissioned instead.
   if (emptied.length > 0 && !emptied.some(({ isMarked }) => isMarked)) return [];
   for (const drive of emptied) {
     const { endpoint } = drive;

@@ -71,7 +71,7 @@ class ForegroundLoad {
     const atMs = this.options.clock.monotonicMs();
     if (atMs - before.atMs < SAMPLE_MS) return before.isBusy;
     const isBusy = this.#traffic().then((reports) => {
-      // Event streams stay open without doing any work.
+      // Ignore clients that listen for events. Their requests stay open without doing any work.
       const operations = reports
         .flatMap((report) => Object.entries(report.operations))
         .filter(([name]) => !name.startsWith('Listen'));

@@ -131,7 +131,10 @@ export class Peers {
       .join('; ');
   }
 
-  /** The deployment's object locks. A name's voters are the nodes with drives in the set that its key hashes to. */
+  /**
+   * The deployment's object locks. A lock needs a quorum of its "voters": the nodes that have drives in the erasure set
+   * of the first pool that the object's key hashes to.
+   */
   lockGroup(deployment: Deployment): LockGroup {
     const { layout, clock, random } = this.#options;
     const voters = new Map<string, LockVoter>([[this.#owner.node, this.#table]]);

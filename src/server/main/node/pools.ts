@@ -1,4 +1,7 @@
-/** Keeps this node's processes and event queues in step with decommissions and rebalances, and continues MinIO's. */
+/**
+ * Keeps this node's processes and event queues in step with decommissions and rebalances. It also continues one that
+ * MinIO began on these drives.
+ */
 import { errorMessage, isStorageError, scheduleByTimers, type Log } from '../../../shared/base/index.js';
 import { isResizing, type ClusterLayout } from '../../../engine/cluster/index.js';
 import { QueueHome, moveQueueFiles } from '../../events/index.js';
@@ -40,7 +43,7 @@ export class NodePools {
     this.options.peers?.server.handle('pools.changed', () => this.#refresh());
   }
 
-  /** The directory for event queues, with those that an earlier start kept on other drives of this node. */
+  /** Chooses the directory for event queues, and moves there those that an earlier start left on other drives. */
   async openQueues(
     maintenance: NodeMaintenance,
   ): Promise<{ readonly folder: string | undefined; readonly home: QueueHome }> {
@@ -49,7 +52,7 @@ export class NodePools {
     const folder = isReadOnly ? undefined : await this.#queueFolder();
     for (const pool of folder === undefined ? [] : layout.pools) {
       const used = ownFolders({ ...layout, pools: [pool] }, view.offlineDrives);
-      // The queues are on a later drive only if the first one has been taken offline.
+      // Look on the pool's first drive only, unless drives were ever taken offline: queues may then be on any drive.
       for (const other of (view.states.length === 0 ? used.slice(0, 1) : used).map(queueFolder))
         if (folder !== undefined && other !== undefined && other !== folder)
           await moveQueueFiles(other, folder).catch((error: unknown) => this.#warnOfQueues(error));
@@ -59,7 +62,10 @@ export class NodePools {
     return { folder, home: this.#home };
   }
 
-  /** Continues what is recorded as running but has no job. A failed decommission is retried once, as MinIO does. */
+  /**
+   * Periodically continues a decommission or rebalance that the drives record as running, but that has no job. A failed
+   * decommission is retried once per start, as MinIO does.
+   */
   start(services: Closing): void {
     const { layout, log } = this.options;
     const pools = this.#pools;

@@ -1,6 +1,7 @@
 /**
- * Keeps the root user's access keys working while it is renamed node by node. Their documents name the owner, so a
- * renamed node also records the previous name there. No request can set that field.
+ * Keeps the root user's access keys working while the root user is renamed node by node. A key's document names its
+ * owner. A renamed node therefore also writes the previous name into it, as `FORMER_OWNER`, and a node that still has
+ * that name reads the key as its own root user's. No request can set that field.
  */
 import { isRecord } from '../../../shared/base/index.js';
 import type { IamDocuments } from '../../iam/index.js';
@@ -18,8 +19,8 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export function followingRootName(documents: IamDocuments, { current, former, hasNamesake }: RootNames): IamDocuments {
   const forThisNode = (document: Fields, credentials: Fields): Fields | undefined =>
-    // Keep the stored owner if it is this node's former root user, as after a rename is undone: `adoptRoot` must find
-    // the key under that name.
+    // Keep the stored owner if it is this node's former root user, as after a rename is undone. The migration from the
+    // former root user (`adoptRoot`) looks for keys under that name, and would otherwise miss this one.
     document[FORMER_OWNER] === current && credentials['parentUser'] !== former
       ? { ...document, credentials: { ...credentials, parentUser: current } }
       : undefined;

@@ -5,7 +5,7 @@ import { SETTINGS_PATH } from './settings-document.js';
 import type { Documents } from '../../../engine/store/index.js';
 
 const AGAIN_MS = 1000;
-/** Requests are served during these attempts; if all fail, only the environment applies. */
+/** The attempts to read the stored settings at startup. If all fail, only the environment applies. */
 const TRIES = 30;
 /** How long requests wait for the stored settings. A healthy deployment reads them within milliseconds. */
 const SOON_MS = 5000;

@@ -55,7 +55,8 @@ export function shareIdentities(options: Options): SharedIdentities {
       missed?.markLoaded();
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
-      // After a new loss, workers reload everything: one that never read the document finds the loss only by a listing.
+      // If the drives have lost another document, make the workers reload everything. A worker that never read that
+      // document learns of the loss only from a full listing.
       const losses = [...identities.directory().losses.keys()];
       if (losses.some((path) => !knownLosses.has(path))) await workers?.reloadCaches();
       knownLosses = new Set(losses);
@@ -71,8 +72,8 @@ export function shareIdentities(options: Options): SharedIdentities {
   };
   const catchUp = async (): Promise<boolean> => {
     const { paths, markLoaded } = await missedWrites(writers);
-    // A node has forgotten some of the paths. Reload everything in the background, so that later calls can rely on the
-    // recent writes again.
+    // Another node no longer remembers all the paths that it has written since the last query. Reload everything in
+    // the background, so that later calls can rely on the nodes' lists of recent writes again.
     if (paths === 'outdated') caches.reloadAll();
     if (typeof paths === 'string') return false;
     await identities.reload(paths);

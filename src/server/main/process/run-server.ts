@@ -175,7 +175,10 @@ async function open(options: OpenOptions, address: string, log: Log, stopped: Pr
   return { server, certificate: found };
 }
 
-/** Test harnesses wait for MinIO's `API:` line on standard error, or on standard output, where it was until 2024. */
+/**
+ * Test harnesses wait for MinIO's `API:` line on standard error, or on standard output, where MinIO printed it until
+ * 2024. The `minio` command therefore writes that line to both, unless standard error is a terminal.
+ */
 function printBanner(lines: readonly string[], isMinioCommand: boolean): void {
   process.stdout.write(`${lines.join('\n')}\n`);
   if (!isMinioCommand || process.stderr.isTTY) return;

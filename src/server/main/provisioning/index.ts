@@ -30,10 +30,11 @@ const RETRY_MS = 1000;
  * the file later.
  */
 const WAIT_MS = 30_000;
-/** How long a metrics scrape waits for a comparison with the file. Comparisons take at most a tenth of the time. */
+/** How long a metrics scrape waits for a comparison of the server with the file. */
 const SCRAPE_WAIT_MS = 2000;
+/** Scrapes start a comparison only after this many times the duration of the last one, which limits their cost. */
 const PAUSE_FACTOR = 10;
-/** The interval between comparisons without scrapes, after which the log shows a manual change. */
+/** The server is also compared at this interval, so that the log shows a manual change even without scrapes. */
 const COMPARE_MS = 10 * 60_000;
 const CLIENT = { address: '127.0.0.1', unverifiedAddresses: [], isSecure: true, scheme: 'http' } as const;
 const CALLER = { client: CLIENT, headers: { 'user-agent': 'mts-apply', referer: '' } };
@@ -168,8 +169,8 @@ export class Provisioning implements Reporter {
       // Do not plan while this site may be behind the primary site, because the plan could undo a revocation made
       // there.
       if (!isCurrent) throw new StorageError('primary-unavailable', 'the primary site is unavailable');
-      // On empty drives, a file that cannot be applied stops the start: no data is cut off, and the operator sees it at
-      // once.
+      // On empty drives, a file that cannot be applied in full stops the start. No client loses access to data that
+      // way, and the operator sees the problem at once.
       if (!this.#hasData) await provision.makePlan(target, file);
       this.#hasData = true;
       const { steps, warnings } = (await provision.planStart(start)).plan;

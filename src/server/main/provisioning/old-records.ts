@@ -67,7 +67,11 @@ const entryDigests = (declared: Declared): (readonly [id: string, fields: Fields
     [...declared[list]].map(([name, one]) => [`${list}/${name}`, digestsOf(one)] as const),
   );
 
-/** The entries whose secret key 0.5 has applied. An earlier key is only in the digest of its file, which is rebuilt. */
+/**
+ * The entries of the file whose secret key release 0.5 has applied at some time. Its record has the digests of the last
+ * values, but an earlier key is only part of the digest of a whole earlier file. To find such a key, this builds the
+ * likely earlier files from the current one and compares their digests.
+ */
 function appliedEntries({ files = [], entries = {} }: Stored, declared: Declared): Set<string> {
   const [all, last] = [entryDigests(declared), entries as Readonly<Record<string, Fields>>];
   const known = all.filter(([id]) => id in last);
@@ -91,7 +95,10 @@ interface Options {
   readonly matches: () => Promise<boolean>;
 }
 
-/** Retires the secret keys of the file that an earlier release has used, and that the server no longer has. */
+/**
+ * Marks the file's secret keys as retired if an earlier release has applied them and the server now has other ones. The
+ * file can then set them again only with a confirmation, so that it does not undo a key rotation.
+ */
 async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, accounts, rootSecret }: Options) {
   const [applied, hmacs] = [appliedEntries(used, file.declared), new Set(used.secrets)];
   const key = await slowDigest(rootSecret, used.salt ?? '');

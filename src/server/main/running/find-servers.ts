@@ -22,8 +22,8 @@ const EXIT_POLL_MS = 250;
 const SEARCH_LIMIT_MS = 5000;
 
 /**
- * The servers that use these directories. If a process's variables cannot be read, the defaults are assumed; if its
- * environment file was edited after its start, the current content.
+ * The servers that use these directories. It may guess: if a process's variables cannot be read, it assumes the
+ * defaults, and if the process's environment file was edited after its start, it uses the current content.
  */
 export async function findServers(paths: readonly string[]): Promise<DriveUse[]> {
   const uses: DriveUse[] = [];
@@ -32,8 +32,8 @@ export async function findServers(paths: readonly string[]): Promise<DriveUse[]>
 }
 
 /**
- * Throws a UsageError if a MinIO serves one of the directories; `DriveClaims` keeps out only mts. It makes no guesses,
- * because a wrong refusal is an outage.
+ * Throws a UsageError if a MinIO serves one of the directories, because MinIO ignores the claims with which mts servers
+ * keep each other off a drive. It refuses only if that is certain, because a wrong refusal is an outage.
  */
 export async function refuseRunningMinio(
   paths: readonly string[],

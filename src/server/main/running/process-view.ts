@@ -28,7 +28,7 @@ export async function directoryFinder(
   if ((await identityOf(`/proc/${pid}/root/`)) !== undefined)
     return (path) => byIdentity(`/proc/${pid}/${posix.isAbsolute(path) ? 'root' : 'cwd'}/${path}`);
 
-  // Another user's process shows only its mount table.
+  // The process belongs to another user, so its root directory cannot be read. Compare the mount tables instead.
   const [ownMounts, itsMounts] = await Promise.all([mountsOf('self'), mountsOf(pid)]);
   const real = await Promise.all(own.map((path) => realpath(path).catch(() => '')));
   const locations = real.map((path) => locationOf(path, ownMounts));

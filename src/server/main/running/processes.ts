@@ -74,8 +74,8 @@ export async function serverProcess(pid: string): Promise<ServerProcess | undefi
 }
 
 /**
- * With those of MINIO_CONFIG_ENV_FILE. They are not certain if they are unreadable, or that file was edited after the
- * start.
+ * A process's environment variables, including those in its MINIO_CONFIG_ENV_FILE. `isCertain` is false if either
+ * cannot be read, or if that file was edited after the process started.
  */
 export async function variablesOf(
   pid: string,

@@ -22,7 +22,7 @@ function urlIn(environment: Environment, name: string): URL | undefined {
   if (text === '') return undefined;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   const isPlain = url !== undefined && url.username + url.password + url.search + url.hash === '';
-  // The path is written into pages and cookies.
+  // Allow only plain characters in the path, because it is written into pages and cookies.
   if (!isPlain || !/^https?:$/.test(url.protocol) || !/^(\/[\w.~%-]+)*\/?$/.test(url.pathname))
     throw new UsageError(
       `${name} is not a valid URL`,

@@ -1,4 +1,4 @@
-/** The setting that restores MinIO's policy evaluation for a transition. */
+/** MTS_POLICY_EVALUATION: evaluates policies as MinIO does instead of as AWS does, until they have been corrected. */
 import { UsageError } from '../../../shared/base/index.js';
 import type { Rules } from '../../../shared/policy/index.js';
 import type { Environment } from '../../../shared/service/index.js';

@@ -36,7 +36,7 @@ interface Given {
   readonly name: string;
   readonly value: string;
   readonly known: KnownSetting | undefined;
-  /** The value asks for what mts does anyway. */
+  /** The value asks for what mts does anyway, such as MINIO_UPDATE=off. */
   readonly isFulfilled: boolean;
   /** MinIO fetches the value from another server. */
   readonly isRemote: boolean;

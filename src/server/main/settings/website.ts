@@ -16,7 +16,7 @@ export function websiteSettings(environment: Environment): WebsiteSettings | und
   if (address === '' && names === '') return undefined;
   if (address === '')
     throw new UsageError('a website domain is set, but no website address', 'add --website-address :8080');
-  // Browsers resolve the subdomains of localhost themselves.
+  // The default is localhost, because browsers resolve BUCKET.localhost without any DNS setup.
   const domains = (names || 'localhost').split(',').map((name) => name.trim().toLowerCase());
   const invalid = domains.find((name) => !/^(?:[a-z\d-]+\.)*[a-z][a-z\d-]*$/.test(name));
   if (invalid !== undefined)

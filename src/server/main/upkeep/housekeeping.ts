@@ -9,9 +9,9 @@ interface TidyStore {
 }
 
 const HOUR_MS = 3_600_000;
-/** A transaction takes less than a second. One that is untouched for this long lost its server or a drive. */
+/** A write commits within a second. One that is untouched for this long was interrupted, and is recovered. */
 const ABANDONED_MS = 60_000;
-/** The staging directories are nearly always empty, so reading them is cheap. */
+/** Recovery can run this often, because the directories of unfinished writes that it reads are nearly always empty. */
 const RECOVERY_PAUSE_MS = 10_000;
 
 interface HousekeepingOptions {

@@ -53,8 +53,8 @@ export function startIdentityCleanup(
     ({ revocations }) => {
       if (closing.signal.aborted) return;
       completing = Promise.all([
-        // An empty change applies the revocation records of Silo, a fork of MinIO. Until then, a user whom Silo has
-        // created again gets no credentials.
+        // Silo, a fork of MinIO, may have left revocation records on the drives. Any change applies them, so make an
+        // empty one now. Until then, a user whom Silo revoked and created again can get no credentials.
         revocations.records.length > 0 &&
           attempt('removing the identities that Silo revoked', () => unreplicated.make(() => Promise.resolve(true))),
         updateNames(),

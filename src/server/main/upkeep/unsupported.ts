@@ -23,7 +23,7 @@ interface UnservedOptions {
   readonly sites: Pick<Sites, 'warnings'>;
 }
 
-/** One line for each rule: with `isWhole` it names every bucket, else a few. Never rejects. */
+/** One line for each unsupported feature. With `isWhole` it names every bucket, else a few. Never rejects. */
 export async function logUnsupportedRules(
   store: InspectedStore,
   documents: Documents,

@@ -1,6 +1,9 @@
 /** Decides from the load when a node starts and retires its request workers. It takes one sample a second. */
 
-/** The share of its time that the main process's event loop must be busy. Bursts queue well before it is saturated. */
+/**
+ * Workers start once the main process's event loop is busy for this share of the time. It is low, because bursts of
+ * requests queue well before the loop is saturated.
+ */
 const START_UTILIZATION = 0.3;
 const START_SAMPLES = 2;
 /**
@@ -15,7 +18,7 @@ const IDLE_UTILIZATION = 0.02;
 export interface LoadSample {
   /** The share of the time that the main process's event loop was busy, from 0 to 1. */
   readonly utilization: number;
-  /** The main process had several requests at once, or received shards from the workers of other nodes. */
+  /** Workers could share this load: the main process had several requests at once, or served other nodes' workers. */
   readonly isDivisible: boolean;
   /** The utilization of each worker. */
   readonly workers: readonly number[];

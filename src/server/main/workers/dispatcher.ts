@@ -117,9 +117,9 @@ export class Dispatcher {
   }
 
   /**
-   * Tells the allocator whether this process is in a burst of load, in which it allocates large buffers so that their
-   * memory returns to the system. That lasts as long as workers run, because they pass the shards of small objects to
-   * this process.
+   * Tells the buffer allocator whether this process is in a burst of load. Large buffers are then allocated in a way
+   * that returns their memory to the system afterwards. A burst also lasts as long as workers run, because they pass
+   * the shards of small objects to this process.
    */
   #markBurst(requests: number): void {
     setBurst(this.hasWorkers || requests > STEADY_REQUESTS_MAX);

@@ -58,7 +58,7 @@ export interface WorkerCalls {
   /** Serves the connection whose handle came with the message. False if the handle did not arrive. */
   accept(handle: unknown): boolean;
   status(): WorkerStatus;
-  /** While it is true, the worker asks its clients to leave. */
+  /** While it is true, the worker asks its clients to close their connections, so that it can exit. */
   setDraining(isDraining: boolean): void;
   setCertificate(certificate: Certificate): void;
   forgetBucket(bucket: string): void;
@@ -94,7 +94,7 @@ export type WorkerCall = {
 export type WorkerMessage =
   | { readonly kind: 'ready' }
   | { readonly kind: 'answer'; readonly id: number; readonly value: unknown }
-  /** With a hint it is a UsageError. */
+  /** A call has failed. With a hint, the main process rethrows it as a UsageError. */
   | { readonly kind: 'failure'; readonly id: number; readonly message: string; readonly hint: string | undefined }
   | {
       readonly kind: 'log';

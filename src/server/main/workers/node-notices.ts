@@ -5,8 +5,8 @@ import type { HealNotices } from '../../../engine/store/index.js';
 
 type Notice = readonly [poolIndex: number, setIndex: number, volume: string, path: string, heal: Heal];
 /**
- * `normal` and `deep` queue a heal with that scan mode, and `now` heals at once. `replaced` reports an outdated copy to
- * remove; `path` is then the object's key.
+ * `normal` and `deep` queue a heal with that scan mode, and `now` heals at once. `replaced` asks to remove a null
+ * version that a write to another pool has replaced; `path` is then the object's key.
  */
 type Heal = 'normal' | 'deep' | 'now' | 'replaced';
 

@@ -1,4 +1,7 @@
-/** The node's quota ledgers, which are in its main process, as request workers use them. */
+/**
+ * Bucket quotas with request workers. The main process keeps a ledger for each bucket with a quota, which counts its
+ * used and reserved bytes. Workers update the ledgers through calls.
+ */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
 import type { QuotaLedger, QuotaLedgers } from '../../../engine/store/index.js';

@@ -298,7 +298,8 @@ export class RequestWorker implements WorkerCalls {
     this.#stopTracing?.();
     let isFull = false;
     this.#stopTracing = this.#tracer.listen(kinds, (event) => {
-      // Under backpressure, trace events are dropped so as not to delay requests. Events with a record are always sent.
+      // Under backpressure, drop trace events so as not to delay requests. Those with a record are always sent, because
+      // the audit log and event listeners depend on them.
       if (isFull && event.record === undefined) return;
       isFull = !this.sendToMain({ kind: 'trace', event });
       if (isFull) setImmediate(() => (isFull = false));
@@ -382,7 +383,7 @@ export class RequestWorker implements WorkerCalls {
   async #workEnded(): Promise<void> {
     await this.#listener?.requestsEnded((request) => !this.#isForNode(request));
     await pause(BACKGROUND_MS, undefined);
-    // Under load, the store is never idle.
+    // Limit the wait, because under load the store is never idle.
     await withLimit(this.#store?.idle() ?? Promise.resolve(), PEER_TIMEOUTS.callMs);
   }
 }

@@ -110,7 +110,7 @@ export class RequestWorkers implements Listener {
   async serve(deployment: ServedDeployment, node: NodeContext): Promise<void> {
     serveWorkers(this.endpoint.service, node);
     this.#deployment = deployment;
-    // Startup is not load.
+    // Discard the first sample, so that the work of starting up does not count as load and start the workers.
     this.#load.sample();
     this.#heartbeat.start({ isDelayed: true });
     if (!this.options.isOnDemand) await this.#supervisor.start();

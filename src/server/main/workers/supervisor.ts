@@ -8,7 +8,7 @@ import type { WorkerLink } from './worker-link.js';
 
 /** Heartbeats are counted instead of seconds, so that the suspension of a whole node is not blamed on its workers. */
 export const HEARTBEAT_MS = 1000;
-/** After this many heartbeats without a sign of service, a worker gets no new connections. */
+/** After this many heartbeats without a healthy status, a worker gets no new connections. */
 const SUSPECT_HEARTBEATS = 2;
 /** After this many missed heartbeats, a worker is replaced. It has already lost its locks after 6 s. */
 const STUCK_HEARTBEATS = 12;

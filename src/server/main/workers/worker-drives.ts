@@ -186,7 +186,7 @@ export class WorkerDrives {
         .then(() => previous.close())
         .then(() => this.#replaced.delete(previous));
     };
-    // The call fails while the node is unreachable, and if it is a single process or an older release.
+    // Ignore errors: the call fails while the node is unreachable, and if it has no workers or runs an older release.
     const check = new PeriodicTask(scheduleByTimers, RECONNECT_CHECK_MS, replaceIfAsked, () => undefined);
     this.#checks.push(check);
     check.start({ isDelayed: true });

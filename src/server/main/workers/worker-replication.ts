@@ -8,7 +8,10 @@ import type { SiteCalls } from '../../sites/index.js';
 /** The deadline for a change of a bucket. It is long because a forced deletion can go version by version. */
 const BUCKET_CHANGE_MS = 6 * 3_600_000;
 
-/** A change that does not reach the node is still marked on the drives, where the scanner finds it. */
+/**
+ * Reports a change to the main process, which replicates it. A failed report is ignored: the version is also marked as
+ * pending on the drives, where the scanner finds it.
+ */
 export function reportingTo(node: Peer, queue: RequestQueue): (change: RecordedChange) => Promise<void> {
   return async (change) => {
     const call = node.call('replication.recorded', change, { deadlineMs: TRANSFER_WAIT_MS }).catch(() => undefined);

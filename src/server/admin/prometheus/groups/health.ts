@@ -1,6 +1,4 @@
-/**
- * The results of the health model: quorums and tolerances, the progress of rebuilds, and which nodes can be stopped.
- */
+/** The health of the cluster: quorums and tolerances, the progress of rebuilds, and which nodes can be stopped. */
 import {
   clusterHealth,
   isWritable,

@@ -178,7 +178,10 @@ async function senders(scrape: Scrape): Promise<Sender[]> {
   }));
 }
 
-/** The current value of a level, and its average and maximum. @param current MinIO's prefix for the current value */
+/**
+ * Three gauges for one quantity: its current value, its average and its maximum.
+ * @param current the prefix of MinIO's name for the first, such as `last_minute`
+ */
 function levelMetrics(
   of: keyof Load,
   current: string,
