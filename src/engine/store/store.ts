@@ -128,10 +128,8 @@ export interface Store extends ObjectStore {
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
   /** Like `importVersion`, for several versions of one key that the store lacks, in one transaction. */
   importVersions(sources: readonly VersionSource[]): Promise<void>;
-  /** The endpoints of the drives that an upload in this process is being written without. */
-  skippedDrives(): string[];
-  /** Adds drives that were taken offline to the skipped drives of the uploads that are running now. */
-  noteOfflineDrives(endpoints: readonly string[]): void;
+  /** Which drives the uploads in this process are being written without. */
+  readonly runningUploads: Pick<StoreContext['uploads'], 'skippedDrives' | 'noteOffline'>;
   /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
   idle(): Promise<void>;
 }
@@ -256,8 +254,7 @@ export function createStore(options: StoreOptions): Store {
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     importVersions: activity.working((sources) => importVersions(context, sources)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
-    skippedDrives: () => context.uploads.skippedDrives(),
-    noteOfflineDrives: (endpoints) => context.uploads.noteOffline(endpoints),
+    runningUploads: context.uploads,
     idle: () => drivesIdle(context),
   };
 }

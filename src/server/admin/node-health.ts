@@ -39,7 +39,7 @@ export interface NodeHealthOptions {
   readonly deployment: Deployment;
   /** Drives of all nodes, as this one sees them. */
   readonly statuses: () => readonly DriveStatus[];
-  readonly store: Pick<Store, 'healing' | 'pools' | 'skippedDrives'>;
+  readonly store: Pick<Store, 'healing' | 'pools' | 'runningUploads'>;
   readonly workers?: { driveUse(): Promise<DriveUse | undefined> } | undefined;
   readonly maintenance?: MaintenanceNodes;
   /** undefined for a single-node server. */
@@ -204,7 +204,7 @@ export class NodeHealth {
   /** `lagging`: the drives that are back, but that a request worker does not use yet. */
   async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'> & { lagging: string[] }> {
     const { store, workers, statuses } = this.options;
-    const own = store.skippedDrives();
+    const own = store.runningUploads.skippedDrives();
     const ofWorkers: DriveUse | undefined =
       workers === undefined ? { skipped: [], offline: [] } : await workers.driveUse();
     return {

@@ -197,7 +197,7 @@ async function openServices(
     log,
   });
   const { view } = node.maintenance;
-  view.onChange(() => store.noteOfflineDrives(view.offlineDrives));
+  view.onChange(() => store.runningUploads.noteOffline(view.offlineDrives));
   await store.recover();
   await history.open();
   const ownOldDrives =

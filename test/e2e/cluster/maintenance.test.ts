@@ -131,11 +131,16 @@ it(
       // A node that was down learns what it has missed, and brings back nothing that has ended.
       for (const drive of vanished) if (!existsSync(pathOf(drive))) renameSync(`${pathOf(drive)}.away`, pathOf(drive));
       vanished.clear();
+      // Drives that had failed were taken offline for free, and may now be needed for a quorum.
+      const surplus = after.filter((name) => name.startsWith('http')).slice(3);
+      for (const name of surplus) await at(running()[0]!).calls.apply(requestFor(name, false));
       if (!victim.isRunning) await victim.start();
       const settled = await agreed();
       for (const name of names)
         if (!results.some((one) => one.name === name && one.code !== 'ok' && one.code !== REFUSED))
-          expect(settled.includes(name), `${name}\n${trace.join('\n')}`).toBe(after.includes(name));
+          expect(settled.includes(name), `${name}\n${trace.join('\n')}`).toBe(
+            after.includes(name) && !surplus.includes(name),
+          );
     }
 
     await restore();

@@ -25,7 +25,10 @@ describe('the report of a node', () => {
     new NodeHealth({
       self: 'node:9000',
       statuses: () => [],
-      store: { skippedDrives: () => [], healing: { journal, problems: () => [], driveHeals: () => [] } },
+      store: {
+        runningUploads: { skippedDrives: () => [] },
+        healing: { journal, problems: () => [], driveHeals: () => [] },
+      },
     } as unknown as NodeHealthOptions).report();
 
   it('states a problem if the node cannot find out which writes its drives have missed', async () => {

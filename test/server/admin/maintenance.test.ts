@@ -1,3 +1,4 @@
+// @module-tag long
 /** `drive offline` and `drive online` on a single node with four drives, of which writes need three. */
 import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

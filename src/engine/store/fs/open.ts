@@ -85,8 +85,7 @@ export function openFsStore(root: string, reason: string): Store {
     },
     forgetBucket: () => undefined,
     reported: { changed: () => undefined, damaged: () => undefined, healNow: () => Promise.resolve() },
-    skippedDrives: () => [],
-    noteOfflineDrives: () => undefined,
+    runningUploads: { skippedDrives: () => [], noteOffline: () => undefined },
     idle: () => Promise.resolve(),
   };
 }

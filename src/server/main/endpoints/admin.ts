@@ -157,21 +157,7 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
       tracer,
       log,
     });
-  const reporting =
-    cluster === undefined
-      ? soleNode(endpoint, report)
-      : peerNodes({
-          self: endpoint,
-          report,
-          peers: cluster.peers,
-          statuses,
-          now: () => clock.now(),
-        });
-  const nodes: Nodes = {
-    ...reporting,
-    ownReport: async () => withMaintenance(await reporting.ownReport(), maintenance.view),
-    reports: async () => (await reporting.reports()).map((one) => withMaintenance(one, maintenance.view)),
-  };
+  const nodes = openNodes(options, report);
   const context: AdminContext = {
     nodes,
     history: historyReader({ self: endpoint, cluster }, options.history),
@@ -229,5 +215,21 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
     watchProblems: () => watchProblems(context, options.history, cluster),
     endStreams: () => closing.abort(new Error('the server is shutting down')),
     close: async () => sequences?.close(),
+  };
+}
+
+/** Every report gets what this node knows of cordons and of drives that were taken offline. */
+function openNodes(
+  { endpoint: self, cluster, opened, maintenance, clock }: AdminOptions,
+  report: () => Promise<NodeReport>,
+): Nodes {
+  const nodes =
+    cluster === undefined
+      ? soleNode(self, report)
+      : peerNodes({ self, report, peers: cluster.peers, statuses: opened.statuses, now: () => clock.now() });
+  return {
+    ...nodes,
+    ownReport: async () => withMaintenance(await nodes.ownReport(), maintenance.view),
+    reports: async () => (await nodes.reports()).map((one) => withMaintenance(one, maintenance.view)),
   };
 }

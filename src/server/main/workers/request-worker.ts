@@ -312,12 +312,12 @@ export class RequestWorker implements WorkerCalls {
 
   driveUse(): DriveUse {
     const offline = (this.#opened?.statuses() ?? []).flatMap(({ path, isOnline }) => (isOnline ? [] : path));
-    return { skipped: this.#store?.skippedDrives() ?? [], offline };
+    return { skipped: this.#store?.runningUploads.skippedDrives() ?? [], offline };
   }
 
   setOffline(names: readonly string[]): void {
     this.#drives.setOffline(names);
-    this.#store?.noteOfflineDrives(names);
+    this.#store?.runningUploads.noteOffline(names);
   }
 
   isReleased(name: string): Promise<boolean> {
