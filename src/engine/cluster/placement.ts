@@ -24,8 +24,8 @@ export function setChooser(algorithm: FormatAlgorithm, deploymentId: string, set
 }
 
 /**
- * `distribution[slot]`: the 1-based index of the shard that the drive in that slot holds. New objects are ordered by
- * `bucket/key`; readers use what the object's metadata says.
+ * For each drive of the set, in order, the 1-based index of the shard that it gets. For a new object, `name` is
+ * `bucket/key`. Readers use the order that is stored in the object's metadata instead.
  */
 export function hashOrder(name: string, driveCount: number): number[] {
   const start = crc32(name) % driveCount;
@@ -80,7 +80,8 @@ export function choosePool(
 }
 
 /**
- * True if full drives leave the pool without write quorum, unless the drives that have not responded yet have space.
+ * True if some drives are full, and the pool has a write quorum only if drives that have not responded yet have space.
+ * The caller should then wait for their responses.
  */
 export function dependsOnLateDrives(pool: PoolSpace, size = 0): boolean {
   const full = known(pool).filter((drive) => !fits(drive, pool, size)).length;

@@ -1,6 +1,6 @@
 /**
- * The topology of a running deployment: pools, their erasure sets, and the drive in each slot. The store fans out over
- * `drives` and counts quorums itself; slots are reassigned here when a drive goes offline and comes back.
+ * The topology of a running deployment: pools, their erasure sets, and the drive in each slot (position in a set). The
+ * store sends its calls to `drives` and counts quorums itself. Slots are reassigned here when drives come and go.
  */
 import type { Drive } from '../drive/index.js';
 import type { StorageClasses } from './parity.js';
@@ -24,7 +24,7 @@ export interface ErasureSet {
   readonly drives: readonly (Drive | undefined)[];
   /** True if the drive is being healed, or may be. An object's absence from such a drive does not show a deletion. */
   isHealing(drive: Drive): boolean;
-  /** True if `isHealing` holds only because the drive's tracker could not be read at the last attempt. */
+  /** True if `isHealing` holds only because the file that marks a healing drive (its tracker) could not be read. */
   isHealingUnknown(drive: Drive): boolean;
   /** Called after a tracker on the drive is written, finished or read. Undefined: it could not be read. */
   setHealing(drive: Drive, isHealing: boolean | undefined): void;
@@ -76,7 +76,7 @@ export function withCurrentDrives(set: ErasureSet): ErasureSet {
   };
 }
 
-/** True if the server was started with two layouts. */
+/** True during a resize, when the server's arguments name both the old and the new drives. */
 export function isResizing({ pools }: { readonly pools: readonly Pick<Pool, 'isAdded'>[] }): boolean {
   return pools.some(({ isAdded }) => isAdded === true);
 }

@@ -107,7 +107,7 @@ export class CallMeter {
 
   #rotate(nowMs: number): void {
     if (nowMs - this.#windowStartMs < WINDOW_MS) return;
-    // A long pause leaves nothing that is recent.
+    // If a whole window has passed without a call, the counts of the last one are too old to keep.
     this.#previous = nowMs - this.#windowStartMs < 2 * WINDOW_MS ? this.#recent : new Map<string, Counters>();
     this.#recent = new Map();
     this.#windowStartMs = nowMs;

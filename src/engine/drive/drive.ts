@@ -8,6 +8,11 @@
  * `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no response in time), never
  * `file-not-found`.
  * Every call ends within the drive's deadline, even when a system call hangs.
+ *
+ * Terms: a write is a *transaction* that is *staged* (made durable, but invisible), *committed* (made visible) and
+ * *settled* (cleaned up). A version's *data dir* holds its part files, which consist of *frames*: a bitrot hash and a
+ * piece of a shard. The *heal journal* lists the changes that other drives of the erasure set have missed; it names
+ * them by *slot*, their position in the set.
  */
 import type { VersionSelection, XlVersionEntry } from '../../shared/format/index.js';
 import type { DiskHardware } from '../../shared/platform/index.js';
@@ -81,18 +86,25 @@ export type OneChange = (
        */
       readonly dataFrom?: string;
       /**
-       * Set for a client's write. It is refused with `metadata-full` if the object already has the maximum of versions.
+       * Set for a client's write, which is refused with `metadata-full` if the object already has the maximum of
+       * versions.
        */
       readonly isLimited?: true;
     }
   | {
       readonly kind: 'remove';
       readonly versionId: string;
-      /** A client or a lifecycle rule deletes the version, as opposed to a heal or a move; see lost-mark.ts. */
+      /**
+       * A client or a lifecycle rule deletes the version, as opposed to a heal or a move. If the version is on the list
+       * of lost versions, the drive then notes that it was deleted on purpose.
+       */
       readonly isDeletion?: true;
     }
 ) & {
-  /** ID of the free version that replaces a version with tiered data; undefined if that data must not be deleted. */
+  /**
+   * If the change replaces or removes a version whose data is on a tier: the ID for the hidden "free version" that
+   * schedules the deletion of that data. Undefined if the data must not be deleted.
+   */
   readonly freeVersionId?: string;
 };
 
@@ -130,8 +142,8 @@ export interface ReadMetaOptions {
   /** False leaves the inline data out; the rest of the bytes are unchanged. */
   readonly inline: boolean;
   /**
-   * Allows an excerpt in place of a file with many versions, so the result needs `parseExcerpt`. A node of release 0.6
-   * always sends the file.
+   * Allows the drive to return only these versions of a file that has many. The result must be parsed with
+   * `parseExcerpt`. A node of release 0.6 always sends the whole file.
    */
   readonly only?: VersionSelection | undefined;
 }
@@ -230,11 +242,14 @@ export interface WalkEntry {
   readonly key: string;
   /** True for a directory entry of a walk that is not recursive. */
   readonly isPrefix: boolean;
-  /** Raw xl.meta (detail `whole`, damaged ones too), up to the inline data (`records`), that or `briefOf` it (`brief`), or the concatenated version headers (`headers`). */
+  /**
+   * Depends on `detail`: the raw xl.meta, even if damaged (`whole`); the same without inline data (`records`); that or
+   * its summary (`brief`); or the concatenated version headers (`headers`).
+   */
   readonly meta?: Uint8Array;
 }
 
-/** Adjacent frames of a part file; see docs of bitrot in src/shared/format. */
+/** Adjacent frames of a part file. */
 export interface FrameRun {
   /** The size of the whole part file. */
   readonly fileSizeBytes: number;
@@ -288,11 +303,17 @@ export interface Drive {
   readonly state: DriveState;
   /** Call statistics; undefined if they are not collected. */
   readonly calls?: DriveCalls | undefined;
-  /** `record` and `hardware` exist only on the instance that serves a local drive, and also while the drive fails. */
+  /**
+   * The drive's error counts and its disk's model and serial number. Only the instance that serves a local drive has
+   * them, and it keeps them while the drive fails.
+   */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
 
-  /** Adds an event to the drive's record. Returns at once and never fails: the event is lost if the owner is unreachable. */
+  /**
+   * Adds an event to the error counts. Returns at once and never fails: the event is lost if the drive's node is
+   * unreachable.
+   */
   note?(event: DriveEvent): void;
 
   /**

@@ -1,7 +1,4 @@
-/**
- * A frame of a part file: a bitrot hash and the piece of a shard that it belongs to (docs of bitrot in
- * src/shared/format).
- */
+/** A frame of a part file is a bitrot hash, followed by the piece of a shard that it covers. */
 import { StorageError } from '../../shared/base/index.js';
 import { HIGHWAY_HASH_SIZE, highwayHash256 } from '../../shared/hash/index.js';
 

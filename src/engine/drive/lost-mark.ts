@@ -1,7 +1,7 @@
 /**
- * The files with which each drive marks a lost version (one with too few shards to be read). A lost version may be
- * moved to the quarantine, so its absence does not show that a client has deleted it. The drive therefore renames the
- * mark when it stages a client's deletion; deleting other versions needs no extra call to the drive.
+ * The files with which each drive marks a lost version (one with too few shards to be read). Healing may move a lost
+ * version out of its bucket, so its absence does not show that a client has deleted it. The drive therefore renames the
+ * mark when it prepares a client's deletion of that version.
  */
 import { createHash } from 'node:crypto';
 

@@ -176,7 +176,9 @@ export interface ThreadData {
   readonly arena: SharedArrayBuffer;
   /** True: calls that write are refused, and the drive is never probed with a file. */
   readonly isReadOnly: boolean;
-  /** Exception to `isReadOnly`: part files can be written into directories that the drive's owner has reserved. */
+  /**
+   * Exception to `isReadOnly`: part files can be written into directories that the node's main process has reserved.
+   */
   readonly writesParts?: boolean;
   /** The threads of libuv's pool that the drive may occupy. With 0, it waits for the device in its own thread. */
   readonly poolShare?: number;

@@ -1,7 +1,8 @@
 /**
- * A drive of another node in a request worker. Object reads and writes use the worker's own connection to that node.
- * The drive's state and all other calls come from the worker's main process, which also carries reads and writes while
- * the direct connection is down: a worker can use every drive that its node reports as online.
+ * A drive of another node in a request worker, an additional process of this node that serves S3 requests. Object reads
+ * and writes use the worker's own connection to that node. The drive's state and all other calls go through this node's
+ * main process. So do reads and writes while the direct connection is down, so that a worker can use every drive that
+ * its node reports as online.
  */
 import type { CommitOptions, DataReader, ShardWriter, StageResult, WalkEntry, WalkOptions } from './drive.js';
 import { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';

@@ -1,6 +1,7 @@
 /**
- * A local drive in a request worker. The node's main process owns the drive and stages and commits all changes, because
- * their order is in its memory. The worker reads files and writes part files itself, so shards never cross processes.
+ * A local drive in a request worker, an additional process of a node that serves S3 requests. The node's main process
+ * owns the drive and makes all changes to metadata, because it keeps their order in its memory. The worker reads files
+ * and writes part files itself, so shards never cross processes.
  */
 import { StorageError } from '../../shared/base/index.js';
 import type {

@@ -1,4 +1,8 @@
-/** The arguments and results of the calls with which a drive measures and frees its space. */
+/**
+ * The arguments and results of the calls with which a drive measures and frees its space.
+ *
+ * A walk passes over the objects of a bucket, and a sweep over the files outside the buckets.
+ */
 import type { FileSystemUse, SpaceTally, SpaceUse } from '../../shared/space/index.js';
 
 /** A directory of part files that the xl.meta beside it does not name, or that has none beside it. */
@@ -30,7 +34,10 @@ export interface SweepStep {
   readonly fileSystem?: FileSystemUse;
 }
 
-/** `entry` is a directory below `.minio.sys`, and `record` a file to create in it first. */
+/**
+ * `quarantine` moves the directory to `entry` below `.minio.sys`, after writing `record` to the file `recordName`
+ * there. `restore` moves it back.
+ */
 export type OrphanAction =
   | { readonly kind: 'check' }
   | { readonly kind: 'quarantine'; readonly entry: string; readonly recordName: string; readonly record: string }

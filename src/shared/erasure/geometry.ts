@@ -2,8 +2,8 @@
  * Where the bytes of a part are in its shard files.
  *
  * A part is cut into blocks. With k data shards, a block of n bytes is cut into k pieces of ceil(n/k) bytes, the last
- * ones padded with zeros. A shard file holds
- * one piece of each block, each as a frame: the piece's 32-byte hash, then the piece.
+ * ones padded with zeros. A shard file holds one piece of each block, each as a frame: the piece's 32-byte hash, then
+ * the piece.
  */
 import { assert } from '../base/index.js';
 

@@ -29,7 +29,7 @@ export interface SetFacts {
   readonly parity: number;
   /** Absent if the server does not report it. */
   readonly stored?: StoredParity | undefined;
-  /** One for each slot. */
+  /** One entry for each position in the erasure set. */
   readonly drives: readonly DriveFacts[];
   /** Its pool is decommissioned, so no request needs its drives. */
   readonly isRetired?: boolean | undefined;

@@ -1,6 +1,7 @@
 /**
- * Whether a node can be stopped or a drive taken offline now, so that no request fails for lack of quorum. A cordoned
- * node may stop at any time, so it counts as stopped.
+ * Decides whether a node can be stopped or a drive taken offline now, so that no request fails for lack of quorum. A
+ * node is cordoned when an operator has announced maintenance on it. It may then stop at any time, so it counts as
+ * stopped.
  */
 import type { Obstacle, SetAfterChange } from '../client/admin/maintenance-types.js';
 import {
@@ -39,19 +40,19 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
   return { node, canStop: obstacles.length === 0, obstacles, ...(isTimed && { waitMs: Math.max(...waits) }) };
 }
 
-/** As `decideStop`, but a node that no other node is connected to costs nothing more. */
+/** Like `decideStop`, but finds no obstacles if no node is connected to `node`, because it is then already gone. */
 export function decideCordon(facts: ClusterFacts, node: string): readonly Obstacle[] {
   const isRunning = facts.nodes.some((viewer) => viewer.isOnline && !cannotReach(viewer, node));
   return isRunning ? decideStop(facts, node).obstacles : [];
 }
 
-/** The rule of `decideStop` for one drive of `node`. A drive that no node can use any more costs nothing. */
+/** Applies the rule of `decideStop` to one drive of `node`. Finds no obstacles if no node can use the drive anyway. */
 export function decideOffline(facts: ClusterFacts, endpoint: string, node: string): readonly Obstacle[] {
   const isLeaving = (drive: DriveFacts): boolean => drive.endpoint === endpoint;
   const set = facts.sets.find(({ drives }) => drives.some(isLeaving));
   if (set?.isRetired === true) return [];
   const drive = set?.drives.find(isLeaving) ?? { endpoint, node, isOnline: false };
-  // If its node has not reported, the drive counts as offline here, although other nodes may still be using it.
+  // If the drive's node has not reported, `isOnline` is false although other nodes may still be using the drive.
   const isReported = facts.nodes.some(({ name, isOnline }) => name === node && isOnline);
   const isUsed = !isReported && facts.nodes.some((viewer) => viewer.isOnline && isUsedBy(viewer, drive));
   if (!drive.isOnline && !isUsed) return [];
@@ -81,7 +82,7 @@ export function toleranceAfter(facts: ClusterFacts, name: string, change: 'out' 
     });
 }
 
-/** Adds what is unknown if nothing else is in the way, and removes repeated obstacles. */
+/** Removes repeated obstacles. If none was found, adds obstacles for the information that nodes have not reported. */
 function completed(found: readonly Obstacle[], { nodes }: ClusterFacts): Obstacle[] {
   const all = found.length > 0 ? found : [...unknowns(nodes), ...unreportedViews(nodes)];
   const permanent = all.find(({ kind }) => kind === 'layout');
@@ -145,7 +146,10 @@ function uploadObstacles(viewer: NodeFacts, drives: readonly DriveFacts[], quoru
   }));
 }
 
-/** The nodes of a set in the first pool vote on the locks of its keys, whichever pool stores them. */
+/**
+ * Checks the lock quorum. The nodes of a set in the first pool grant the locks on all keys that hash to that set,
+ * whichever pool stores the objects.
+ */
 function lockObstacles(set: SetFacts, node: string, others: readonly NodeFacts[], need: 'read' | 'write'): Obstacle[] {
   const names = new Set(set.drives.flatMap((drive) => (drive.node === '' ? [] : drive.node)));
   if (!names.has(node)) return [];

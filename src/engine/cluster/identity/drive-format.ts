@@ -1,4 +1,8 @@
-/** Reading and writing the identity of a drive: `.minio.sys/format.json` and the healing tracker beside it. */
+/**
+ * Reading and writing the identity of a drive: `.minio.sys/format.json` and the healing tracker beside it.
+ *
+ * The tracker is a file that marks a drive as being rebuilt. A slot is a drive's position in its erasure set.
+ */
 import {
   errorMessage,
   isStorageError,
@@ -33,7 +37,7 @@ const RUSTFS_VOLUME = '.rustfs.sys';
 const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
-/** Reads format.json from a drive on which `attach` has not been called. Never rejects. */
+/** Reads format.json from a drive that has not been given its expected ID (`attach`) yet. Never rejects. */
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const { isRootDevice, usedBytes, freeBytes } = await drive.info();
@@ -86,7 +90,7 @@ export async function formatDrive(drive: Drive, format: PoolFormat, driveId: str
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, encodeFormatJson({ ...format, driveId }), { isFormatting: true });
 }
 
-/** Rewrites format.json in the current format. The drive has no identity attached. */
+/** Rewrites format.json in the current format. `attach` must not have been called on this `Drive` instance. */
 export async function rewriteFormat(drive: Drive, format: PoolFormat, driveId: string): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, encodeFormatJson({ ...format, driveId }));
 }

@@ -13,7 +13,10 @@ interface Planned {
   readonly remark: string;
 }
 
-/** Cancels the formatting of drives whose set is mostly absent. The remark names the command that overrides this. */
+/**
+ * Cancels the formatting of empty drives if fewer than half of their set's drives are in use. Their `remark`, which is
+ * logged, names the command that overrides this.
+ */
 export function withoutEmptySets<Plan extends Planned>(
   plans: readonly Plan[],
   setSize: number,

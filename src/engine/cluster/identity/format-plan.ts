@@ -5,6 +5,8 @@
  * Formats agree if they have the same deployment ID, drive table and algorithm (MinIO compares only the drive count, so
  * it adopts drives of other deployments). The reference format needs a strict majority of the readable formats and at
  * least half of the pool's drives.
+ *
+ * The drive table is the list in format.json of all drive IDs by erasure set, and a slot is a position in it.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { unifyOldFormats } from './old-formats.js';

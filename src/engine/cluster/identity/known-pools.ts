@@ -41,8 +41,8 @@ export function checkPools(
   const expected = (newest?.pools ?? []).filter(
     (pool) => isGiven(pool) || (pool.decommission?.isComplete !== true && !without.includes(pool.commandLine)),
   );
-  // A list entry without an ID is matched by its path. If it matches no argument, the pool may only have moved, so such
-  // entries are compared by count.
+  // A list entry without an ID is matched by its path. If it matches no argument, the pool may only have been mounted
+  // elsewhere. It then counts as missing only if fewer formatted pools are given than the list has.
   const identified = expected.filter((pool) => pool.id !== undefined && !isGiven(pool));
   const missingCount = Math.max(identified.length, expected.length - known.length);
   if (missingCount <= 0)

@@ -2,6 +2,8 @@
  * Converts two kinds of MinIO formats to the current one: pools that predate deployment IDs (2016 to 2018-08), and
  * drives whose ID a 2025 release erased. The result depends only on the drives' format.json files, so every node
  * computes the same one, also after a crash in the middle of the conversion.
+ *
+ * The drive table is the list in format.json of all drive IDs by erasure set, and a slot is a position in it.
  */
 import { createHash } from 'node:crypto';
 import type { FormatResponse } from './pool-format.js';

@@ -1,4 +1,8 @@
-/** The pool format that drives report, and its comparison. */
+/**
+ * The pool format that drives report, and its comparison.
+ *
+ * The drive table (`sets`) lists the IDs of all drives by erasure set. A slot is a drive's position in its set.
+ */
 import type { FormatJson } from '../../../shared/format/index.js';
 
 /** What all drives of a pool have in common, from a format.json of erasure format version 3 with a deployment id. */
@@ -32,7 +36,7 @@ export type FormatResponse =
   | { readonly kind: 'missing' }
   /** format.json of a drive without erasure coding, e.g. "FS format version 1 (2016 to 2018)". */
   | { readonly kind: 'old'; readonly generation: string; readonly hint: string }
-  /** RustFS has taken the drive over, so its `.minio.sys` is outdated. */
+  /** RustFS, another S3 server, has used the drive. It keeps its settings elsewhere, so `.minio.sys` is outdated. */
   | { readonly kind: 'rustfs' }
   | { readonly kind: 'damaged'; readonly reason: string }
   | { readonly kind: 'offline'; readonly reason: string };

@@ -14,7 +14,7 @@ import { isUrl, parseDriveUrl } from '../layout/drive-url.js';
 import { drivesByPool } from '../layout/endpoints.js';
 import type { GivenPool } from './known-pools.js';
 
-/** The mounts of a lost pool can hang. */
+/** Limits the wait for the pool's drives, because the mounts of a lost pool can hang. They then count as absent. */
 const READ_LIMIT_MS = 3000;
 
 /** Throws a UsageError if this machine has more than half of the drives of each erasure set at the pool's last paths. */

@@ -51,7 +51,10 @@ const SAMPLE = { total: 2000, bucketMin: 4, bucketMax: 200 };
 const CONFIG_PREFIX = 'config/';
 /** Users, settings and bucket metadata rarely change, so they still match if all objects on the drive are outdated. */
 const SYSTEM_PREFIXES = [CONFIG_PREFIX, 'buckets/'];
-/** Keys that all hash to the set count as evidence if another deployment's keys would do so at most this often. */
+/**
+ * If all sampled keys hash to this set, that is evidence too, provided that the chance of it for another deployment's
+ * drive is at most this.
+ */
 const COINCIDENCE_MAX = 2 ** -16;
 
 export const witnessOf = (drive: Drive): Witness => ({
@@ -188,7 +191,10 @@ function placementChance(objects: readonly Sampled[], { place }: JoinedSet): num
   return algorithm === 'CRCMOD' ? 1 : sets.length ** -paths.length;
 }
 
-/** True if the drive and its companions have enough shards to read an object, so that healing completes it. */
+/**
+ * True if the drive and its companions together have enough shards to read one of the objects. They then belong to one
+ * erasure set, and healing can complete their objects.
+ */
 async function isRestorable(objects: readonly Sampled[], { size, companions }: JoinedSet): Promise<boolean> {
   if (companions === undefined) return false;
   const others = new Witnesses(companions.map(witnessOf));
@@ -207,7 +213,10 @@ async function isRestorable(objects: readonly Sampled[], { size, companions }: J
 const versionsIn = (meta: Uint8Array): readonly XlVersionEntry[] =>
   unlessStorageError(() => parseXlMetaIndex(meta).versions) ?? [];
 
-/** Identifies the writes in an xl.meta. Delete markers are left out, because they are identical on a replica site. */
+/**
+ * Identifies the writes in an xl.meta. Delete markers are left out: they have no data directory, so a replica on
+ * another site would match too.
+ */
 function writesIn(meta: Uint8Array): string[] {
   return versionsIn(meta).flatMap((entry) => {
     const dataDir = unlessStorageError(() => entryDataDir(entry));

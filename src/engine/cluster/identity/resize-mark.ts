@@ -4,6 +4,8 @@
  *
  * Normally the stored pool list (pool.bin) keeps the server from starting with only one of the two layouts. The mark
  * does so if that list is not written yet, is unreadable, or was written by MinIO.
+ *
+ * A layout is the list of drive arguments before or after a resize.
  */
 import { orUndefined, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';

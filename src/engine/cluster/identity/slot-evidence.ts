@@ -1,4 +1,7 @@
-/** Derives the slot of a drive without an ID from its objects, whose metadata has the shard index and distribution. */
+/**
+ * Derives the slot (the position in its erasure set) of a drive without an ID from its objects. Their metadata says
+ * which shard the drive holds, and which slot each shard belongs in.
+ */
 import { isStorageError, mostFrequent } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import {

@@ -1,4 +1,9 @@
-/** Assigns each drive of a pool to its actual or expected slot, and decides what to do with unassigned drives. */
+/**
+ * Assigns each drive of a pool to its actual or expected slot, and decides what to do with unassigned drives.
+ *
+ * A slot is a position in the pool's list of drive IDs, which format.json holds. A drive's position in the server's
+ * arguments can differ from its slot.
+ */
 import {
   sameFormat,
   type FormatResponse,

@@ -23,7 +23,9 @@ export interface DriveEndpoint {
   readonly node: NodeAddress | undefined;
 }
 
-/** Only the node that owns a drive creates its directory, formats it if it is empty, and notifies the other nodes. */
+/**
+ * True for a drive of this node. Only the node that owns a drive creates its directory, or formats it as a replacement.
+ */
 export function isOwn(endpoint: DriveEndpoint | undefined): boolean {
   return endpoint?.node?.isThisNode !== false;
 }
@@ -31,7 +33,7 @@ export function isOwn(endpoint: DriveEndpoint | undefined): boolean {
 export interface PoolLayout {
   /** As typed; several arguments of one pool are joined by spaces. */
   readonly commandLine: string;
-  /** In the order given: the slots of a new pool. */
+  /** In the order given. For a new pool, this order decides which drives form each erasure set. */
   readonly drives: readonly DriveEndpoint[];
   /** Drives per erasure set; 1 only for a single drive. */
   readonly setSize: number;
@@ -256,7 +258,7 @@ function checkOverlap(pools: readonly PoolLayout[]): void {
   }
 }
 
-/** A password must not get into a message. */
+/** Removes the user name and password from a URL, so that a message can quote it. */
 function withoutUser(text: string): string {
   return text.replace(/:\/\/\S*@/g, '://');
 }

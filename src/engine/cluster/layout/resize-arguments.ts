@@ -1,4 +1,9 @@
-/** Derives the server's arguments for each step of a resize from its current ones and the wanted drives. */
+/**
+ * Derives the server's arguments for each step of a resize from its current ones and the wanted drives.
+ *
+ * A resize has three steps: the old drives (`from`), both layouts with `resize-to` between them (`both`), and the new
+ * drives (`to`).
+ */
 import { isAbsolute, resolve } from 'node:path';
 
 import { expandRanges, hasRange, UsageError } from '../../../shared/base/index.js';
@@ -13,7 +18,7 @@ const DRIVES_MAX = 1024;
 export interface ResizeArguments extends Readonly<Record<'from' | 'both' | 'to', NodeArguments>> {
   /** The parsed layout of the arguments in `both`. */
   readonly layout: ClusterLayout;
-  /** The wanted drives are those before `resize-to`. */
+  /** True if the wanted drives are those before `resize-to`, so that a resize in progress is to be undone. */
   readonly isReversed: boolean;
 }
 

@@ -50,7 +50,7 @@ export class Guard {
     return this.#grant.check();
   }
 
-  /** The drive's write calls that use no transaction. Each checks the lock first; simultaneous calls share a check. */
+  /** The drive's methods that change files. Each checks the lock first; simultaneous calls share a check. */
   on(drive: Drive): DriveChanges {
     const checked =
       (name: keyof DriveChanges) =>

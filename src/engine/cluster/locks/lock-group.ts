@@ -53,7 +53,8 @@ export class LockGroup implements Locker {
   /** Since when too few of these voters have granted or refused anything. */
   readonly #silentSince = new WeakMap<readonly LockVoter[], number>();
   /**
-   * Voters that have been sent this node's locks since they last connected. They need no renewal while none is held.
+   * Voters that have been sent this node's locks since they last connected. A voter that has just started waits for
+   * that report, even an empty one. Afterwards it needs no renewal calls while no lock is held.
    */
   readonly #informed = new Set<LockVoter>();
   readonly #timer: NodeJS.Timeout;
@@ -226,8 +227,8 @@ export class LockGroup implements Locker {
   }
 
   /**
-   * Marks the lock as lost for good if its leases have expired. A table would renew an expired claim whose name is
-   * free, but another owner may have held the name in between.
+   * Marks the lock as permanently lost if its leases have expired. Without the mark it could become valid again,
+   * because a table renews an expired claim whose name is free. But another owner may have held the name in between.
    */
   #noteLoss(hold: Hold): void {
     if (hold.onLost === undefined || hold.isLost || hold.isReleased || this.#isValid(hold)) return;
@@ -237,7 +238,8 @@ export class LockGroup implements Locker {
 
   async #renew(voter: LockVoter): Promise<void> {
     const askedMs = this.#options.clock.monotonicMs();
-    // Include locks that are still being acquired: the table may have granted them before a restart.
+    // Also report the locks that this voter has granted but that are still being acquired. If it has restarted since,
+    // it would not know of them otherwise.
     const holds = [...this.#holds].filter(
       (hold) =>
         hold.until.has(voter) || (hold.onLost !== undefined && hold.voters.includes(voter) && this.#isValid(hold)),

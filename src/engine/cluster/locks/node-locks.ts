@@ -1,6 +1,7 @@
 /**
- * Locks that a request worker acquires through its node. The node's process holds them as its own, under the same
- * rules, so other nodes need not know about workers. A worker's locks are released when its connection closes.
+ * Locks for a request worker, an additional process of a node that serves S3 requests. The node's main process acquires
+ * them as its own, so other nodes need not know about workers. A worker's locks are released when its connection to the
+ * main process closes.
  */
 import { StorageError, isStorageError, pause } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';

@@ -1,4 +1,7 @@
-/** Reads and writes the copies of the maintenance state on this node's drives. */
+/**
+ * Reads and writes the copies of the maintenance state on this node's drives. That state lists the drives and nodes
+ * that an operator has taken out of service, and the view is this node's copy of it in memory.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 

@@ -1,4 +1,4 @@
-/** What one node knows of the drives that were taken offline and the nodes that are cordoned. */
+/** What one node knows of the drives and nodes that an operator has taken out of service for maintenance. */
 import {
   includesMaintenance,
   isSameSubject,
@@ -65,7 +65,7 @@ export class MaintenanceView {
     return isChanged;
   }
 
-  /** Brings a drive or node back. That cannot cost a quorum, so it needs no lock and no other node. */
+  /** Returns a drive or node to service. That cannot endanger a quorum, so it needs no lock and no other node. */
   end({ kind, name }: MaintenanceSubject): void {
     this.adopt(
       this.states.map((state) => {

@@ -1,4 +1,9 @@
-/** Opens a deployment from its drive arguments. All pools are validated before anything is written. */
+/**
+ * Opens a deployment from its drive arguments. All pools are validated before anything is written.
+ *
+ * Each pool stores the pool list (pool.bin), which names all pools of the deployment. A slot is a drive's position in
+ * its erasure set.
+ */
 import { basename } from 'node:path';
 
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
@@ -213,8 +218,9 @@ async function checkNewDrives(
       if (drive === undefined || (!isOwn(endpoint) && waiting?.isFirst === false)) continue;
       const first = position - (position % layout.setSize);
       const companions = drives.slice(first, first + layout.setSize).filter((other) => other !== drive);
-      // `companions` lets drives that have all lost format.json keep their objects, if these can be read from them.
-      // That is allowed only in a new deployment: a pool that is added to an existing one must be empty.
+      // `companions`, the other drives of the set, let drives that have all lost format.json keep their objects, if
+      // these can be read from them. That is allowed only in a new deployment: a pool that is added to one must be
+      // empty.
       const set = { size: layout.setSize, witnesses: [], ...(deploymentId === undefined && { companions }) };
       try {
         // A resize may reuse a disk that has another drive in a hidden directory, because the new drive never reads it.
@@ -242,8 +248,9 @@ function emptiedPools(pools: readonly PoolDrives[]): PoolState[] {
 }
 
 /**
- * Writes the resize mark (see resize-mark.ts) to the new drives of a resize before they are formatted. Without a
- * resize, removes old marks, because the earlier checks have shown that these drives may start alone.
+ * Writes the resize mark, a file that keeps a server from starting on only the old or only the new drives, to the new
+ * drives of a resize before they are formatted. Without a resize, removes old marks, because the earlier checks have
+ * shown that these drives may start alone.
  */
 async function updateMarks(
   pools: readonly PoolDrives[],

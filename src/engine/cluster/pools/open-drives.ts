@@ -40,8 +40,8 @@ export class OpenDrives {
       this.#drives.map((drive, position) => this.#ask(position, () => this.#askPatiently(drive, position))),
     );
     if (!answers.some((answer) => answer.kind === 'unformatted')) return answers;
-    // Some drives are unformatted, so find out whether the formatted ones are empty. Only then can the pool's initial
-    // formatting be interrupted or still in progress.
+    // Some drives are unformatted, so find out whether the formatted ones are empty. If they all are, the pool's first
+    // formatting was interrupted or is still in progress, and the unformatted drives are not replacements.
     return Promise.all(
       answers.map(async (answer, position) => {
         const drive = this.#drives[position];
@@ -52,7 +52,7 @@ export class OpenDrives {
     );
   }
 
-  /** Like `readFormats`, for a running pool: a healthy drive in its slot is not reopened. */
+  /** Like `readFormats`, for a running pool. The format.json of a drive that is online is not read again. */
   rereadFormats(format: PoolFormat): Promise<FormatResponse[]> {
     return Promise.all(
       this.#drives.map((drive, position) => this.#ask(position, () => this.#askOneAgain(drive, position, format))),
@@ -118,7 +118,7 @@ export class OpenDrives {
 
   async #ask(position: number, ask: () => Promise<FormatResponse>): Promise<FormatResponse> {
     const response = this.#takenOffline(position) ?? this.#unreachable(position) ?? (await ask());
-    // A drive that was taken offline during the request would look like a missing directory.
+    // Check again: a drive that was taken offline during the request would look like a missing directory.
     return this.#takenOffline(position) ?? response;
   }
 

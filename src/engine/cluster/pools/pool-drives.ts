@@ -1,4 +1,8 @@
-/** Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives. */
+/**
+ * Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives.
+ *
+ * The plan says which slot (position in an erasure set) each drive takes, and which drives are to be formatted.
+ */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
@@ -20,9 +24,9 @@ import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
 const FORMATTING_MS = 5000;
 
 export class PoolDrives {
-  /** The text of the drives' resize mark, as read before the pool was started. */
+  /** The text of the file that marks the drives as part of a resize, as read before the pool was started. */
   resizeMark: string | undefined;
-  /** The pool's copy of the pool list, as it was read before the start. */
+  /** This pool's copy of the stored list of all pools, as it was read before the start. */
   list: PoolList | undefined;
   readonly #drives: OpenDrives;
   readonly #formats: FormatWriter;
@@ -175,7 +179,7 @@ export class PoolDrives {
     const isUsed = (position: number): boolean => this.#plan?.kind !== 'start' || isUsable(this.#plan.drives[position]);
     const claim = (position: number): Promise<void> =>
       this.#slots.claim(position).catch((error: unknown) => {
-        // It was taken offline after the pool was planned.
+        // Ignore the failure if an operator took the drive offline after the pool was planned.
         if (!this.#drives.isTakenOffline(position)) throw error;
       });
     await Promise.all(this.drives.map(async (_, position) => isUsed(position) && claim(position)));

@@ -1,5 +1,7 @@
 /**
- * Puts a pool's drives into their slots: claims each, formats it if its slot is certain, and reads its healing state.
+ * Puts a pool's drives into their slots, their positions in the erasure sets. It claims each drive, which keeps other
+ * servers from using it, and formats an empty one if its slot is certain. It also reads each drive's tracker, the file
+ * that marks it as being healed.
  */
 import { errorMessage, isStorageError, shortageOf, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -146,7 +148,7 @@ export class PoolSlots {
           return { ...plan, condition: 'offline', remark: errorMessage(error) };
       }
     }
-    // A returning drive that still has the format from before its pool was migrated.
+    // Upgrade the format.json of a drive that was offline when those of its pool were upgraded.
     if (plan.oldGeneration !== undefined && this.context.isReadOnly !== true) {
       try {
         await this.formats.migrate([[position, plan]], format);
@@ -160,7 +162,8 @@ export class PoolSlots {
         await this.drives.withFresh(position, async (fresh) => {
           // Write the tracker first: a formatted drive without it would appear healthy.
           if (isToHeal) await writeTracker(fresh, facts, this.context.clock);
-          // The drive responds as soon as it is formatted, and must not count as complete even for a moment.
+          // Mark the drive as healing first. It serves requests as soon as it is formatted, and the objects that it
+          // lacks would otherwise look deleted.
           if (isToHeal) this.#sets[facts.setIndex]?.setHealing(known, true);
           await formatDrive(fresh, format, id);
         });
@@ -187,7 +190,7 @@ export class PoolSlots {
     if (done.condition !== 'ok') return done;
     await this.context.claims?.recordOwner(drive);
     this.#sets[plan.slotPosition.setIndex]?.setHealing(drive, await hasUnfinishedTracker(drive, id));
-    // If the drive went offline meanwhile, these results are invalid. It is checked again when it is back.
+    // If the drive went offline meanwhile, its tracker may have been misread. It is checked again when it is back.
     return drive.state === 'online' ? done : { ...done, condition: 'offline' };
   }
 

@@ -41,7 +41,7 @@ export class DiskThreads {
   /**
    * Finds the disks that these directories are on, or will be on once they are created.
    * @param processes how many processes like this one share the CPU cores
-   * @param filesMax see `ThreadData`
+   * @param filesMax how many files each drive may keep open
    * @param examined the directories that may be touched now; each of the others gets its own thread
    */
   static async of(
@@ -60,8 +60,8 @@ export class DiskThreads {
 
   start(drive: ThreadData): DriveThread {
     const disk = this.disks.get(drive.root);
-    // If all drives are on one disk, always give them a share of libuv's pool. There is no other disk that a hung sync
-    // could block, and syncing in the drives' own threads would delay all reads.
+    // If all drives are on one disk, always give them a share of libuv's pool. A hung sync there can block no other
+    // disk, and syncing in the drives' own threads would delay all reads.
     const isOnlyDisk = disk !== undefined && new Set(this.disks.values()).size === 1;
     const data = { poolShare: Math.max(this.poolShare, isOnlyDisk ? 1 : 0), filesMax: this.filesMax, ...drive };
     if (disk === undefined) return new DriveThreads(1).start(data);

@@ -71,14 +71,18 @@ export class DriveSwitch {
     return !this.isOff || this.#links.size === 0;
   }
 
-  /** The hung call keeps its file system alive, so no other file system can have the same device number. */
+  /**
+   * Turns the switch on although a thread still hangs, if another disk has been mounted. A different device number
+   * proves that: the hung call keeps the old file system alive, so its number cannot have been reused.
+   */
   async #turnOnIfReplaced(): Promise<void> {
     if (this.#isChecking || this.deviceId === undefined) return;
     this.#isChecking = true;
     const found = await stat(this.directory).catch(() => undefined);
     this.#isChecking = false;
     if (this.#state !== 'waiting' || found === undefined || found.dev === this.deviceId) return;
-    // A thread that also serves other drives keeps running, and would make its queued calls on the new disk.
+    // Keep waiting if a thread also serves other drives. It keeps running, and would make its queued calls on the new
+    // disk.
     if (![...this.#links].every(({ isTerminating }) => isTerminating)) return;
     this.#links.clear();
     this.#finishTurningOn();

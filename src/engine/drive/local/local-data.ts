@@ -37,7 +37,7 @@ export class LocalShardWriter implements ShardWriter {
     try {
       await this.link.call('abortPart', [this.part]);
     } catch {
-      // settle or listStaged removes the transaction's directory, including this file.
+      // Ignore the failure: the transaction's whole directory is removed when it is settled, or by recovery.
     }
   }
 
@@ -95,7 +95,7 @@ export class LocalDataReader implements DataReader {
   }
 }
 
-/** How the thread finds shared memory; undefined for memory that is not shared. */
+/** A reference by which the drive's thread can use shared memory in place; undefined for memory that is not shared. */
 function sharedRef(bytes: Uint8Array): BytesRef | Uint8Array | undefined {
   if (bytes.buffer === arenaMemory()) return [ARENA, bytes.byteOffset, bytes.length];
   return bytes.buffer instanceof SharedArrayBuffer ? bytes : undefined;

@@ -1,6 +1,8 @@
 /**
  * A drive in a local directory. The calls run in a thread; this side packs the calls of one turn of the event loop into
  * one message, enforces their deadlines, and tracks the drive's state.
+ *
+ * A write is a transaction that is staged (made durable, but invisible), committed, and settled (cleaned up).
  */
 import { shortageOf, Slots, type Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
@@ -52,7 +54,7 @@ interface LocalDriveOptions {
   readonly isReadOnly?: boolean;
   /** Starts the thread that handles the drive's calls. Default: a dedicated thread. */
   readonly startThread?: (data: ThreadData) => DriveThread;
-  /** Set for the one instance that keeps the drive's record. */
+  /** Set for the one instance that keeps the drive's record: its counts of errors, which are stored on the drive. */
   readonly record?: RecordOptions | undefined;
   /** Takes the drive offline. All instances for one directory share it. */
   readonly driveSwitch?: DriveSwitch | undefined;
@@ -61,7 +63,7 @@ interface LocalDriveOptions {
 export const DEADLINE_MS = 30_000;
 /** A server that stops waits this long for a frozen drive to save its record. */
 const RECORD_DEADLINE_MS = 5000;
-/** Bounds `#settled`, where transactions that are never settled stay in memory. */
+/** Limits `#settled`, because the ID of a transaction for which `settle` is never called stays in it forever. */
 const SETTLED_MAX = 10_000;
 /**
  * Limits the deletes that are staged at once. Bulk deletes arrive by the hundred: other calls would wait behind all of
@@ -300,7 +302,7 @@ export class LocalDrive implements Drive {
       const isSettled = await this.#link.call('commit', [transaction, leavesTrace]);
       if (isSettled) this.#recordSettled(transaction);
     } catch (error) {
-      // The caller leaves the transaction to recovery.
+      // After a failed commit the caller does not settle, so let `listStaged` report the transaction for recovery.
       this.#order.leave(transaction);
       throw error;
     }

@@ -1,6 +1,7 @@
 /**
- * Keeps the record of a local drive in memory, and saves it shortly after a change. No caller waits for a save, and
- * saves use a thread of their own: on a frozen file system a write would block the thread that serves the drive's reads.
+ * Keeps the record of a local drive (its counts of errors, and the time of its last deep scan) in memory, and saves it
+ * shortly after a change. No caller waits for a save, and saves use a thread of their own: on a frozen file system a
+ * write would block the thread that serves the drive's reads.
  */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -118,7 +119,7 @@ export class RecordKeeper {
           ? { ...record, verifiedSteps: '0', lastDeepScanMs: nowMs }
           : { ...record, verifiedSteps: steps.toString(16) };
       }
-      // An event that a newer release sends.
+      // Ignore an event of a kind that only a node of a newer release knows.
       default:
         return record;
     }

@@ -3,7 +3,8 @@
  * visible: a server that stalled and lost its lock must not commit a change that it computed from an older state. A new
  * change must name the staged change that it replaces, so a call that the network delayed cannot replace a newer one.
  *
- * Also tracks abandoned transactions for which the drive's thread still holds state.
+ * A change is staged (made durable, but invisible), committed, and settled (cleaned up). This class also tracks
+ * abandoned transactions for which the drive's thread still holds state.
  */
 import { StorageError } from '../../../shared/base/index.js';
 

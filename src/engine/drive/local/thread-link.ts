@@ -343,7 +343,7 @@ export class ThreadLink {
         this.#watchDeadline();
       });
     }, waitMs + 1);
-    // The thread keeps the process alive, not the timer.
+    // The timer need not keep the process alive, because the thread does.
     this.#deadlineTimer.unref();
   }
 

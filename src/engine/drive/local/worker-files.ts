@@ -1,6 +1,7 @@
 /**
- * The files of a local drive as a request worker uses them, in its own thread: it reads anything, and writes only part
- * files, into directories that the drive's owner has reserved.
+ * The files of a local drive as a request worker (an additional process that serves S3 requests) uses them, in its own
+ * thread. It reads anything, but writes only part files, into directories that the drive's owner, the node's main
+ * process, has reserved.
  */
 import type { Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
@@ -18,7 +19,7 @@ export interface WorkerFilesOptions {
   readonly endpoint: string;
   readonly tracer: Tracer;
   readonly startThread: (data: ThreadData) => DriveThread;
-  /** See `ThreadData`. */
+  /** How many files the drive may keep open, apart from the part files that are being written. */
   readonly filesMax?: number;
   readonly driveSwitch?: DriveSwitch | undefined;
 }
@@ -29,8 +30,8 @@ export class WorkerFiles {
   #id: string | undefined;
   #lastNumber = 0;
   /**
-   * How many more readers may keep their part file open. They use the descriptors that a drive's owner needs for
-   * staging, which a request worker never does.
+   * How many more readers may keep their part file open. They can take a third of `filesMax`, because a request worker
+   * does not need the descriptors with which the owner writes metadata.
    */
   #holdableCount: number;
 

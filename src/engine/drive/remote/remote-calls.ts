@@ -70,8 +70,8 @@ export type ReadPayload = readonly [
   offset: number,
   length: number,
   /**
-   * If the range consists of frames, the lengths of their data. The owner then verifies them, and sends zeros for their
-   * hashes.
+   * If the range consists of frames (a bitrot hash and its data each), the lengths of their data. The owner then
+   * verifies them, and sends zeros in place of their hashes.
    */
   pieceLengths?: readonly number[],
 ];

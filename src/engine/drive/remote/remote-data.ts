@@ -1,4 +1,7 @@
-/** The two streams of a remote drive. Each is bound to one connection and loses its open files if that breaks. */
+/**
+ * The part file writer and the data reader of a remote drive. Their files are open on the drive's node (the owner),
+ * which closes them if the connection breaks. So each is bound to one connection.
+ */
 import { StorageError, toError, totalLength } from '../../../shared/base/index.js';
 import type { CallOptions } from '../../../shared/net/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
@@ -57,10 +60,10 @@ export class RemoteShardWriter implements ShardWriter {
   async abort(): Promise<void> {
     this.#failure ??= new StorageError('file-not-found', 'cannot write to an aborted part file');
     try {
-      // The owner has forgotten a closed file.
+      // Do not abort a closed file: the owner no longer knows its number, and would refuse the call.
       if (!this.#isClosed) await this.#send('abortPart', []);
     } catch {
-      // settle or listStaged removes the transaction's directory, including this file.
+      // Ignore the failure: the transaction's whole directory is removed when it is settled, or by recovery.
     }
   }
 
@@ -156,8 +159,8 @@ export class RemoteDataReader implements DataReader {
   }
 
   /**
-   * The owner's drive thread verifies the frames, which spares this event loop. The connection detects changes in
-   * transit.
+   * Reads data without its bitrot hashes. The owner's drive thread verifies those, which spares this event loop. No
+   * second check is needed, because the connection detects changes in transit.
    */
   async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (this.#isClosed) throw closed();

@@ -1,6 +1,6 @@
 /**
- * A drive of another node. Its calls run on the owner's LocalDrive; this side adds the expected drive ID and tracks the
- * state: offline while the node is unreachable, otherwise what the owner last reported.
+ * A drive of another node, its owner. The calls run on the owner's LocalDrive; this side adds the expected drive ID and
+ * tracks the state: offline while the node is unreachable, otherwise what the owner last reported.
  */
 import { isStorageError, StorageError, type DriveErrorCode } from '../../../shared/base/index.js';
 import { PeerError, type CallOptions, type Peer } from '../../../shared/net/index.js';
@@ -94,7 +94,7 @@ export class RemoteDrive implements Drive {
 
   attach(id: string): void {
     this.#id = id;
-    // As on a local drive, the previous state is stale; the next call checks it.
+    // Assume that the drive is online, as a local drive does after `attach`. The next response corrects that.
     this.#reportedState = 'online';
     this.#call('attach', []).catch(() => undefined);
     this.#watch();
@@ -198,13 +198,13 @@ export class RemoteDrive implements Drive {
   abandon(transaction: string): void {
     const { peer, path } = this.#options;
     this.#writtenOn.delete(transaction);
-    // If this fails, the owner finds the transaction by its age.
+    // A failure is harmless: the owner also hands a transaction to recovery once it has been idle for long enough.
     peer.call('drive.abandon', [path, this.#id ?? null, transaction]).catch(() => undefined);
   }
 
   note(event: DriveEvent): void {
     const { peer, path } = this.#options;
-    // The owner may be unreachable, or a node of release 0.6, which keeps no record.
+    // Ignore a failure. The owner may be unreachable, or a node of release 0.6, which counts no drive errors.
     peer.call('drive.note', [path, this.#id ?? null, event]).catch(() => undefined);
   }
 

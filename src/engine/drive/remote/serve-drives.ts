@@ -1,4 +1,8 @@
-/** The server side of remote drives: runs other nodes' calls on this node's drives. */
+/**
+ * The server side of remote drives: runs other nodes' calls on this node's drives.
+ *
+ * A write is a transaction that is staged (made durable, but invisible), committed, and settled (cleaned up).
+ */
 import { pause, StorageError, sharedMemory } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { HIGHWAY_HASH_SIZE } from '../../../shared/hash/index.js';
@@ -208,7 +212,10 @@ class DriveHost {
     return withState(drive, async () => drive.reserveData?.(transaction, dataDir));
   }
 
-  /** Leaves a staged transaction to recovery. The caller had forwarded it for a writer that has since disconnected. */
+  /**
+   * Leaves a staged transaction to recovery. The calling node had forwarded it for one of its worker processes, which
+   * has since disconnected.
+   */
   abandon({ payload, caller }: IncomingCall): void {
     const [path, id, transaction] = payload as readonly [...DriveAddress, string];
     const drive = this.owned([path, id]);
@@ -249,7 +256,8 @@ class DriveHost {
     this.#session(caller).readers.set(number, {
       drive,
       reader: drive.openData(volume, directory, dataDir, onlyPart ?? undefined),
-      // System objects can hold secret keys, and until 2021 MinIO stored even small ones in part files.
+      // Encrypt the data of system objects in transit. They can hold secret keys, and until 2021 MinIO stored even
+      // small ones in part files.
       isSecret: volume === SYSTEM_VOLUME,
     });
     return isUnawaited === true ? new DeferrableResponse([drive.state, null]) : [drive.state, null];
@@ -331,7 +339,7 @@ class DriveHost {
   }
 }
 
-/** The data of frames that fill the memory. Their hashes are set to zero. */
+/** Divides `memory` into frames, each a bitrot hash and its data. Zeroes the hashes, and returns views of the data. */
 function piecesOf(memory: Uint8Array, lengths: readonly number[], drive: string): Uint8Array[] {
   let at = 0;
   const pieces = lengths.map((length) => {

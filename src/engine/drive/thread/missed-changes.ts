@@ -5,6 +5,8 @@
  * does. A duplicate entry costs one call.
  *
  * A slot that overflows gets a last entry named `all`: its whole drive must be checked.
+ *
+ * `<slot>` is the position in the erasure set of the drive that missed the write.
  */
 import { createHash } from 'node:crypto';
 import { lstatSync, mkdirSync } from 'node:fs';

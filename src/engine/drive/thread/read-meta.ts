@@ -1,4 +1,7 @@
-/** Reads an object's xl.meta for `Drive.readXlMeta`: whole, without inline data, or as an excerpt. */
+/**
+ * Reads an object's xl.meta for `Drive.readXlMeta`: the whole file, the file without inline data, or an excerpt that
+ * has only the requested versions.
+ */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
 import { excerptOf, hasManyVersions, type VersionSelection } from '../../../shared/format/index.js';

@@ -93,9 +93,9 @@ export class ThreadCalls {
   /**
    * @param arena shared memory that calls from another thread can refer to by offset
    * @param isReadOnly rejects calls that write
-   * @param writesParts see `ThreadData`
-   * @param poolShare see `ThreadData`
-   * @param filesMax see `ThreadData`
+   * @param writesParts allows part files to be written although the drive is read-only
+   * @param poolShare how many threads of libuv's pool the drive may occupy
+   * @param filesMax how many files the drive may keep open, apart from the part files that are being written
    */
   constructor(
     root: string,

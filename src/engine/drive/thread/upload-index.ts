@@ -1,6 +1,7 @@
 /**
- * Which keys have multipart uploads on the drive. The name of an uploads folder is a hash of bucket and key, so only
- * the records in it tell the key. Each folder is read once, and again after it has changed.
+ * Tracks which keys have multipart uploads on the drive. The name of an uploads folder is a hash of bucket and key, so
+ * the key can only be learned from the xl.meta files of the uploads in it. Each folder is read once, and again after it
+ * has changed.
  */
 import { readdirSync, statSync } from 'node:fs';
 

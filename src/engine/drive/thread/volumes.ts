@@ -1,4 +1,4 @@
-/** Volumes, and plain files in them, in the drive's thread. */
+/** Operations on volumes (buckets and `.minio.sys`) and on plain files in them, in the drive's thread. */
 import { randomUUID } from 'node:crypto';
 import {
   accessSync,
@@ -34,7 +34,7 @@ import { sortKeyParts } from './walk/key-parts.js';
 /** An S3 bucket name has at least three characters; shorter names and other characters (`lost+found`) are excluded. */
 const BUCKET_LIKE = /^[a-z0-9][a-z0-9._-]{2,}$/i;
 
-/** Checks write access to the work area, where every write begins. This also finds problems on a drive that is idle. */
+/** Checks write access to `.minio.sys/tmp`, where every write begins. This also finds problems on an idle drive. */
 function writeAccess(workArea: string): Pick<DriveInfo, 'refusesWrites'> {
   try {
     accessSync(workArea, constants.W_OK);
@@ -79,7 +79,8 @@ export class Volumes {
   }
 
   /**
-   * Creates a volume. It may use the space of spare files, because a new bucket needs a directory in a full pool too.
+   * Creates a volume. On a full drive it may use the space that is reserved for deletions (`spares`), because a new
+   * bucket needs a directory in a full pool too.
    */
   async make(volume: string, spares: SpareFiles): Promise<void> {
     const { root } = this;
@@ -131,7 +132,7 @@ export class Volumes {
     const directory = root.folderOf(volume);
     try {
       if (force) {
-        // What cannot be removed now stays for the next start.
+        // Ignore errors. The next start removes whatever is left.
         this.#moveToTrash(directory).catch(() => undefined);
       } else {
         const leaving: string[] = [];
@@ -181,7 +182,7 @@ export class Volumes {
         return 'absent';
       }
     });
-    // A small Buffer is a view of a shared pool, all of which would be copied to the other thread.
+    // Copy the bytes. A small Buffer is a view of a shared pool, all of which would be sent to the other thread.
     return { bytes: new Uint8Array(Buffer.concat(contents)), sizes };
   }
 
@@ -267,7 +268,7 @@ export class Volumes {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');
     this.area.create(trash, () => renameSync(dataDir, into));
-    // What cannot be removed then stays for the next start.
+    // Ignore errors. The next start removes whatever is left.
     const remove = (): void =>
       void this.removals.tree(into).then(
         () => this.area.forget(trash),

@@ -31,7 +31,7 @@ export interface ClusterInfo {
 }
 
 export function clusterState({ info, storage, background, nowMs }: ClusterInfo): ClusterState {
-  // MinIO lists the responding node last.
+  // Sort by endpoint for a stable order, because MinIO lists the responding node last.
   const servers = [...(info.servers ?? [])].sort((a, b) =>
     a.endpoint.localeCompare(b.endpoint, 'en', { numeric: true }),
   );
@@ -253,7 +253,10 @@ function hostOf(endpoint: string): string | undefined {
 
 /** A normal round trip takes 1-2 ms. A node whose fastest one takes this long delays every request. */
 const SLOW_NODE_MS = 100;
-/** Object lock, lifecycle rules and temporary credentials depend on the clocks. */
+/**
+ * The clock offset at which a node counts as having a problem. Object lock, lifecycle rules and temporary credentials
+ * depend on the clocks.
+ */
 const SKEWED_CLOCK_MS = 60_000;
 
 /** The online nodes that an online node cannot reach. */

@@ -74,7 +74,7 @@ export interface DriveView {
   /** Present if an operator took the drive offline. `state` is then `offline`. */
   readonly takenOffline?: WireAnnouncement & { readonly ageMs: number };
   readonly hardware?: WireDriveHardware;
-  /** MinIO's count of I/O errors and timeouts since its node started. mts has `record` instead. */
+  /** MinIO's count of I/O errors and timeouts since its node started. mts reports its error counts in `record`. */
   readonly errorsSinceStart?: number;
   readonly record?: WireDriveRecord & { readonly lastErrorAgeMs?: number };
   /** Writes missed while offline and not yet healed. */
@@ -167,7 +167,7 @@ export interface ClusterState {
   readonly rawUsedBytes: number;
   /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */
   readonly waitingFor?: readonly string[];
-  /** Present if the server is isolated. */
+  /** Present if the server was started with `--isolated`. */
   readonly isIsolated?: true;
   /** Warnings about the configuration, which do not affect `health`. Absent if there are none. */
   readonly warnings?: readonly string[];
@@ -189,7 +189,7 @@ export interface ClusterState {
   readonly losses?: Omit<LossSummary, 'first'>;
   /** The running jobs that move or rewrite data. Absent where there are none. */
   readonly moves?: NonNullable<ServerInfo['mts']>['moves'];
-  /** Both are absent if the server keeps no history. */
+  /** This and `forecast` are absent if the server keeps no history (a stored log of events and daily space usage). */
   readonly history?: Omit<RecentHistory, 'samples'>;
   readonly forecast?: Forecast;
   /** The keys of the first 100 lost versions. Absent where there are none. */

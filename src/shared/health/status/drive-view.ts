@@ -59,7 +59,7 @@ export function driveView(
     state,
     isWritable: isOnline && refusesWrites === undefined,
     ...(refusesWrites !== undefined && { refusesWrites }),
-    // A drive whose heal is blocked still lacks data.
+    // Check `healing` as well, because a drive whose heal is blocked still lacks data.
     isReadable: isOnline && drive.healing !== true,
     // Cut off the server's hint on how to format an empty mount point anyway. Following it would fill the root file
     // system.

@@ -91,7 +91,7 @@ export function setsPhrase(sets: readonly SetView[], state: ClusterState): Phras
   return state.sets.some((set) => set.pool > 0) ? phrase('setsOfPool', { sets: named, pool: pool + 1 }) : named;
 }
 
-/** The state of the worst of the sets. */
+/** The impact of a problem on the `affected` erasure sets, judged by the set that is in the worst state. */
 export function impactOn(affected: readonly SetView[], state: ClusterState): Pick<Problem, 'failuresLeft' | 'effects'> {
   const sets = affected.filter(({ isRetired }) => isRetired !== true);
   const isLockBound = (set: SetView): boolean => set.isRetired === true || failuresLeftIn(set) >= 0;

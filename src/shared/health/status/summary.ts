@@ -68,8 +68,8 @@ export const isMinio = ({ nodes }: ClusterState): boolean =>
   nodes.some(({ version }) => /^(?:\d{4}-\d\d-|DEVELOPMENT)/.test(version));
 
 /**
- * True if the server has the calls of `mts drive offline` and `mts node cordon`. MinIO and mts 0.6 lack them, and report
- * no resources either.
+ * True if the server supports `mts drive offline` and `mts node cordon`. MinIO and mts 0.6 do not. They do not report
+ * `resources` either, so that field serves as the test.
  */
 export const hasMaintenanceCalls = ({ nodes }: ClusterState): boolean =>
   nodes.some(({ resources }) => resources !== undefined);

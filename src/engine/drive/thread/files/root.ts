@@ -28,12 +28,15 @@ interface Mount {
 
 export class DriveRoot {
   readonly path: string;
-  /** Work area of MinIO and of our transactions. */
+  /** The work area, `.minio.sys/tmp`, where both MinIO and our transactions keep their temporary files. */
   readonly tmp: string;
   /** Bytes read last; valid until the next read. */
   #scratch = Buffer.allocUnsafeSlow(256 * 1024);
   #id: string | undefined;
-  /** The drive may hold xl.json objects, tried if xl.meta is missing. Assumed for a drive without an identity. */
+  /**
+   * True if the drive may hold objects in the old xl.json format, so that file is tried when an xl.meta is missing. It
+   * is assumed to be true while the drive's identity is not known.
+   */
   holdsOldObjects = true;
   /**
    * Old MinIO releases stored the key `dir/` as an empty directory. This is the xl.meta to report for such a key;
@@ -306,7 +309,10 @@ function isSameFile(now: Stats, before: Stats | undefined): boolean {
 
 interface FoundIdentity {
   readonly driveId: string;
-  /** True if the drive's own ID is blank, as a MinIO release of 2025 left it, and its drive table lists `id`. */
+  /**
+   * True if the drive's own ID is blank, as a MinIO release of 2025 left it, and `id` is among the pool's drive IDs
+   * that the file lists.
+   */
   isBlankFor(id: string): boolean;
   /** Its sets were created before 2021 and may hold xl.json objects. */
   readonly isOld: boolean;

@@ -42,8 +42,8 @@ export function spareUseOf(volume: string, path: string, change: VersionChange, 
   }
   if (change.kind === 'remove') return 'removal';
   if (change.entry.header.type === 'delete-marker') return isNew ? undefined : 'delete-marker';
-  // Marking a version as superseded lets its overwrite go to another pool that has space. Like a delete marker, the
-  // mark makes the xl.meta only a little longer.
+  // A "superseded" mark says that another pool may have a newer version. Writing it lets an overwrite go to a pool that
+  // has space. Treat it like a delete marker, because it too makes the xl.meta only a little longer.
   if (!isNew && hasSupersededMark(change.entry) && mayBeSuperseded(decodeVersion(change.entry))) return 'delete-marker';
   if (volume !== SYSTEM_VOLUME || change.inline === undefined) return undefined;
   if (!isNew) return 'system-update';

@@ -62,7 +62,7 @@ export class Spelling {
       return this.#ignoresCase() || (NON_ASCII.test(path) && this.#existsInOtherForm(path));
     } catch (error) {
       rethrowShortage(error);
-      // The drive is failing, which the call that uses the path reports.
+      // The drive is failing. Do not throw here; the call that uses the path will report the error.
       return false;
     }
   }

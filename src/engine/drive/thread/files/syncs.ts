@@ -82,8 +82,8 @@ export class Syncs {
   }
 
   /**
-   * Makes renames between the work area and another directory durable. If a journal orders the changes, an fsync of the
-   * work area suffices, and all callers share it.
+   * Makes renames between the work area (`.minio.sys/tmp`) and another directory durable. If the file system's journal
+   * keeps changes in order, an fsync of the work area suffices, and all callers share it.
    */
   renames(directory: string): Promise<void> {
     return this.root.fileSystem.keepsOrder === true ? this.folder(this.root.tmp) : this.withParents(directory);
@@ -170,12 +170,13 @@ export class Syncs {
 }
 
 function syncDirectory(calls: DeviceCalls, path: string, done: Done): void {
-  // On Windows, an open directory would make the rename or removal of its parents fail.
+  // Skip the sync on Windows, where an open directory would make the rename or removal of its parents fail.
   if (IS_WINDOWS) return process.nextTick(done, null);
   const fd = openSync(path, 'r');
   calls.fsync(fd, (error) => {
     closeSync(fd);
-    // Some network and FUSE file systems refuse to sync directories: they have no call that would make a rename durable.
+    // Some network and FUSE file systems refuse to sync directories. Ignore that error, because they offer no other way
+    // to make a rename durable.
     done(error !== null && isErrno(error, 'EINVAL', 'ENOTSUP') ? null : error);
   });
 }

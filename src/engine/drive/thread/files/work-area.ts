@@ -83,7 +83,7 @@ export class WorkArea {
     this.root.check();
     for (const path of [dirname(this.root.tmp), this.root.tmp]) {
       try {
-        // Even deletions need this directory, so it may use the space of spare files.
+        // Even deletions need this directory, so on a full drive it may use the space that is reserved for them.
         this.spares.withSpace('removal', () => mkdirSync(path, DRIVE_DIRECTORY_MODE));
       } catch (error) {
         if (!isErrno(error, 'EEXIST')) throw error;

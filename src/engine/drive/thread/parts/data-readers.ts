@@ -1,6 +1,7 @@
 /**
- * Open data dirs in the drive's thread. Code that removes a data dir checks here first, so it can be read to its end even
- * when an overwrite replaces it. Part files stay open between reads as far as there are descriptors.
+ * Tracks the open data dirs (the directories that hold a version's part files) in the drive's thread. Code that removes
+ * a data dir checks here first, so a reader can finish even when an overwrite replaces the version. Part files stay
+ * open between reads as long as enough descriptors are available.
  */
 import { closeSync, fstatSync, openSync, statSync } from 'node:fs';
 

@@ -30,7 +30,7 @@ interface NewPart {
   readonly partMeta: Uint8Array;
 }
 
-/** A power failure leaves all of a sector or none of it. */
+/** A power failure leaves all of a sector or none of it, so a file up to this size cannot be half-written. */
 const SECTOR_BYTES = 512;
 
 export class PartMoves {

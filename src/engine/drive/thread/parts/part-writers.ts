@@ -20,7 +20,9 @@ export class PartWriters {
   /** Written to the end, not yet synced; by transaction. */
   readonly #unsynced = new Map<string, Set<PartFile>>();
 
-  /** @param isReserved the drive's owner, another process, creates and removes the data directories */
+  /**
+   * @param isReserved true in a request worker, where the node's main process creates and removes the data directories
+   */
   constructor(
     private readonly root: DriveRoot,
     private readonly syncs: Syncs,

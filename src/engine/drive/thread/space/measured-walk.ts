@@ -1,4 +1,7 @@
-/** A walk that also measures the files that it passes. It reuses the walk's file calls, which are most of the cost. */
+/**
+ * A walk over a bucket's objects that also measures the disk space of the files that it passes. It reuses the walk's
+ * file system calls, which are most of the cost.
+ */
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
 
@@ -121,7 +124,7 @@ export class MeasuredWalk {
     if (isChild !== undefined) yield* this.#measureMembers(path, stats, isChild);
     else if (!stats.isDirectory()) yield* files.tree(this.#kindOfFile(path), path);
     else if (dataDirs === undefined) files.add(this.#noteOrphan(path) ? 'orphaned' : 'objects', stats);
-    // Old objects have their part files beside the metadata.
+    // Objects in the old xl.json format have their part files in the same directory as the metadata.
     else if (this.root.holdsOldObjects) yield* files.tree('objects', path, stats);
     else {
       this.#addObject(path, stats);

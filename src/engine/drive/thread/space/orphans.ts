@@ -1,4 +1,7 @@
-/** Checks data dirs that no metadata names, and moves them to the quarantine and back. */
+/**
+ * Checks orphans: directories of part files (data dirs) that no metadata refers to. Also moves them to the quarantine,
+ * a directory from which they can be restored, and back.
+ */
 import { lstatSync, renameSync } from 'node:fs';
 
 import { StorageError } from '../../../../shared/base/index.js';

@@ -84,8 +84,8 @@ class Sweep {
     const except = new Set(options.except);
     for (const name of files.names(root.path, statSync(root.path))) {
       const path = `${root.path}/${name}`;
-      // Skip a drive that is nested in this one: it may belong to the other layout of a resize, so it is not foreign
-      // data.
+      // Skip a drive that is nested in this one. It may be the source or target of a resize, so it must not be counted
+      // as foreign data.
       const stats = NOT_MEASURED.has(name) || isDriveDirectory(path) ? undefined : files.stat(path);
       if (stats === undefined) continue;
       if (except.has(name)) files.add('overhead', stats);

@@ -1,4 +1,7 @@
-/** Notes that a client deletes a lost version; see ../../lost-mark.ts. */
+/**
+ * Records that a client deletes a lost version (one with too few shards to be read), by renaming the file that marks it
+ * as lost. See ../../lost-mark.ts.
+ */
 import { existsSync } from 'node:fs';
 
 import { SYSTEM_VOLUME } from '../../../../shared/format/index.js';
@@ -15,7 +18,7 @@ export function markDeleted(root: DriveRoot, name: ChangedName, change: VersionC
     try {
       renameSync(`${system}/${lost}`, `${system}/${deleted}`);
     } catch {
-      // The version is not lost, or this drive is failing and the other drives' marks suffice.
+      // Ignore the error. Either the version is not lost, or this drive is failing and the other drives' marks suffice.
     }
   }
 }

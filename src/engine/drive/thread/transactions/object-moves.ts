@@ -1,6 +1,9 @@
 /**
  * The steps of a commit in an object's directory, and their rollback. An earlier attempt or process may already have
  * completed any step.
+ *
+ * A commit moves files between that directory and the work area, `.minio.sys/tmp`. A data dir is the directory that
+ * holds a version's part files.
  */
 import { dirname } from 'node:path';
 
@@ -98,7 +101,7 @@ export class ObjectMoves {
     try {
       renameSync(`${state.objectDirectory}/${hasMeta ? 'xl.meta' : 'xl.json'}`, area.path(transaction, 'removed'));
     } catch (error) {
-      // Gone already: removed by an earlier try, or never there on this drive.
+      // Ignore a missing file. An earlier attempt has removed it, or this drive never had it.
       if (!isErrno(error, 'ENOENT')) throw error;
     }
   }

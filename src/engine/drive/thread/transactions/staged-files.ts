@@ -1,6 +1,6 @@
 /**
- * Writes a staged change into the work area, so that a crash leaves either all of it or none (see transactions.ts for
- * the files).
+ * Stages a change: writes it into the work area (`.minio.sys/tmp`), where it is durable but not yet visible. A crash
+ * leaves either all of it or none. See transactions.ts for the files.
  *
  * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
  */

@@ -1,5 +1,6 @@
 /**
- * Transactions as an earlier process left them in `.minio.sys/tmp`, read back from their files (see transactions.ts).
+ * Reads back the transactions that an earlier process left in `.minio.sys/tmp`. A transaction consists of files named
+ * `<transaction>.<member>`; see transactions.ts.
  *
  * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
  */
@@ -174,7 +175,7 @@ export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, 
         ? undefined
         : root.inVolume(SYSTEM_VOLUME, `read transaction ${id}`, () => readStagedState(root, area, id, members));
     if (state === undefined) {
-      // What cannot be removed now stays for the next start.
+      // Ignore errors. The next start removes whatever is left.
       for (const member of members)
         removals.tree(`${root.tmp}/${id === '' ? '' : `${id}.`}${member}`).catch(() => undefined);
       continue;

@@ -50,8 +50,8 @@ interface TransactionDependencies extends MoveTools {
 }
 
 /**
- * Limits the wait for a spare file. Two transactions could otherwise wait forever, each holding a spare file on the
- * drive where the other needs one.
+ * Limits the wait for a spare file, a preallocated file that lets a full drive still delete. Two transactions could
+ * otherwise wait forever, each holding a spare file on the drive where the other needs one.
  */
 const SPARE_WAIT_MS = 5000;
 
@@ -312,7 +312,7 @@ export class Transactions {
   #forget(transaction: string): void {
     this.#states.delete(transaction);
     this.tools.area.forget(transaction);
-    // Whatever the transaction has freed goes to the spare files first.
+    // Use any space that the transaction has freed to recreate the spare files, before other writes can take it.
     if (this.tools.root.state === 'online') this.tools.spares.refill();
     for (const waiting of this.#waiting) waiting.abort();
   }

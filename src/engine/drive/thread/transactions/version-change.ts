@@ -1,4 +1,8 @@
-/** Applies a change to an object's xl.meta in memory, before anything is written. */
+/**
+ * Applies a change to an object's xl.meta in memory, before anything is written.
+ *
+ * A data dir is the directory that holds a version's part files.
+ */
 import { StorageError } from '../../../../shared/base/index.js';
 import {
   changeVersions,
@@ -113,13 +117,19 @@ export function dataDirsOf(meta: XlMeta): Set<string> {
   return names;
 }
 
-/** Ignores the record's inline flag: MinIO's copies of small objects set it but have part files. */
+/**
+ * Returns the data dir of a version that has part files. Ignores the version's inline flag, because MinIO's copies of
+ * small objects set it although they have part files.
+ */
 function partFilesOf(entry: XlVersionEntry, hasInline: boolean): string | undefined {
   if (entry.header.type === 'legacy') return LEGACY_DATA_DIR;
   return entry.header.usesDataDir && !hasInline ? entryDataDir(entry) : undefined;
 }
 
-/** The data dirs of removed versions, except those that another version (a metadata copy) shares. */
+/**
+ * The data dirs of removed versions, except those that a remaining version still uses. Versions can share a data dir
+ * after an object was copied onto itself to change its metadata.
+ */
 function unusedDataDirs(gone: readonly XlVersionEntry[], before: XlMeta, next: XlMeta): string[] {
   const names = new Set(gone.flatMap((entry) => partFilesOf(entry, before.inline.has(entry.header.versionId)) ?? []));
   const used = names.size === 0 ? names : dataDirsOf(next);

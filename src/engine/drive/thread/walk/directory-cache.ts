@@ -55,7 +55,7 @@ export class DirectoryCache {
 
   /**
    * The names in a directory; the caller releases them. Throws what the file system throws.
-   * @param from the first position that the caller needs
+   * @param from the first name, in sort order, that the caller needs
    * @param isPage false if the names are unlikely to be needed again soon: then only large directories are cached
    */
   open(directory: string, from: string, isPage: boolean): DirectoryNames {

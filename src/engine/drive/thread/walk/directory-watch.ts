@@ -48,7 +48,8 @@ export class DirectoryWatch {
     directory: string,
     private readonly listener: WatchListener,
   ) {
-    // Events about the directory itself carry its own name.
+    // An event about the directory itself, such as its removal, carries the directory's own name. Give up the watch
+    // then.
     const ownName = basename(directory);
     this.#watcher = watch(directory, { persistent: false }, (_, name) => {
       countEvent();

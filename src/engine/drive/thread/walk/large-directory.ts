@@ -26,7 +26,10 @@ interface LargeDirectoryOptions {
   readonly root: DriveRoot;
   readonly directory: string;
   readonly identity: string;
-  /** The position that must be covered if the names exceed `bytesMax`. */
+  /**
+   * The first name that the walk needs. If the directory's names do not fit in `bytesMax`, only a range of them is
+   * kept, and that range must include this name.
+   */
   readonly from: string;
   /** The file system reports every change through inotify. */
   readonly isWatchable: boolean;

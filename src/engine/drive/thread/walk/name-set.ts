@@ -2,6 +2,8 @@
  * An ordered set of key parts, packed outside the JavaScript heap: a name costs its UTF-8 bytes and a separator. The set
  * is a list of chunks with disjoint ranges. A chunk is sorted only when it is read or split, so no call takes longer
  * than sorting one chunk, however many names there are.
+ *
+ * A key part is the name of a directory entry as it is spelled in object keys.
  */
 import { assert, freeMemory, keyAfter } from '../../../../shared/base/index.js';
 import { firstFrom, sortKeyParts, type NamePage } from './key-parts.js';
@@ -66,7 +68,7 @@ class Chunk {
   }
 
   #find(name: string): number {
-    // Node.js 24 aborts if the needle is a string with a lone surrogate.
+    // Search for a Buffer, because Node.js 24 aborts if the search string has a lone surrogate.
     return this.#bytes.subarray(0, this.#used).indexOf(Buffer.from(`\0${name}\0`));
   }
 
@@ -126,7 +128,7 @@ export class NameSet {
     this.#bytes -= chunk.capacity;
     chunk.remove(keyPart);
     this.#bytes += chunk.capacity;
-    // The previous chunk takes over the range.
+    // Drop an empty chunk. The previous chunk then covers its range of names.
     if (chunk.isEmpty && index > 0) this.#drop(index);
   }
 

@@ -1,6 +1,8 @@
 /**
  * A walk over the keys of a volume, in order, in the drive's thread. It advances only on demand, and it opens nothing
  * for keys that come before `from` or outside `prefix`.
+ *
+ * A data dir is the directory that holds a version's part files.
  */
 import { readdirSync, statSync, type Stats } from 'node:fs';
 
@@ -36,7 +38,7 @@ import { DIRECTORY_SUFFIX, firstFrom, nameOf, precedes, SmallDirectory, type Dir
 import { isLarge } from './large-directory.js';
 import type { ObjectCache } from './object-cache.js';
 
-/** Holds the index of nearly every object; a longer index takes further reads. */
+/** Enough for the index (the xl.meta without inline data) of nearly every object. A longer index takes more reads. */
 export const INDEX_PIECE_BYTES = 4096;
 const UNREADABLE = new Uint8Array(0);
 /** Sorting this many names takes no longer than an ordinary step. */
@@ -425,7 +427,10 @@ export function indexLength(bytes: Uint8Array): number {
   return unlessStorageError(() => xlMetaIndexLength(bytes)) ?? bytes.length;
 }
 
-/** False for a key that has only versions that clients never see. Other drives may know an unreadable one. */
+/**
+ * False for a key that has only versions that clients never see. True for an unreadable xl.meta, because other drives
+ * may have a readable copy.
+ */
 function isListed(meta: Uint8Array): boolean {
   return unlessStorageError(() => !parseXlMetaIndex(meta).versions.every(isHidden)) ?? true;
 }
@@ -442,8 +447,9 @@ function namedDataDirs(meta: Uint8Array): Set<string> {
 }
 
 /**
- * True for a data dir that holds part files or a backup of an xl.meta, but no keys. No metadata names it, or it belongs
- * to legacy versions. The contents are checked because a component of a key can look like a data dir's name.
+ * True for a data dir that holds part files or a backup of an xl.meta, but no keys. Either no metadata refers to it, or
+ * it belongs to versions converted from xl.json. The contents are checked because a component of a key can look like a
+ * data dir's name.
  */
 function isOrphanedData(root: DriveRoot, objectDirectory: string, name: string, meta: Uint8Array): boolean {
   if (!isUuid(name) && !(name === LEGACY_DATA_DIR && namedDataDirs(meta).has(name))) return false;

@@ -48,7 +48,7 @@ export class Walks {
   async #nextAfter(id: number, turn: Promise<void>): Promise<WalkBatch> {
     const open = this.#walks.get(id);
     assert(open !== undefined, 'batches are requested only from an open walk');
-    // A walk that is closed meanwhile has no more steps.
+    // The walk may be closed during this wait. That is harmless, because a closed walk yields no more entries.
     await turn;
     this.root.check();
     const batch = guarded('walk', this.root.path, () =>

@@ -1,4 +1,4 @@
-/** The check `drive-errors`: a disk that works, but whose record says that it is dying. */
+/** The check `drive-errors`: a disk that still works, but whose error counts suggest that it is failing. */
 import { sum } from '../../../base/values.js';
 import type { DriveView } from '../cluster-views.js';
 import { isOnline } from '../health-facts.js';
@@ -39,7 +39,7 @@ export function driveErrorProblems(context: ProblemContext): Problem[] {
         offline: driveCommand('offline', drives[0], alias),
         online: driveCommand('online', drives[0], alias),
       }),
-      // The check `drives` reports an offline drive.
+      // The status omits this problem for an offline drive, which the check `drives` already reports.
       isImplied: !isOnline(drives[0]),
     });
   });

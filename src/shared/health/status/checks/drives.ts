@@ -93,7 +93,7 @@ function conditionOf(drive: DriveView): Condition | undefined {
   if (drive.isUnmounted === true) return 'unmounted';
   // If a drive's directory has vanished, its state can still be `unformatted` from an earlier check. Trust the remark.
   if (state === 'unformatted' && remark.startsWith(`drive ${endpoint} is offline: `)) return 'offline';
-  // A slow drive has no capacity if it did not respond to the query.
+  // A slow drive that reports no capacity did not respond to the query, so it counts as hanging.
   if (state === 'faulty' ? /\bnot respond/.test(remark) : state === 'slow' && drive.totalBytes === undefined)
     return 'hanging';
   if (isHindered && (state === 'online' || state === 'healing')) return 'hindered';
@@ -185,7 +185,8 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
       ...(isReplaceable || condition === 'unmounted' ? diskEffects(drives, context) : []),
     ],
     caution: isDoubtful && (isReplaceable || DISCARD_ADVICE.test(detail)) ? phrase('replaceLast') : undefined,
-    // The remark on a failed drive has a remedy only if it has a semicolon; otherwise it is a plain error message.
+    // The server's remark on a failed drive includes a remedy only if it has a semicolon. Otherwise it is a plain
+    // error.
     isExplained: withOffline === undefined && (detail.includes('; ') || (detail !== '' && isOnline(first))),
     remedy: phrase(withOffline ?? (isGuarded ? cause.ifNeeded : undefined) ?? cause.remedy, {
       alias,

@@ -1,4 +1,7 @@
-/** The drives that an operator took offline, and the nodes that one cordoned. They belong to `drives` and `nodes`. */
+/**
+ * Reports drives that an operator took offline, under the check `drives`, and nodes that an operator cordoned
+ * (announced maintenance on), under the check `nodes`.
+ */
 import { shell } from '../../../base/shell.js';
 import type { ClusterState, DriveView, NodeView, SetView } from '../cluster-views.js';
 import { durationPhrase, phrase } from '../phrases.js';
@@ -47,7 +50,10 @@ export const setsOfNode = ({ endpoint }: NodeView, { sets }: ClusterState): SetV
 export const isExcused = (node: NodeView, state: ClusterState): boolean =>
   node.cordon?.isOverdue === false && !lacksQuorum(setsOfNode(node, state), state);
 
-/** A cordoned node that is absent without an excuse also has the problem of any absent node. */
+/**
+ * Reports each cordoned node. If one is absent and `isExcused` is false for it, it is also reported like any other
+ * absent node.
+ */
 export function cordonProblems(context: ProblemContext): Problem[] {
   const { state, alias, isPerSubject } = context;
   return state.nodes.flatMap((node) => {

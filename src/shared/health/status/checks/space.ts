@@ -7,7 +7,7 @@ import { checkOf, driveProblems } from './drives.js';
 import { allDrives, byCause, drivesAre } from './subjects.js';
 import { excessOf, NEARLY_FULL, usageAdvice, usedFraction, type Resource } from './usage.js';
 
-/** Servers stop writing to a drive at this level. */
+/** Servers stop writing to a drive when this fraction of it is used. */
 const FULL = 0.99;
 
 export function capacityProblems(context: ProblemContext, resource: Resource): Problem[] {

@@ -24,7 +24,10 @@ export const allDrives = ({ sets, strays }: ClusterState): DriveView[] => [
   ...strays,
 ];
 
-/** True for a node that tells nothing about its drives. The queried node does, even while it waits to start. */
+/**
+ * True for a node whose drives are not reported: it is offline or still starting. The exception is when the queried
+ * node itself waits to start (`waitingFor`), because it reports drives even then.
+ */
 export const isAbsent = ({ state }: NodeView, { waitingFor }: ClusterState): boolean =>
   state === 'offline' || (state === 'initializing' && waitingFor === undefined);
 

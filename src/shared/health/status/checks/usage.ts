@@ -9,7 +9,10 @@ import type { Group } from './subjects.js';
 export type Resource = 'space' | 'inodes';
 
 export const NEARLY_FULL = 0.9;
-/** The drives of a set differ a little, for example by their temporary files. */
+/**
+ * A difference in usage up to this fraction of a drive's capacity is ignored. The drives of a set always differ a
+ * little, for example by their temporary files.
+ */
 const EXCESS_FRACTION = 0.05;
 
 const usageOf = (drive: DriveView, resource: Resource): readonly [used: number, free: number] =>

@@ -28,7 +28,7 @@ export function versionProblems({ state, alias, namesShown }: ProblemContext): P
       phrase('versionOn', { version: release, names: namesPhrase(names, Math.max(1, namesShown - 2)) }),
     );
   });
-  // The server refuses a cordon while any node runs 0.6.
+  // Do not suggest `mts node cordon` while any node runs 0.6, because the server would refuse it.
   const canCordon = hasMaintenanceCalls(state) && !known.some((node) => node.version.startsWith('0.6.'));
   const why = shell`mts cluster status --all ${alias}`;
   const [remedy, command] = isMinio(state)

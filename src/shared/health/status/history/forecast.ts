@@ -1,4 +1,4 @@
-/** When each pool will be full, from the daily samples of the history. */
+/** Estimates when each pool will be full, from the daily samples of used space that the server stores. */
 import { sum } from '../../../base/values.js';
 import type { DailySample } from '../../../history/events.js';
 

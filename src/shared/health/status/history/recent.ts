@@ -1,4 +1,7 @@
-/** What the status takes from the history: the ages of its problems, and the problems that have ended. */
+/**
+ * What the status takes from the history (the server's stored log of events): how long each current problem has lasted,
+ * and which problems have ended.
+ */
 import { shell } from '../../../base/shell.js';
 import type { ClusterState } from '../cluster-views.js';
 import { phrase, type Phrase } from '../phrases.js';

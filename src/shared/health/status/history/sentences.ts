@@ -1,4 +1,7 @@
-/** One line for each event of the history, as `cluster events`, the dashboard and the console show it. */
+/**
+ * Formats each event of the history (the server's stored log of problems, administrative changes and jobs) as one line,
+ * for `cluster events`, the dashboard and the console.
+ */
 import { escapeControls } from '../../../base/sanitize.js';
 import type {
   AdminEvent,
@@ -95,7 +98,10 @@ const PLAIN_STATES: readonly PhraseId[] = [
   'cutOff',
 ];
 
-/** The words for a problem's condition. Those of the status that need a figure have a form without one. */
+/**
+ * The phrase for each condition of a problem. Where the status uses a phrase with a number, such as `percentFull`, this
+ * table has one without it.
+ */
 const STATES: Readonly<Record<string, PhraseId>> = {
   ...Object.fromEntries(PLAIN_STATES.map((id) => [id, id])),
   percentFull: 'nearlyFull',
@@ -119,7 +125,7 @@ const TOPICS: Readonly<Record<string, PhraseId>> = {
 
 /** `NAME was offline`, or `NAME: CAUSE` for a condition that has no words here. */
 function problemState({ check, subject, condition, cause }: ProblemEvent, tense: 'is' | 'was'): Phrase {
-  // The subjects of the other checks are endpoints, or names such as `pool 1, set 2`. This one's is a key.
+  // Quote the subject if it is an object key. Other checks have endpoints or names such as `pool 1, set 2`.
   const name = check === 'unreadable-objects' && subject !== '' ? quoted(subject) : withoutScheme(subject);
   const state = rowOf(STATES, condition);
   if (state !== undefined && name !== '') return phrase(tense, { name, state: phrase(state) });

@@ -1,4 +1,7 @@
-/** The English patterns of the history and the forecast. They are part of the table in `../phrases.ts`. */
+/**
+ * The English phrase templates for the cluster's event history and space forecast. They are part of the table in
+ * `../phrases.ts`.
+ */
 
 /**
  * Administrative changes, by the name of the admin call or S3 operation. `{target}` is a user or group, and the other
