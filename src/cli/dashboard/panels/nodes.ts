@@ -20,6 +20,8 @@ const CLOCK_WARNING_MS = 1000;
 const STATE_COLUMNS = 22;
 /** The same up to the end of the network load. */
 const LOAD_COLUMNS = 25;
+/** The uptime and the version follow the load only if this many columns are left. */
+const DETAIL_COLUMNS = 20;
 
 export function nodesPanel(state: State, { width, height }: PanelBox): PanelContent {
   const items = nodeItems(state);
@@ -28,6 +30,7 @@ export function nodesPanel(state: State, { width, height }: PanelBox): PanelCont
   const isWide = all.every(({ length }) => length <= width - (hasLoad ? LOAD_COLUMNS : STATE_COLUMNS));
   const nameOf = distinctNames(all, isWide ? String : withoutDomain);
   const nameColumns = Math.max(0, ...items.map(({ endpoint }) => nameOf(endpoint).length));
+  const hasDetails = !hasLoad || width >= nameColumns + LOAD_COLUMNS + DETAIL_COLUMNS;
   return {
     title: listTitle('Nodes', items.length, state.filters.nodes) + (hasLoad ? ': CPU, memory, network' : ''),
     lines:
@@ -38,13 +41,13 @@ export function nodesPanel(state: State, { width, height }: PanelBox): PanelCont
             width,
             height: height - 1,
             isActive: state.panel === 'nodes',
-            row: (node) => nodeRow(node, nameOf(node.endpoint).padEnd(nameColumns)),
+            row: (node) => nodeRow(node, nameOf(node.endpoint).padEnd(nameColumns), hasDetails),
             chosen: items.findIndex(({ endpoint }) => endpoint === chosenId('nodes', state)),
           }),
   };
 }
 
-function nodeRow(node: NodeView, name: string): Line {
+function nodeRow(node: NodeView, name: string, hasDetails: boolean): Line {
   const { symbol, tone } = nodeMark(node);
   const isOnline = node.state === 'online';
   return [
@@ -54,8 +57,9 @@ function nodeRow(node: NodeView, name: string): Line {
     ...(isOnline ? [] : [span(`${node.state} `, tone)]),
     ...(node.cordon === undefined ? [] : [span('cordoned ', 'warn')]),
     ...clock(node),
-    ...(isOnline ? [span(`${loadText(node)}up ${formatRoughDuration(node.uptimeMs)} `)] : []),
-    span(node.version, 'dim'),
+    ...(isOnline ? [span(loadText(node))] : []),
+    ...(isOnline && hasDetails ? [span(`up ${formatRoughDuration(node.uptimeMs)} `)] : []),
+    ...(hasDetails ? [span(node.version, 'dim')] : []),
   ];
 }
 
