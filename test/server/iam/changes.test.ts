@@ -412,3 +412,57 @@ describe('a change of identities', () => {
     expect(mayRead(server, 'app')).toBe(true);
   });
 });
+
+describe('the console sessions of a disabled user', () => {
+  const ADA = { secretKey: 'ada-secret', isEnabled: true };
+  const USER = 'users/ada/identity.json';
+
+  /** The second server issues a session and a program's credentials. The first one has not heard of either. */
+  async function withSession(): Promise<{ drives: Map<string, Uint8Array>; one: Server; works: () => boolean[] }> {
+    const { drives, servers } = openServers(2);
+    const [one, other] = servers as [Server, Server];
+    await Promise.all(servers.map(({ identities }) => identities.load()));
+    await one.change((draft) => putUser(draft, 'ada', ADA));
+    const issued = await Promise.all(
+      ['console', ''].map((revokeType) =>
+        other.authority.issueTemporary('ada', { seconds: '', policy: '', revokeType }),
+      ),
+    );
+    return {
+      drives,
+      one,
+      works: () => issued.map(({ accessKey }) => other.authority.secretOf(accessKey) !== undefined),
+    };
+  }
+
+  it.each<[string, (server: Server) => Promise<unknown>]>([
+    ['its status', ({ change }) => change((draft) => setUserStatus(draft, 'ada', true))],
+    ['a replacement', ({ change }) => change((draft) => putUser(draft, 'ada', ADA))],
+    ['an import', (server) => importAs(server, { users: { ada: { secretKey: ADA.secretKey, status: 'enabled' } } })],
+  ])("end on every server when the user is enabled by %s, unlike a program's credentials", async (_, enable) => {
+    const { one, works } = await withSession();
+    await enable(one);
+    expect(works(), 'the user was not disabled').toEqual([true, true]);
+    await one.change((draft) => setUserStatus(draft, 'ada', false));
+    await enable(one);
+    expect(works()).toEqual([false, true]);
+  });
+
+  it('end even if the server that enables the user has missed that the user was disabled', async () => {
+    const { drives, one, works } = await withSession();
+    drives.set(USER, Buffer.from(String(drives.get(USER)).replace('"on"', '"off"')));
+    await one.change((draft) => setUserStatus(draft, 'ada', true));
+    expect(works()).toEqual([false, true]);
+  });
+
+  it('keep the user disabled while one of them cannot be read', async () => {
+    const { drives, one } = await withSession();
+    await one.change((draft) => setUserStatus(draft, 'ada', false));
+    drives.get = (path) => {
+      if (path.startsWith('sts/')) throw new Error('too few drives');
+      return Map.prototype.get.call(drives, path) as Uint8Array | undefined;
+    };
+    await expect(one.change((draft) => setUserStatus(draft, 'ada', true))).rejects.toThrow('cannot be ended');
+    expect(String(drives.get(USER))).toContain('"off"');
+  });
+});

@@ -4,10 +4,11 @@
  * A document is the stored file of one identity. The directory is a process's in-memory index of all users, groups,
  * policies and credentials. A process announces a change by telling the others which documents to reload.
  */
-import { forEachParallel, type Clock } from '../../../shared/base/index.js';
+import { forEachParallel, StorageError, type Clock } from '../../../shared/base/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { parseDocument, type Document } from '../accounts/documents.js';
 import type { IamDocuments, Identities } from '../identities.js';
+import { endSessionsBeforeEnabling } from './console-sessions.js';
 import { completeRevocations } from './silo-cleanup.js';
 import type { Held } from '../../../engine/cluster/index.js';
 
@@ -127,6 +128,17 @@ export class Changes {
     return this.options.identities.unreadable('sts/');
   }
 
+  /** Loads the temporary credentials of all processes. Throws store errors, also if only one cannot be read. */
+  async #loadTemporary(): Promise<void> {
+    await this.#update(['sts/']);
+    const [unreadable] = this.unreadableTemporary();
+    if (unreadable !== undefined)
+      throw new StorageError(
+        'read-quorum',
+        `The user's earlier sessions cannot be ended: the IAM document ${unreadable} cannot be read; check the drives and retry`,
+      );
+  }
+
   /** The paths of stored users, groups, policies and access keys that the directory lacks. Throws store errors. */
   unusable(): Promise<readonly string[]> {
     return this.options.identities.unusable();
@@ -164,6 +176,8 @@ export class Changes {
         changed.add(path);
         return identities.change(path, apply).finally(() => unpublished.add(path));
       };
+      let temporary: Promise<void> | undefined;
+      const loadTemporary = (): Promise<void> => (temporary ??= this.#loadTemporary());
       const draft: Draft = {
         directory,
         root,
@@ -173,8 +187,10 @@ export class Changes {
           const bytes = await documents.read(path);
           return bytes === undefined ? undefined : parseDocument(bytes);
         },
-        write: (path, document) =>
-          change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock)),
+        async write(path, document) {
+          await endSessionsBeforeEnabling(draft, path, document, loadTemporary);
+          await change(path, () => documents.write(path, Buffer.from(JSON.stringify(document)), lock));
+        },
         remove: (path) => change(path, () => documents.remove(path, lock)),
         each: (items, step) => forEachParallel(items, documents.isSerial === true ? 1 : WRITES_AT_ONCE, step),
         publish: () => publish([]),
