@@ -3,7 +3,9 @@
 export const CONSOLE_ERRORS = {
   SessionMissing: { status: 401, message: 'You are not logged in.' },
   SessionEnded: { status: 401, message: 'The session has expired. Log in again.' },
-  LoginRefused: { status: 403, message: 'Invalid access key or secret key.' },
+  CredentialsInvalid: { status: 403, message: 'Invalid access key or secret key.' },
+  PasswordIncorrect: { status: 403, message: 'The current password is incorrect.' },
+  LoginRefused: { status: 403, message: 'The login was refused.' },
   LoginSlowed: { status: 429, message: 'Too many failed login attempts. Try again later.' },
   OriginRefused: {
     status: 403,

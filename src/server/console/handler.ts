@@ -55,7 +55,16 @@ const ASKED = [
   'admin:ListUserPolicies',
   'admin:GetPolicy',
   'admin:CreateUser',
+  'admin:DeleteUser',
+  'admin:EnableUser',
+  'admin:DisableUser',
+  'admin:AddUserToGroup',
+  'admin:RemoveUserFromGroup',
   'admin:CreatePolicy',
+  'admin:DeletePolicy',
+  'admin:CreateServiceAccount',
+  'admin:ListServiceAccounts',
+  'admin:RemoveServiceAccount',
   'admin:ConfigUpdate',
   'admin:DataUsageInfo',
   'admin:EnableGroup',
@@ -64,6 +73,11 @@ const ASKED = [
   'admin:UpdatePolicyAssociation',
   'admin:AttachUserOrGroupPolicy',
 ] as const;
+
+/** The admin calls that a status-only login may make. */
+const STATUS_CALLS = new Set(['/info', '/storageinfo', '/background-heal/status', '/mts/history', '/log']);
+/** A status-only login needs one of these actions. */
+const OF_STATUS: readonly string[] = ['admin:ServerInfo', 'admin:ConsoleLog'];
 
 /** A policy that denies either action prevents users from changing their own secret key. */
 const OF_PASSWORD = ['admin:CreateUser', 'admin:ChangeMyPassword'] as const;
@@ -144,7 +158,10 @@ export class ConsoleHandler {
       case 'POST archive':
         return this.#archive(message, response);
     }
-    const { credentials } = await this.#sessions.of(message);
+    const credentials =
+      name === 'admin' && STATUS_CALLS.has(rest.split('?')[0] ?? '')
+        ? await this.#sessions.credentialsForStatus(message)
+        : (await this.#sessions.of(message)).credentials;
     if (name === 'admin') {
       message.url = `/minio/admin/v3${rest}`;
       this.#sign(message, credentials);
@@ -186,30 +203,34 @@ export class ConsoleHandler {
   }
 
   async #open(session: Session, message: IncomingMessage, response: ServerResponse): Promise<void> {
-    response.appendHeader('Set-Cookie', await this.#sessions.cookie(message, session));
+    if (session.storeError === undefined)
+      response.appendHeader('Set-Cookie', await this.#sessions.cookie(message, session));
     await this.#describe(session, message, response);
   }
 
   async #logOut(message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const session = await this.#sessions.of(message);
+    const session = await this.#sessions.inCookie(message);
     response.setHeader('Set-Cookie', await this.#sessions.cookie(message));
     await this.#sessions.logOut(session);
     send(response, 200, {});
   }
 
   async #describe(session: Session, message: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { user, expiresMs, credentials } = session;
+    const { user, expiresMs, credentials, storeError } = session;
     this.#sign(message, credentials);
     const signed = await this.#authenticate(message, response);
-    const { authority, website, isSecure } = this.#options;
+    const { authority, website, isSecure, version } = this.#options;
+    const may = ASKED.filter((action) => signed.evaluate(action).decision === 'allowed');
+    const common = { user, isRoot: signed.who.isRoot, expires: new Date(expiresMs).toISOString(), version, may };
+    if (storeError !== undefined) {
+      if (!may.some((action) => OF_STATUS.includes(action))) throw storeError;
+      return send(response, 200, { ...common, name: user, statusOnly: { revision: authority.revisionOf(user) } });
+    }
     const hasPassword = !signed.who.isRoot && !isExternal(signed.who.claims);
     send(response, 200, {
-      user,
+      ...common,
       name: nameOf(signed.who, authority.sources()),
-      isRoot: signed.who.isRoot,
-      expires: new Date(expiresMs).toISOString(),
-      version: this.#options.version,
-      may: ASKED.filter((action) => signed.evaluate(action).decision === 'allowed'),
+      isSuspended: signed.evaluate('admin:ServerInfo').cause === 'suspended',
       mayChangePassword: hasPassword && OF_PASSWORD.every((action) => signed.evaluate(action).decision !== 'denied'),
       hasLdap: authority.sources().ldap !== undefined,
       website: website && { ...website, scheme: isSecure ? 'https' : 'http' },
@@ -228,8 +249,8 @@ export class ConsoleHandler {
     // Paths below `/minio/` are the server's own APIs, for which no URL may be presigned.
     if (bucket === 'minio') throw new ConsoleError('CallMalformed', 'The bucket name minio is reserved.');
     const endpoint = new URL(this.#addresses.s3Origin(message));
-    // The cookie of a revoked session still decrypts. Authenticate the session's credentials first, so that a revoked
-    // session cannot obtain a URL that is signed with the user's secret key.
+    // Authenticate again, so that a session that was revoked while its request arrived cannot obtain a URL that is
+    // signed with the user's secret key.
     this.#sign(message, session.credentials);
     const { who } = await this.#authenticate(message, response);
     const lasting = await this.#sessions.linkCredentials(who, seconds);
@@ -257,7 +278,7 @@ export class ConsoleHandler {
     const session = await this.#sessions.of(message);
     const { current, secretKey } = await readMembers(message);
     if (typeof current !== 'string' || typeof secretKey !== 'string') throw new ConsoleError('CallMalformed');
-    const credentials = await this.#sessions.reauthenticate(session, current, message);
+    const credentials = await this.#sessions.reauthenticate(session.user, current, message);
     const admin = new OwnConnection(this.#signing(this.#options.admin, credentials), message);
     const result = await admin.send(`/minio/admin/v3/add-user?accessKey=${encodeURIComponent(session.user)}`, {
       method: 'PUT',
@@ -278,7 +299,6 @@ export class ConsoleHandler {
 
   async #archive(message: IncomingMessage, response: ServerResponse): Promise<void> {
     const { credentials } = await this.#sessions.of(message);
-    // The cookie of a revoked session still decrypts, so authenticate the session's credentials before the download.
     this.#sign(message, credentials);
     const { body } = await this.#authenticate(message, response);
     requireLength(message, FORM_LENGTH_MAX);
@@ -303,7 +323,10 @@ export class ConsoleHandler {
       });
     const text = isStorageError(error) ? error.message : known.message;
     if (!message.complete) response.setHeader('Connection', 'close');
-    send(response, known.status, { Code: known.code, Message: text });
+    // A browser that navigates to a download would show the error's JSON instead of the login page.
+    if (known.status === 401 && message.headers.accept?.includes('text/html') === true)
+      redirect(response, this.#addresses.root, 303);
+    else send(response, known.status, { Code: known.code, Message: text });
     message.resume();
   }
 }
@@ -322,8 +345,8 @@ function nameOf({ user, claims }: Requester, { providerOf }: Sources): string {
   return names.find((name) => typeof name === 'string') ?? user;
 }
 
-function redirect(response: ServerResponse, location: string): void {
-  response.writeHead(307, { Location: location, 'Content-Length': '0', 'Cache-Control': 'no-cache' }).end();
+function redirect(response: ServerResponse, location: string, status = 307): void {
+  response.writeHead(status, { Location: location, 'Content-Length': '0', 'Cache-Control': 'no-cache' }).end();
 }
 
 function send(response: ServerResponse, status: number, value: object): void {

@@ -214,6 +214,11 @@ export class Authority {
     return user === this.root.accessKey ? [] : (this.identities.directory().users.get(user)?.sshKeys ?? []);
   }
 
+  /** Differs after any change of a built-in user's document, and is equal on all nodes. Empty for the root user. */
+  revisionOf(user: string): string {
+    return user === this.root.accessKey ? '' : (this.#loadedDirectory()?.users.get(user)?.updatedAt ?? '');
+  }
+
   /** Differs after any change of users, groups, policies or credentials. */
   get revision(): number {
     return this.#loadedDirectory()?.revision ?? -1;

@@ -97,9 +97,9 @@ describe('a session', () => {
     const kept = user.cookie;
     await user.call('session', { method: 'DELETE' });
     user.cookie = kept;
-    expect((await user.call('s3/photos/a/one.txt')).status).toBe(403);
+    expect((await user.call('s3/photos/a/one.txt')).status).toBe(401);
     const body = JSON.stringify({ bucket: 'photos', key: 'a/one.txt', seconds: 60 });
-    expect((await user.call('link', { method: 'POST', body })).status).toBe(403);
+    expect((await user.call('link', { method: 'POST', body })).status).toBe(401);
   });
 
   it('is refused if the user name exceeds the length limit', async () => {

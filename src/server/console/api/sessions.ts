@@ -1,6 +1,9 @@
 /**
  * Browser sessions: temporary credentials, encrypted in an HttpOnly cookie. The encryption key is derived from the
  * user's secret key, so changing the secret key or deleting the user ends the session on every node.
+ *
+ * If temporary credentials cannot be stored, as without a write quorum, they could not be revoked either. The login is
+ * then status-only: the server issues nothing, and the page sends the user's secret key with each request.
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -15,7 +18,7 @@ import {
   type Requester,
 } from '../../iam/index.js';
 import { clientOf } from '../../../shared/net/index.js';
-import type { Credentials } from '../../s3/index.js';
+import { toS3Error, type Credentials } from '../../s3/index.js';
 import type { Addresses } from '../addresses.js';
 import { ConsoleError } from '../errors.js';
 import { cookieOf, setCookie, type CookieKind } from './cookies.js';
@@ -31,11 +34,15 @@ const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
 /** Limits a login name, because the name is copied into caches, the log and the cookie. */
 const NAME_BYTES_MAX = 1024;
+/** The header of a status-only login: a query string with `user`, `secretKey` and `revision`. */
+const SECRET_HEADER = 'x-mts-secret';
 
 export interface Session {
   readonly user: string;
   readonly expiresMs: number;
   readonly credentials: Credentials;
+  /** Set for a status-only login: the error that kept its temporary credentials from being stored. */
+  readonly storeError?: Error;
 }
 
 interface SessionsOptions {
@@ -54,12 +61,12 @@ export class Sessions {
     this.#cookie = { name: 'mts-session', addresses: options.addresses, path: '' };
   }
 
-  /** Throws LoginRefused, login-throttled, outsider-refused, outsider-denied. */
+  /** Throws CredentialsInvalid, LoginRefused, login-throttled, outsider-refused, outsider-denied. */
   async logIn(name: string, secretKey: string, message: IncomingMessage): Promise<Session> {
-    const { authority, clock } = this.options;
+    const { authority, changes, clock } = this.options;
     if (Buffer.byteLength(name) > NAME_BYTES_MAX)
       throw new ConsoleError('LoginRefused', `The access key is longer than ${NAME_BYTES_MAX} bytes.`);
-    await authority.ready();
+    if (name !== changes.root) await authority.ready();
     const address = this.#beginAttempt(name, message);
     const known = await this.#secretOf(name);
     const session =
@@ -93,13 +100,15 @@ export class Sessions {
     return secretKey === undefined ? undefined : { accessKey: who.user, secretKey, sessionToken: '' };
   }
 
-  /** Checks the secret key of a built-in user, and is throttled like a login. Throws LoginRefused, login-throttled. */
-  async reauthenticate({ user }: Session, secretKey: string, message: IncomingMessage): Promise<Credentials> {
+  /**
+   * Checks the secret key of a built-in user, and is throttled like a login. Throws PasswordIncorrect, LoginRefused,
+   * login-throttled.
+   */
+  async reauthenticate(user: string, secretKey: string, message: IncomingMessage): Promise<Credentials> {
     const address = this.#beginAttempt(user, message);
     const known = await this.#secretOf(user);
     if (known === undefined) throw new ConsoleError('LoginRefused', 'Change your password at your identity provider.');
-    if (!timingSafeEqual(digest(known), digest(secretKey)))
-      throw new ConsoleError('LoginRefused', 'The current password is incorrect.');
+    if (!isSame(known, secretKey)) throw new ConsoleError('PasswordIncorrect');
     this.#attempts.succeeded(user, address);
     return { accessKey: user, secretKey, sessionToken: '' };
   }
@@ -128,8 +137,42 @@ export class Sessions {
     return setCookie(message, this.#cookie, await this.#seal(session), seconds);
   }
 
-  /** Throws SessionMissing, SessionEnded. */
+  /** The session of a request, if its credentials work now. Throws SessionMissing, SessionEnded. */
   async of(message: IncomingMessage): Promise<Session> {
+    const session = await this.inCookie(message);
+    this.#confirm(session.credentials, message);
+    return session;
+  }
+
+  /**
+   * The credentials of a status-only login, or else of the session. Such a login ends with any change of its user, so
+   * that it does not outlast disabling the user. Throws SessionMissing, SessionEnded, login-throttled.
+   */
+  async credentialsForStatus(message: IncomingMessage): Promise<Credentials> {
+    const header = message.headers[SECRET_HEADER];
+    if (header === undefined) return (await this.of(message)).credentials;
+    // The admin handler copies the request's headers into the audit log.
+    delete message.headers[SECRET_HEADER];
+    const { user = '', secretKey = '', revision } = Object.fromEntries(new URLSearchParams(String(header)));
+    if (revision !== this.options.authority.revisionOf(user)) throw new ConsoleError('SessionEnded');
+    const credentials = await this.reauthenticate(user, secretKey, message).catch((error: unknown) => {
+      throw error instanceof ConsoleError ? new ConsoleError('SessionEnded') : error;
+    });
+    this.#confirm(credentials, message);
+    return credentials;
+  }
+
+  /** Throws SessionEnded if the credentials were revoked, or a setting such as `root_access` disables them. */
+  #confirm({ accessKey, sessionToken }: Credentials, message: IncomingMessage): void {
+    try {
+      this.options.authority.requester(accessKey, sessionToken, clientOf(message));
+    } catch (error) {
+      throw isStorageError(error, 'account-disabled', 'token-invalid') ? new ConsoleError('SessionEnded') : error;
+    }
+  }
+
+  /** The session in a request's cookie, even if it does not work at present. Throws SessionMissing, SessionEnded. */
+  async inCookie(message: IncomingMessage): Promise<Session> {
     const value = cookieOf(message, this.#cookie);
     if (value === '') throw new ConsoleError('SessionMissing');
     const session = await this.#unseal(value);
@@ -143,8 +186,9 @@ export class Sessions {
     given: string,
     message: IncomingMessage,
   ): Promise<Omit<Session, 'expiresMs'>> {
-    if (!timingSafeEqual(digest(known), digest(given))) throw new ConsoleError('LoginRefused');
+    if (!isSame(known, given)) throw new ConsoleError('CredentialsInvalid');
     const { authority } = this.options;
+    const permanent = { accessKey: user, secretKey: known, sessionToken: '' };
     try {
       // The root user may be disabled, or limited to this machine.
       authority.requester(user, '', clientOf(message));
@@ -159,8 +203,9 @@ export class Sessions {
         );
       // A read-only server cannot store temporary credentials, so the session uses the user's permanent credentials.
       // Their secret key is not written to the cookie.
-      if (isStorageError(error, 'store-read-only'))
-        return { user, credentials: { accessKey: user, secretKey: known, sessionToken: '' } };
+      if (isStorageError(error, 'store-read-only')) return { user, credentials: permanent };
+      if (isStorageError(error) && toS3Error(error).status >= 500)
+        return { user, credentials: permanent, storeError: error };
       throw error;
     }
   }
@@ -168,7 +213,7 @@ export class Sessions {
   /** Logs in an LDAP user. */
   async #ldapLogin(name: string, password: string, address: string): Promise<Omit<Session, 'expiresMs'>> {
     const { ldap } = this.options.authority.sources();
-    if (ldap === undefined || name === '' || password === '') throw new ConsoleError('LoginRefused');
+    if (ldap === undefined || name === '' || password === '') throw new ConsoleError('CredentialsInvalid');
     return this.#vouched(() => ldap.identify({ name, password, address }));
   }
 
@@ -191,7 +236,8 @@ export class Sessions {
     const cipher = createCipheriv(CIPHER, await this.#keyFor(user), nonce);
     const { accessKey, secretKey, sessionToken } = credentials;
     // The session token stays on the server: with many group claims it exceeds the 4,096 bytes of a cookie.
-    const text = JSON.stringify([expiresMs, accessKey, sessionToken === '' ? '' : secretKey]);
+    const rest = sessionToken === '' ? ['', this.options.authority.revisionOf(user)] : [secretKey];
+    const text = JSON.stringify([expiresMs, accessKey, ...rest]);
     const sealed = Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()]);
     return `${Buffer.from(user).toString('base64url')}.${sealed.toString('base64url')}`;
   }
@@ -214,7 +260,9 @@ export class Sessions {
     } catch {
       return undefined;
     }
-    const [expiresMs, accessKey, secretKey] = JSON.parse(text) as [number, string, string];
+    const [expiresMs, accessKey, secretKey, revision] = JSON.parse(text) as [number, string, string, string?];
+    // A read-only server's session has no temporary credentials to revoke, so any change of its user ends it.
+    if (secretKey === '' && revision !== this.options.authority.revisionOf(user)) return undefined;
     const credentials =
       secretKey === ''
         ? { accessKey, secretKey: (await this.#secretOf(user)) ?? '', sessionToken: '' }
@@ -234,3 +282,4 @@ export class Sessions {
 }
 
 const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
+const isSame = (known: string, given: string): boolean => timingSafeEqual(digest(known), digest(given));

@@ -3,7 +3,7 @@ import { render, type JSX } from 'preact';
 import { useEffect } from 'preact/hooks';
 import { useCell } from './base/cell.js';
 import { isThere } from './base/http.js';
-import { findSession, session } from './base/session.js';
+import { findSession, guardDownload, session, type Session } from './base/session.js';
 import { language, t } from './base/text.js';
 import { applyTheme } from './base/theme.js';
 import { UploadList } from './files/upload-list.js';
@@ -11,7 +11,7 @@ import { LogIn } from './login.js';
 import { Navigation } from './navigation.js';
 import { Confirmations } from './ui/confirm.js';
 import { Icon } from './ui/icon.js';
-import { Toasts, Waiting } from './ui/notes.js';
+import { DataAge, Toasts, Waiting } from './ui/notes.js';
 import { View } from './views.js';
 import './style/base.css';
 import './style/controls.css';
@@ -19,19 +19,31 @@ import './style/frame.css';
 import './style/lists.css';
 import './style/files.css';
 
+/** What limits all views at present. */
+function warningOf(who: Session | null | undefined, isHere: boolean): string | undefined {
+  if (!isHere) return t('The server is unreachable. Reconnecting…');
+  if (who?.statusOnly !== undefined)
+    return t(
+      'The cluster could not store a session, so only the status and the history are available. Log in again when it accepts writes.',
+    );
+  return who?.isSuspended === true
+    ? t('You are a member of a disabled group, so all your requests are denied. Contact an administrator.')
+    : undefined;
+}
+
 function App(): JSX.Element {
   const who = useCell(session);
   const words = useCell(language);
-  const isHere = useCell(isThere);
+  const warning = warningOf(who, useCell(isThere));
   useEffect(() => void findSession(), []);
   useEffect(() => {
     document.documentElement.lang = words === 'zh' ? 'zh-Hans' : 'en';
   }, [words]);
   return (
     <div class="app" key={words}>
-      {!isHere && (
+      {warning !== undefined && (
         <p class="lost" role="alert">
-          <Icon name="warning" /> {t('The server is unreachable. Reconnecting…')}
+          <Icon name="warning" /> {warning}
         </p>
       )}
       {who === undefined && <Waiting />}
@@ -44,6 +56,7 @@ function App(): JSX.Element {
           <Confirmations />
           <Navigation />
           <View />
+          <DataAge />
           <UploadList />
         </>
       )}
@@ -53,4 +66,5 @@ function App(): JSX.Element {
 }
 
 applyTheme();
+document.addEventListener('click', guardDownload);
 render(<App />, document.body);

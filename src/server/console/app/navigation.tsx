@@ -5,7 +5,7 @@ import { useCell } from './base/cell.js';
 import { time } from './base/format.js';
 import { useAction } from './base/load.js';
 import { addressOf, Link, useRoute } from './base/route.js';
-import { logOut, may, session } from './base/session.js';
+import { isStatusOnly, logOut, may, session } from './base/session.js';
 import { choose, language, t } from './base/text.js';
 import { chooseTheme, theme, type Theme } from './base/theme.js';
 import { ChangePassword } from './password.js';
@@ -26,8 +26,9 @@ export function Navigation(): JSX.Element {
   const { path } = useRoute();
   const [isOpen, setOpen] = useState(false);
   const user = useCell(session)?.name ?? '';
+  const isComplete = !isStatusOnly();
   const ways: readonly Way[] = [
-    { name: t('Objects'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: true },
+    { name: t('Objects'), icon: 'bucket', to: addressOf([]), paths: ['', 'files', 'settings'], isOpen: isComplete },
     {
       name: t('Cluster'),
       icon: 'cluster',
@@ -35,13 +36,13 @@ export function Navigation(): JSX.Element {
       paths: ['cluster'],
       isOpen: may('admin:ServerInfo'),
     },
-    { name: t('Access'), icon: 'people', to: addressOf(['access']), paths: ['access'], isOpen: true },
+    { name: t('Access'), icon: 'people', to: addressOf(['access']), paths: ['access'], isOpen: isComplete },
     {
       name: t('Monitoring'),
       icon: 'live',
       to: addressOf(['live']),
       paths: ['live'],
-      isOpen: may('admin:ServerTrace') || may('admin:ConsoleLog'),
+      isOpen: (isComplete && may('admin:ServerTrace')) || may('admin:ConsoleLog'),
     },
   ];
   return (

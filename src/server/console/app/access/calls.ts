@@ -4,7 +4,7 @@
 import { adminPath, adminGet, adminRequest } from '../base/admin.js';
 import { conflict, expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';
-import { session } from '../base/session.js';
+import { may, session } from '../base/session.js';
 
 export interface User {
   readonly name: string;
@@ -27,6 +27,10 @@ export const listed = (text: string | undefined): Names => (text ?? '').split(',
 
 /** LDAP users and groups are named by their DN. The server lists those that have a policy. */
 export const isLdap = (name: string): boolean => session.value?.hasLdap === true && name.includes('=');
+
+export const mayAttach = (): boolean => may('admin:UpdatePolicyAssociation') || may('admin:AttachUserOrGroupPolicy');
+
+export const mayChangeMembers = (): boolean => may('admin:AddUserToGroup') || may('admin:RemoveUserFromGroup');
 
 export const builtIn =
   (list: (signal: AbortSignal) => Promise<Names>) =>

@@ -7,7 +7,7 @@ import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton, StatusButton } from '../ui/controls.js';
+import { CreateButton, Editable, StatusButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
@@ -21,6 +21,8 @@ import {
   listGroups,
   listPolicyNames,
   listUserNames,
+  mayAttach,
+  mayChangeMembers,
   saveGroup,
   type Group,
 } from './calls.js';
@@ -50,7 +52,7 @@ export function Groups(): JSX.Element {
   return (
     <>
       <div class="finder">
-        <CreateButton label={t('Create group')} onClick={() => setEdited('new')} />
+        {may('admin:AddUserToGroup') && <CreateButton label={t('Create group')} onClick={() => setEdited('new')} />}
         <AttachToLdap kind="group" reload={reload} />
       </div>
       {action.error !== undefined && <Problem error={action.error} />}
@@ -139,7 +141,7 @@ function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
   return (
     <Dialog
       title={group === undefined ? t('Create group') : group.name}
-      action={group === undefined ? t('Create') : t('Save')}
+      {...((mayAttach() || mayChangeMembers()) && { action: group === undefined ? t('Create') : t('Save') })}
       isBlocked={name.trim() === '' || (group === undefined && members.length === 0)}
       isBusy={isBusy}
       error={error}
@@ -147,9 +149,13 @@ function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
       onClose={onClose}
     >
       {group === undefined && <TextField label={t('Name')} value={name} onChange={setName} isFirst />}
-      <Picks label={t('Members')} list={builtIn(listUserNames)} chosen={members} onChange={setMembers} />
-      <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
-      {group !== undefined && (
+      <Editable isAllowed={mayChangeMembers()}>
+        <Picks label={t('Members')} list={builtIn(listUserNames)} chosen={members} onChange={setMembers} />
+      </Editable>
+      <Editable isAllowed={mayAttach()}>
+        <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
+      </Editable>
+      {group !== undefined && may('admin:RemoveUserFromGroup') && (
         <button type="button" class="danger" disabled={isBusy} onClick={() => remove(group)}>
           {t('Delete group')}
         </button>

@@ -24,10 +24,17 @@ interface Key {
   readonly expiration: string;
 }
 
+const DAYS_MAX = 365;
+
+/** An expiration in 1970 means that the key never expires. */
+const expires = ({ expiration }: Key): boolean => Date.parse(expiration) > 0;
+const isExpired = (key: Key): boolean => expires(key) && Date.parse(key.expiration) <= Date.now();
+
 export function Keys(): JSX.Element {
   const self = session.value?.user ?? '';
   const [user, setUser] = useState(self);
-  const users = useLoad((signal) => (may('admin:ListUsers') ? listUserNames(signal) : Promise.resolve([])), 'users');
+  const mayChoose = may('admin:ListUsers') && may('admin:ListServiceAccounts');
+  const users = useLoad((signal) => (mayChoose ? listUserNames(signal) : Promise.resolve([])), 'users');
   const { value, error, reload } = useLoad(async (signal) => {
     const query = user === self ? {} : { user };
     const { accounts } = await adminGet<{ accounts: readonly Key[] | null }>('list-service-accounts', query, signal);
@@ -55,7 +62,9 @@ export function Keys(): JSX.Element {
   return (
     <>
       <div class="finder">
-        <CreateButton label={t('Create access key')} onClick={() => setMaking(true)} />
+        {(user === self || may('admin:CreateServiceAccount')) && (
+          <CreateButton label={t('Create access key')} onClick={() => setMaking(true)} />
+        )}
         {users.value !== undefined && users.value.length > 0 && (
           <Select
             class="short-select"
@@ -91,10 +100,11 @@ export function Keys(): JSX.Element {
               <th scope="row" class="code wrap">
                 {key.accessKey}
                 {key.accountStatus === 'off' && <span class="badge">{t('Disabled')}</span>}
+                {isExpired(key) && <span class="badge">{t('Expired')}</span>}
                 {!key.impliedPolicy && <span class="badge">{t('Restricted')}</span>}
               </th>
               <td class="wrap label">{key.name ?? ''}</td>
-              <td class="narrow-out">{Date.parse(key.expiration) > 0 ? time(key.expiration) : t('Never')}</td>
+              <td class="narrow-out">{expires(key) ? time(key.expiration) : t('Never')}</td>
               <td class="last many">
                 {may('admin:UpdateServiceAccount') && (
                   <>
@@ -118,11 +128,13 @@ export function Keys(): JSX.Element {
                   title={t('Policy')}
                   onClick={() => setEdited(key.accessKey)}
                 />
-                <IconButton
-                  icon="trash"
-                  label={t('Delete {name}', { name: key.accessKey })}
-                  onClick={() => remove(key)}
-                />
+                {(user === self || may('admin:RemoveServiceAccount')) && (
+                  <IconButton
+                    icon="trash"
+                    label={t('Delete {name}', { name: key.accessKey })}
+                    onClick={() => remove(key)}
+                  />
+                )}
               </td>
             </tr>
           ))}
@@ -211,8 +223,8 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
         type="number"
         value={days}
         onChange={setDays}
-        hint={t('Leave empty for a key that never expires.')}
-        more={{ min: '1' }}
+        hint={t('At most {days} days. Leave empty for a key that never expires.', { days: DAYS_MAX })}
+        more={{ min: 1, max: DAYS_MAX }}
       />
       <KeyPolicyField value={policy} onChange={setPolicy} />
     </Dialog>

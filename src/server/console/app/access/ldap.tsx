@@ -3,18 +3,16 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { holderName } from '../base/format.js';
 import { useAction, useEditor } from '../base/load.js';
-import { may, session } from '../base/session.js';
+import { session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Editable } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { showToast } from '../ui/notes.js';
-import { listPolicyNames, saveLdapPolicies } from './calls.js';
+import { listPolicyNames, mayAttach, saveLdapPolicies } from './calls.js';
 import { Picks } from './picks.js';
 
 type Kind = 'user' | 'group';
-
-const mayAttach = (): boolean => may('admin:UpdatePolicyAssociation') || may('admin:AttachUserOrGroupPolicy');
 
 const titleOf = (kind: Kind): string =>
   kind === 'user' ? t('Attach policies to an LDAP user') : t('Attach policies to an LDAP group');
@@ -59,7 +57,7 @@ export function LdapPolicies({ kind, dn, seen, onClose }: LdapPoliciesProps): JS
   return (
     <Dialog
       title={dn === undefined ? titleOf(kind) : holderName(dn)}
-      action={t('Save')}
+      {...(mayAttach() && { action: t('Save') })}
       isBlocked={name === '' || policies.join() === seen.join()}
       isBusy={isBusy}
       error={error}

@@ -5,7 +5,7 @@ import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton } from '../ui/controls.js';
+import { CreateButton, Editable } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Problem, Waiting } from '../ui/notes.js';
@@ -97,6 +97,7 @@ function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
   const [text, setText] = useState(policy.text);
   const { isBusy, error, run } = useAction();
   const isNew = policy.name === '';
+  const mayChange = may('admin:CreatePolicy');
   const replace = (document?: object): Promise<void> =>
     replacePolicy(name, JSON.parse(policy.text), document).then(onClose);
   const save = (): void =>
@@ -113,7 +114,7 @@ function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
   return (
     <Dialog
       title={isNew ? t('Create policy') : policy.name}
-      action={isNew ? t('Create') : t('Save')}
+      {...(mayChange && { action: isNew ? t('Create') : t('Save') })}
       isWide
       isBlocked={name.trim() === '' || problemOf(text) !== undefined}
       isBusy={isBusy}
@@ -122,9 +123,13 @@ function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
       onClose={onClose}
     >
       {isNew && <TextField label={t('Name')} value={name} onChange={setName} isFirst />}
-      <PolicyText label={t('Policy')} value={text} onChange={setText} />
-      {!isNew && <p class="hint">{t('Changes apply immediately to every user and group that has this policy.')}</p>}
-      {!isNew && !BUILT_IN.has(policy.name) && (
+      <Editable isAllowed={mayChange}>
+        <PolicyText label={t('Policy')} value={text} onChange={setText} />
+      </Editable>
+      {!isNew && mayChange && (
+        <p class="hint">{t('Changes apply immediately to every user and group that has this policy.')}</p>
+      )}
+      {!isNew && !BUILT_IN.has(policy.name) && may('admin:DeletePolicy') && (
         <button type="button" class="danger" disabled={isBusy} onClick={remove}>
           {t('Delete policy')}
         </button>

@@ -7,7 +7,7 @@ import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
-import { CreateButton, IconButton, StatusButton } from '../ui/controls.js';
+import { CreateButton, Editable, IconButton, StatusButton } from '../ui/controls.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
@@ -20,6 +20,8 @@ import {
   listGroupNames,
   listPolicyNames,
   listUsers,
+  mayAttach,
+  mayChangeMembers,
   readUser,
   saveUser,
   type User,
@@ -90,17 +92,21 @@ export function Users(): JSX.Element {
               <td class="last">
                 {!isLdap(user.name) && (
                   <>
-                    <StatusButton
-                      isEnabled={user.status === 'enabled'}
-                      isBusy={action.isBusy}
-                      onDisable={() => disable(user)}
-                      onEnable={() => action.run(() => setStatus(user, 'enabled'))}
-                    />
-                    <IconButton
-                      icon="trash"
-                      label={t('Delete {name}', { name: user.name })}
-                      onClick={() => remove(user)}
-                    />
+                    {may(user.status === 'enabled' ? 'admin:DisableUser' : 'admin:EnableUser') && (
+                      <StatusButton
+                        isEnabled={user.status === 'enabled'}
+                        isBusy={action.isBusy}
+                        onDisable={() => disable(user)}
+                        onEnable={() => action.run(() => setStatus(user, 'enabled'))}
+                      />
+                    )}
+                    {may('admin:DeleteUser') && (
+                      <IconButton
+                        icon="trash"
+                        label={t('Delete {name}', { name: user.name })}
+                        onClick={() => remove(user)}
+                      />
+                    )}
                   </>
                 )}
               </td>
@@ -131,6 +137,7 @@ function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
   const [policies, setPolicies] = useState(listed(user?.policyName));
   const [groups, setGroups] = useState(user?.memberOf ?? []);
   const { isBusy, error, run } = useAction();
+  const mayChange = may('admin:CreateUser') || mayAttach() || mayChangeMembers();
   const save = (): void =>
     run(async () => {
       if (user === undefined) {
@@ -145,7 +152,7 @@ function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
   return (
     <Dialog
       title={user === undefined ? t('Create user') : user.name}
-      action={user === undefined ? t('Create') : t('Save')}
+      {...(mayChange && { action: user === undefined ? t('Create') : t('Save') })}
       isBlocked={name.length < 3 || (secretKey.length < 8 && (user === undefined || secretKey !== ''))}
       isBusy={isBusy}
       error={error}
@@ -161,22 +168,28 @@ function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
           isFirst
         />
       )}
-      <TextField
-        label={user === undefined ? t('Secret key') : t('New secret key')}
-        type="password"
-        value={secretKey}
-        onChange={setSecretKey}
-        hint={
-          user === undefined
-            ? t('At least 8 characters.')
-            : t(
-                'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.',
-              )
-        }
-        more={{ autocomplete: 'new-password' }}
-      />
-      <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
-      <Picks label={t('Groups')} list={builtIn(listGroupNames)} chosen={groups} onChange={setGroups} />
+      {may('admin:CreateUser') && (
+        <TextField
+          label={user === undefined ? t('Secret key') : t('New secret key')}
+          type="password"
+          value={secretKey}
+          onChange={setSecretKey}
+          hint={
+            user === undefined
+              ? t('At least 8 characters.')
+              : t(
+                  'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.',
+                )
+          }
+          more={{ autocomplete: 'new-password' }}
+        />
+      )}
+      <Editable isAllowed={mayAttach()}>
+        <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
+      </Editable>
+      <Editable isAllowed={mayChangeMembers()}>
+        <Picks label={t('Groups')} list={builtIn(listGroupNames)} chosen={groups} onChange={setGroups} />
+      </Editable>
     </Dialog>
   );
 }

@@ -60,8 +60,14 @@ async function bucketsBy(filter: Query, signal: AbortSignal | undefined): Promis
 }
 
 /** Yields one JSON value per line until the signal aborts. */
-export async function* stream<T>(name: string, query: Query, signal: AbortSignal): AsyncGenerator<T> {
+export async function* stream<T>(
+  name: string,
+  query: Query,
+  signal: AbortSignal,
+  onOpen: () => void,
+): AsyncGenerator<T> {
   const answer = await call(adminPath(name, query), { signal });
+  onOpen();
   const reader = answer.body?.pipeThrough(new TextDecoderStream()).getReader();
   let rest = '';
   for (;;) {

@@ -33,6 +33,9 @@ export function time(at: number | string): string {
 
 export const clock = (at: number | string): string => new Date(at).toLocaleTimeString(locale(), { hour12: false });
 
+export const dateAndClock = (at: number | string): string =>
+  new Date(at).toLocaleString(locale(), { dateStyle: 'medium', timeStyle: 'medium' });
+
 export const fullTime = (at: number | string): string =>
   new Date(at).toLocaleString(locale(), { dateStyle: 'full', timeStyle: 'medium' });
 

@@ -1,5 +1,6 @@
 /** Requests to the server. Reads are retried when an unreachable server returns; writes are not. */
 import { Cell } from './cell.js';
+import { errorText } from './errors.js';
 import { ROOT } from './route.js';
 import { t } from './text.js';
 
@@ -30,6 +31,8 @@ export interface Call {
 export const isThere = new Cell(true);
 /** Called when the session is over. */
 export const onSessionEnd = new Cell<() => void>(() => undefined);
+/** The credentials of a login that has no cookie. */
+export const loginHeaders = new Cell<Readonly<Record<string, string>>>({});
 
 const AGAIN_MS = 1500;
 let returning: Promise<void> | undefined;
@@ -56,7 +59,7 @@ export async function call(path: string, { method = 'GET', headers = {}, body, s
       method,
       // An object's own Cache-Control would otherwise let the browser show an outdated copy.
       cache: 'no-store',
-      headers: { 'x-mts-console': '1', ...headers },
+      headers: { 'x-mts-console': '1', ...loginHeaders.value, ...headers },
       ...(body !== undefined && { body }),
       ...(signal !== undefined && { signal }),
     }).catch((error: unknown) => {
@@ -66,7 +69,7 @@ export async function call(path: string, { method = 'GET', headers = {}, body, s
     if (answer?.ok === true) return answer;
     // A server that is starting responds with 503 and Retry-After.
     if (answer !== undefined && !(answer.status === 503 && answer.headers.has('retry-after')))
-      throw await refusal(answer);
+      throw refusalOf(answer.status, await answer.text().catch(() => ''));
     await serverBack();
     if (method !== 'GET' && method !== 'HEAD')
       throw new CallError(
@@ -84,14 +87,9 @@ export async function xml(path: string, options?: Call): Promise<Document> {
   return new DOMParser().parseFromString(await (await call(path, options)).text(), 'application/xml');
 }
 
-/** Converts an error response to a CallError. */
-export async function refusal(answer: Response): Promise<CallError> {
-  const text = await answer.text().catch(() => '');
-  if (answer.status === 401) onSessionEnd.value();
-  return refusalOf(answer.status, text);
-}
-
+/** Converts an error response to a CallError. If it says that the session has ended, the login page opens. */
 export function refusalOf(status: number, text: string): CallError {
+  if (status === 401) onSessionEnd.value();
   const isJson = text.startsWith('{');
   const document = isJson ? undefined : new DOMParser().parseFromString(text, 'application/xml');
   const said = isJson
@@ -101,13 +99,7 @@ export function refusalOf(status: number, text: string): CallError {
         Message: document?.querySelector('Message')?.textContent ?? '',
       };
   const { Code: code = '', Message: message = '' } = said;
-  // A denial by policy has no message or the generic one, and the response to a HEAD request has no error code either.
-  // For other causes, such as a locked version, the server's own message is kept.
-  if ((code === 'AccessDenied' || (status === 403 && code === '')) && (message === '' || message === 'Access Denied.'))
-    return new CallError(status, code, t('Access denied. You do not have permission for this action.'));
-  return new CallError(
-    status,
-    code,
-    message === '' ? t('The request failed with HTTP status {status}.', { status }) : message,
-  );
+  // The response to a HEAD request has no error code.
+  const shown = errorText(status === 403 && code === '' ? 'AccessDenied' : code, message);
+  return new CallError(status, code, shown || t('The request failed with HTTP status {status}.', { status }));
 }

@@ -10,13 +10,26 @@ export interface Loaded<T> {
   readonly reload: () => Promise<void>;
 }
 
+/** For each view that shows outdated data, when that data was loaded. */
+export const outdated = new Cell<readonly { readonly loadedMs: number }[]>([]);
+
+interface LoadState<T> {
+  readonly what: string;
+  readonly value?: T;
+  readonly error?: Error;
+  readonly loadedMs?: number;
+  /** A refresh has failed or is overdue. */
+  readonly isOutdated?: boolean;
+}
+
 /**
- * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible.
+ * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible. A response that takes
+ * longer than `everyMs` is awaited, and the previous value is listed in `outdated` meanwhile.
  *
  * @param what identifies the data to load
  */
 export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: string, everyMs?: number): Loaded<T> {
-  const [state, setState] = useState<{ what: string; value?: T; error?: Error }>({ what });
+  const [state, setState] = useState<LoadState<T>>({ what });
   const latest = useRef(adminGet);
   latest.current = adminGet;
   const running = useRef<AbortController>();
@@ -26,26 +39,34 @@ export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: 
     running.current = controller;
     try {
       const value = await latest.current(controller.signal);
-      if (!controller.signal.aborted) setState({ what, value });
+      if (!controller.signal.aborted) setState({ what, value, loadedMs: Date.now() });
     } catch (error) {
       // A failed refresh keeps the last value, unless that value was loaded for a different `what`.
       if (!controller.signal.aborted)
-        setState((before) => ({ ...(before.what === what && before), what, error: toError(error) }));
+        setState((before) => ({ ...(before.what === what && before), what, error: toError(error), isOutdated: true }));
     }
+    if (running.current === controller) running.current = undefined;
   }, [what]);
   useEffect(() => {
     void reload();
-    const timer =
-      everyMs === undefined
-        ? undefined
-        : setInterval(() => document.visibilityState === 'visible' && void reload(), everyMs);
+    const refresh = (): void => {
+      if (running.current === undefined && document.visibilityState === 'visible') void reload();
+      else setState((before) => ({ ...before, isOutdated: true }));
+    };
+    const timer = everyMs === undefined ? undefined : setInterval(refresh, everyMs);
     return () => {
       clearInterval(timer);
       running.current?.abort();
     };
   }, [reload, everyMs]);
-  const isOf = state.what === what;
-  return { value: isOf ? state.value : undefined, error: isOf ? state.error : undefined, reload };
+  const { value, error, loadedMs, isOutdated }: LoadState<T> = state.what === what ? state : { what };
+  useEffect(() => {
+    if (isOutdated !== true || loadedMs === undefined) return undefined;
+    const own = { loadedMs };
+    outdated.set([...outdated.value, own]);
+    return () => outdated.set(outdated.value.filter((one) => one !== own));
+  }, [isOutdated, loadedMs]);
+  return { value, error, reload };
 }
 
 /** The error of an action that failed after its dialog or view was closed. */

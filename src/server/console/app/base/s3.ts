@@ -1,4 +1,5 @@
 /** The console's S3 calls. Keys are percent-encoded in responses, because XML cannot represent every key. */
+import { errorText } from './errors.js';
 import { API, call, xml, type Call } from './http.js';
 import type { Query } from './route.js';
 
@@ -146,7 +147,7 @@ export async function removeObjects(bucket: string, items: readonly Removal[]): 
   const document = await xml(pathOf(bucket, '', { delete: '' }), { method: 'POST', body, headers });
   return [...document.querySelectorAll('Error')].map((node) => ({
     key: textIn(node, 'Key'),
-    message: textIn(node, 'Message'),
+    message: errorText(textIn(node, 'Code'), textIn(node, 'Message')),
   }));
 }
 

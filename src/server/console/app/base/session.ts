@@ -1,7 +1,9 @@
 /** The current session, login and logout. */
+import { toError } from '../../../../shared/base/error-text.js';
 import { Cell } from './cell.js';
-import { CallError, call, json, onSessionEnd } from './http.js';
-import { go, route, ROOT } from './route.js';
+import { CallError, call, json, loginHeaders, onSessionEnd } from './http.js';
+import { lateError } from './load.js';
+import { addressOf, go, route, ROOT } from './route.js';
 import { t } from './text.js';
 
 export interface Session {
@@ -13,14 +15,39 @@ export interface Session {
   readonly version: string;
   /** The admin actions that the user is allowed, such as `admin:ListUsers`. Lists only actions that a view checks. */
   readonly may: readonly string[];
-  readonly mayChangePassword: boolean;
-  readonly hasLdap: boolean;
+  readonly mayChangePassword?: boolean;
+  readonly hasLdap?: boolean;
+  /** The user is a member of a disabled group. */
+  readonly isSuspended?: boolean;
+  /**
+   * Set if the server could not store a session. There is no cookie then: the page keeps the secret key in memory, and
+   * sends it with each request for the status or the history.
+   */
+  readonly statusOnly?: { readonly revision: string };
   readonly website?: { readonly scheme: string; readonly port: number; readonly domains: readonly string[] };
 }
 
 /** undefined until the server responds; null if no user is logged in. */
 export const session = new Cell<Session | null | undefined>(undefined);
-onSessionEnd.set(() => session.set(null));
+let statusOnlyTimer: ReturnType<typeof setTimeout> | undefined;
+
+function begin(begun: Session, secretKey: string): void {
+  const { user, expires, statusOnly } = begun;
+  if (statusOnly !== undefined) {
+    loginHeaders.set({ 'x-mts-secret': new URLSearchParams({ user, secretKey, ...statusOnly }).toString() });
+    statusOnlyTimer = setTimeout(end, Date.parse(expires) - Date.now());
+    go(addressOf([begun.may.includes('admin:ServerInfo') ? 'cluster' : 'live']));
+  }
+  session.set(begun);
+}
+
+function end(): void {
+  clearTimeout(statusOnlyTimer);
+  loginHeaders.set({});
+  session.set(null);
+}
+
+onSessionEnd.set(end);
 
 /** Why the last login at an identity provider failed. */
 export const loginProblem = new Cell<Error | undefined>(undefined);
@@ -58,20 +85,42 @@ async function endVisit(query: URLSearchParams): Promise<Session> {
 }
 
 export async function logIn(accessKey: string, secretKey: string): Promise<void> {
-  session.set(await json<Session>('session', { method: 'POST', body: JSON.stringify({ accessKey, secretKey }) }));
+  const body = JSON.stringify({ accessKey, secretKey });
+  begin(await json<Session>('session', { method: 'POST', body }), secretKey);
 }
 
 /** The server replaces this session, and ends the user's other ones. */
 export async function changePassword(current: string, secretKey: string): Promise<void> {
-  session.set(await json<Session>('password', { method: 'POST', body: JSON.stringify({ current, secretKey }) }));
+  const body = JSON.stringify({ current, secretKey });
+  begin(await json<Session>('password', { method: 'POST', body }), secretKey);
 }
 
 /** Ends the session. Rejects if the server has not confirmed that, so that the user is not shown as logged out. */
 export async function logOut(): Promise<void> {
-  await call('session', { method: 'DELETE' }).catch((error: unknown) => {
-    if (!(error instanceof CallError && error.status === 401)) throw error;
-  });
-  session.set(null);
+  if (!isStatusOnly())
+    await call('session', { method: 'DELETE' }).catch((error: unknown) => {
+      if (!(error instanceof CallError && error.status === 401)) throw error;
+    });
+  end();
 }
+
+/** Call before a request that the browser makes itself, such as a download. The page does not see its response. */
+export async function requireSession(): Promise<void> {
+  await call('session');
+}
+
+/** Delays the click on a download link until the server has confirmed the session. */
+export function guardDownload(event: MouseEvent): void {
+  const link = event.target instanceof Element ? event.target.closest('a[download]') : null;
+  if (link === null || event.defaultPrevented) return;
+  event.preventDefault();
+  // The copy is not in the document, so its click does not come here again.
+  requireSession().then(
+    () => (link.cloneNode() as HTMLElement).click(),
+    (error: unknown) => lateError.set(toError(error)),
+  );
+}
+
+export const isStatusOnly = (): boolean => session.value?.statusOnly !== undefined;
 
 export const may = (action: string): boolean => session.value?.may.includes(action) === true;

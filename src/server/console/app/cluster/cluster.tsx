@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { useRoute } from '../base/route.js';
-import { may } from '../base/session.js';
+import { isStatusOnly, may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { TabbedPage } from '../ui/page.js';
 import { Configuration } from './configuration.js';
@@ -18,7 +18,9 @@ const EVERY_MS = 4000;
 
 export function Cluster(): JSX.Element {
   const [, part] = useRoute().path;
-  const now = useLoad(clusterNow, 'cluster', part === undefined || part === 'healing' ? EVERY_MS : undefined);
+  const isShown = part === undefined || part === 'healing';
+  // The other tabs do not refresh the status, so it is discarded when the user returns from one of them.
+  const now = useLoad(clusterNow, String(isShown), isShown ? EVERY_MS : undefined);
   return (
     <TabbedPage
       title={t('Cluster')}
@@ -35,7 +37,7 @@ export function Cluster(): JSX.Element {
           isAllowed: may('admin:ConfigUpdate'),
           view: () => <Configuration />,
         },
-      ]}
+      ].slice(0, isStatusOnly() ? 1 : undefined)}
     />
   );
 }

@@ -1,13 +1,15 @@
 /** Healing progress, manual healing and the quarantine. */
 import type { JSX } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
-import { toError } from '../../../../shared/base/error-text.js';
+import { useState } from 'preact/hooks';
 import { sum } from '../../../../shared/base/values.js';
 import type { DriveView } from '../../../../shared/health/status/cluster-views.js';
-import type { HealResultItem, HealStart, HealStatus, QuarantinedItem } from '../../../../shared/client/admin/types.js';
+import type { JobSummary } from '../../../../shared/client/admin/job-types.js';
+import type { QuarantinedItem } from '../../../../shared/client/admin/types.js';
 import { adminGet, listBuckets, adminRequest } from '../base/admin.js';
+import { useCell } from '../base/cell.js';
 import { duration, rate, size, time } from '../base/format.js';
 import { useAction, useLoad, type Loaded } from '../base/load.js';
+import { session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Checkbox, Select } from '../ui/controls.js';
@@ -15,6 +17,7 @@ import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
 import { Empty, Problem, showToast, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
+import { healRun, startHeal, type HealRun } from './heal-run.js';
 import type { ClusterSnapshot } from './state.js';
 
 export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX.Element {
@@ -36,6 +39,7 @@ export function Healing({ now }: { readonly now: Loaded<ClusterSnapshot> }): JSX
         ) : (
           drives.map((drive) => <HealingDrive key={drive.endpoint} drive={drive} />)
         )}
+        <FinishedRebuilds />
       </section>
       <section class="set">
         <h2>{t('Background healing')}</h2>
@@ -74,28 +78,47 @@ function HealingDrive({ drive }: { readonly drive: DriveView }): JSX.Element {
   );
 }
 
-interface Run {
-  readonly path: string;
-  readonly token: string;
-}
+const REBUILDS_EVERY_MS = 4000;
 
-const POLL_MS = 1000;
-const SHOWN_FAILURES = 20;
+/** The totals of background healing do not include these rebuilds. */
+function FinishedRebuilds(): JSX.Element {
+  const { value, error } = useLoad(
+    (signal) => adminGet<{ readonly jobs: readonly JobSummary[] }>('mts/jobs', {}, signal),
+    'rebuilds',
+    REBUILDS_EVERY_MS,
+  );
+  return (
+    <>
+      {error !== undefined && <Problem error={error} />}
+      {value?.jobs.map(
+        ({ id, kind, description, ended, done, failed }) =>
+          kind === 'heal' &&
+          ended !== undefined && (
+            <p key={id} class="wrap">
+              <b class="code">{description.replace(/^drive /, '')}</b>{' '}
+              {t('Rebuilt {time}: {count|version|versions} ({size}), {failed} failed.', {
+                time: time(ended),
+                count: done.objects,
+                size: size(done.bytes),
+                failed: failed.objects,
+              })}
+            </p>
+          ),
+      )}
+    </>
+  );
+}
 
 /** Heals objects now, instead of waiting for the scanner. */
 function HealNow(): JSX.Element {
   const buckets = useLoad(listBuckets, 'buckets');
   const [bucket, setBucket] = useState('');
   const [isDeep, setDeep] = useState(false);
-  const [run, setRun] = useState<Run>();
+  const run = useCell(healRun);
   const action = useAction();
   const start = (event: Event): void => {
     event.preventDefault();
-    action.run(async () => {
-      const body = { recursive: true, dryRun: false, remove: false, scanMode: isDeep ? 2 : 1 };
-      const started = JSON.parse(await adminRequest('POST', `heal/${bucket}`, {}, body)) as HealStart;
-      setRun({ path: `heal/${bucket}`, token: started.clientToken });
-    });
+    action.run(() => startHeal(bucket, isDeep));
   };
   return (
     <section class="set">
@@ -117,55 +140,19 @@ function HealNow(): JSX.Element {
       </form>
       {buckets.error !== undefined && <Problem error={buckets.error} />}
       {action.error !== undefined && <Problem error={action.error} />}
-      {run !== undefined && <HealRun key={run.token} run={run} />}
+      {run !== null && run.user === session.value?.user && <HealResults run={run} />}
     </section>
   );
 }
 
-const isWhole = ({ after }: HealResultItem): boolean => (after.drives ?? []).every(({ state }) => state === 'ok');
-const wasWhole = ({ before }: HealResultItem): boolean => (before.drives ?? []).every(({ state }) => state === 'ok');
-
-function HealRun({ run: { path, token } }: { readonly run: Run }): JSX.Element {
-  const [seen, setSeen] = useState({ looked: 0, healed: 0, failed: 0, summary: 'running', detail: '' });
-  const [failures, setFailures] = useState<readonly HealResultItem[]>([]);
-  const [error, setError] = useState<Error>();
-  useEffect(() => {
-    let isGone = false;
-    const poll = async (): Promise<void> => {
-      while (!isGone) {
-        const status = JSON.parse(await adminRequest('POST', path, { clientToken: token })) as HealStatus;
-        const items = status.Items ?? [];
-        setSeen((before) => ({
-          looked: before.looked + items.length,
-          healed: before.healed + items.filter((item) => !wasWhole(item) && isWhole(item)).length,
-          failed: before.failed + items.filter((item) => !isWhole(item)).length,
-          summary: status.Summary,
-          detail: status.Detail ?? '',
-        }));
-        setFailures((before) => [...before, ...items.filter((item) => !isWhole(item))].slice(0, SHOWN_FAILURES));
-        if (status.Summary !== 'running') return;
-        await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-      }
-    };
-    poll().catch((reason: unknown) => setError(toError(reason)));
-    return () => {
-      isGone = true;
-    };
-  }, []);
+function HealResults({ run }: { readonly run: HealRun }): JSX.Element {
+  const { summary, detail, looked, healed, failed, failures } = run;
   return (
     <div role="status">
       <p>
-        <b>
-          {seen.summary === 'running' ? t('Healing…') : seen.summary === 'finished' ? t('Finished.') : t('Stopped.')}
-        </b>{' '}
-        {t('{looked} checked, {healed} healed, {failed} still degraded.', {
-          looked: seen.looked,
-          healed: seen.healed,
-          failed: seen.failed,
-        })}{' '}
-        {seen.detail}
+        <b>{summary === 'running' ? t('Healing…') : summary === 'finished' ? t('Finished.') : t('Stopped.')}</b>{' '}
+        {t('{looked} checked, {healed} healed, {failed} still degraded.', { looked, healed, failed })} {detail}
       </p>
-      {error !== undefined && <Problem error={error} />}
       <ul class="hint">
         {failures.map((item) => (
           <li key={item.resultId}>

@@ -8,7 +8,7 @@ import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Meter } from '../ui/meter.js';
-import { Empty, Problem, Waiting } from '../ui/notes.js';
+import { Empty, Pending, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 
 const EVERY_MS = 3000;
@@ -46,7 +46,9 @@ export function Jobs(): JSX.Element {
 
 function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () => Promise<unknown> }): JSX.Element {
   const { id, state, percent, done, failed, etaSeconds, started } = job;
-  const [isOpen, setOpen] = useState(false);
+  const [isToggledOpen, setOpen] = useState<boolean>();
+  // The details name the objects that failed.
+  const isOpen = isToggledOpen ?? (state === 'failed' || failed.objects > 0);
   const action = useAction();
   const change = async (verb: 'cancel' | 'resume'): Promise<void> => {
     await adminRequest('POST', `mts/jobs/${verb}`, { id });
@@ -100,14 +102,19 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
         )}
       </p>
       {action.error !== undefined && <Problem error={action.error} />}
-      {isOpen && <Details id={id} />}
+      {isOpen && <Details job={job} />}
     </section>
   );
 }
 
-function Details({ id }: { readonly id: string }): JSX.Element {
-  const { value, error } = useLoad((signal) => adminGet<JobDetails>('mts/jobs/status', { id }, signal), id, EVERY_MS);
-  if (value === undefined) return error === undefined ? <Waiting /> : <Problem error={error} />;
+function Details({ job: { id, ended } }: { readonly job: JobSummary }): JSX.Element {
+  const loaded = useLoad(
+    (signal) => adminGet<JobDetails>('mts/jobs/status', { id }, signal),
+    id,
+    ended === undefined ? EVERY_MS : undefined,
+  );
+  const { value, error } = loaded;
+  if (value === undefined) return <Pending of={loaded} />;
   return (
     <>
       {error !== undefined && <Problem error={error} />}

@@ -1,8 +1,9 @@
 /** What uses the drives' space, as the scanner last counted it. */
 import type { JSX } from 'preact';
+import { sum } from '../../../../shared/base/values.js';
 import type { SpaceCategory, SpaceReport } from '../../../../shared/space/index.js';
 import { adminGet } from '../base/admin.js';
-import { duration, size } from '../base/format.js';
+import { duration, percent, size } from '../base/format.js';
 import { useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Meter } from '../ui/meter.js';
@@ -10,8 +11,12 @@ import { Problem } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 
 const EVERY_MS = 15_000;
+const BUCKETS_MAX = 50;
+const BUCKET_COLUMNS = ['current', 'noncurrent', 'parity', 'overhead', 'orphaned'] as const;
 
-const labels = (): Record<SpaceCategory, string> => ({
+type Counted = NonNullable<SpaceReport['counted']>;
+
+const labels = (): Record<Exclude<SpaceCategory, 'remainder'>, string> => ({
   current: t('Current versions'),
   noncurrent: t('Noncurrent versions'),
   parity: t('Parity'),
@@ -24,7 +29,26 @@ const labels = (): Record<SpaceCategory, string> => ({
   orphaned: t('Orphaned data'),
   system: t('System data'),
   foreign: t('Foreign files'),
-  remainder: t('Remainder'),
+});
+
+const RECLAIM = 'mts cluster space --reclaim ALIAS';
+
+/** The commands of `mts cluster space`. None names a bucket, so that pasting one deletes no version by accident. */
+const COMMANDS: Readonly<Partial<Record<SpaceCategory, string>>> = {
+  noncurrent: 'mts ilm rule add --noncurrent-expire-days DAYS ALIAS/BUCKET',
+  uploads: 'mts rm --incomplete -r --force ALIAS/BUCKET',
+  quarantine: 'mts admin quarantine empty ALIAS',
+  leftovers: RECLAIM,
+  caches: RECLAIM,
+  orphaned: RECLAIM,
+};
+
+const remarks = (): Partial<Record<SpaceCategory, string>> => ({
+  current: t('Delete objects, or add a lifecycle rule.'),
+  parity: t('Freed with its versions.'),
+  overhead: t('Freed with its versions.'),
+  temporary: t('Removed by the server.'),
+  foreign: t('These may be the objects of another deployment. mts leaves them alone.'),
 });
 
 export function DiskSpace(): JSX.Element {
@@ -39,22 +63,42 @@ export function DiskSpace(): JSX.Element {
 
 function Shares({ report: { counted, drives } }: { readonly report: SpaceReport }): JSX.Element {
   if (counted === undefined) return <p>{t('The disk space has not been counted.')}</p>;
-  const names = labels();
+  const [names, advice] = [labels(), remarks()];
+  // Shares are relative to the drives' own files. On a shared disk, other data (the remainder) would dwarf them.
+  const own = counted.categories.flatMap(({ category, bytes }) =>
+    category === 'remainder' || bytes <= 0 ? [] : { category, bytes },
+  );
+  const ownBytes = sum(own.map(({ bytes }) => bytes));
+  const remainder = counted.categories.find(({ category }) => category === 'remainder')?.bytes ?? 0;
   return (
     <>
-      <Table columns={[t('Used by'), { title: t('Size'), class: 'number' }, { title: '%', isHidden: true }]}>
-        {counted.categories
-          .filter(({ bytes }) => bytes > 0)
-          .map(({ category, bytes }) => (
-            <tr key={category}>
-              <td>{names[category]}</td>
-              <td class="number">{size(bytes)}</td>
-              <td>
-                <Meter label={names[category]} value={bytes / counted.used.bytes} />
-              </td>
-            </tr>
-          ))}
+      <Table
+        columns={[
+          t('Used by'),
+          { title: t('Size'), class: 'number' },
+          { title: '%', isHidden: true },
+          { title: t('To free space'), class: 'narrow-out' },
+        ]}
+      >
+        {own.map(({ category, bytes }) => (
+          <tr key={category}>
+            <td>{names[category]}</td>
+            <td class="number">{size(bytes)}</td>
+            <td>
+              {percent(bytes, ownBytes)} <Meter label={names[category]} value={bytes / ownBytes} />
+            </td>
+            <td class="narrow-out wrap">{advice[category] ?? <code>{COMMANDS[category]}</code>}</td>
+          </tr>
+        ))}
       </Table>
+      {remainder > 0 && (
+        <p class="hint">
+          {t('Another {size} is file system metadata, files outside the drives, or files that could not be read.', {
+            size: size(remainder),
+          })}
+        </p>
+      )}
+      {counted.buckets.length > 0 && <BucketShares buckets={counted.buckets} />}
       <p class="hint">
         {t('Counted {age} ago, on {counted} of {drives|drive|drives}. For details, run mts cluster space.', {
           age: duration(counted.ageMs),
@@ -63,5 +107,38 @@ function Shares({ report: { counted, drives } }: { readonly report: SpaceReport 
         })}
       </p>
     </>
+  );
+}
+
+/** The largest buckets. */
+function BucketShares({ buckets }: Pick<Counted, 'buckets'>): JSX.Element {
+  const names = labels();
+  const shown = buckets.slice(0, BUCKETS_MAX);
+  const kinds = BUCKET_COLUMNS.filter((kind) => shown.some((one) => one[kind] !== 0));
+  return (
+    <section class="set">
+      <h2>{t('Largest buckets')}</h2>
+      <Table
+        columns={[
+          t('Bucket'),
+          { title: t('Total'), class: 'number' },
+          ...kinds.map((kind) => ({ title: names[kind], class: 'number narrow-out' })),
+        ]}
+      >
+        {shown.map((one) => (
+          <tr key={one.bucket}>
+            <th scope="row" class="wrap">
+              {one.bucket}
+            </th>
+            <td class="number">{size(one.bytes)}</td>
+            {kinds.map((kind) => (
+              <td key={kind} class="number narrow-out">
+                {size(one[kind])}
+              </td>
+            ))}
+          </tr>
+        ))}
+      </Table>
+    </section>
   );
 }

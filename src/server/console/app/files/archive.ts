@@ -1,6 +1,7 @@
 /** Downloads the selection: one object directly, several as a zip file. */
 import { API } from '../base/http.js';
 import { addressOfObject, keysBelow } from '../base/s3.js';
+import { requireSession } from '../base/session.js';
 import { t } from '../base/text.js';
 import type { Entry } from './listing.js';
 import { attachment } from './versions.js';
@@ -10,6 +11,7 @@ const FILES_MAX = 10_000;
 
 /** Throws if the selection is too large for an archive. */
 export async function download(bucket: string, prefix: string, entries: readonly Entry[]): Promise<void> {
+  await requireSession();
   const [only] = entries;
   if (entries.length === 1 && only !== undefined && !only.isFolder) {
     const link = document.createElement('a');

@@ -15,7 +15,7 @@ import { download } from './archive.js';
 import { DropZone, FolderActions } from './folder-actions.js';
 import { useFolderPermissions, useSelectionPermissions } from './needs.js';
 import { UnlistedFolder } from './unlisted-folder.js';
-import { useListing, type Entry, type Listing, type Order } from './listing.js';
+import { useListing, type Entry, type Listing } from './listing.js';
 import { ObjectPanel } from './object-panel.js';
 import { ObjectRows } from './object-rows.js';
 import { Remove } from './remove.js';
@@ -35,7 +35,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
   const [round, setRound] = useState(0);
   const seen = round + useCell(stored);
   const listing = useListing(question, seen);
-  const selection = useSelection(JSON.stringify([question, round]), listing);
+  const selection = useSelection(JSON.stringify(question), listing);
   const [doomed, setDoomed] = useState<readonly Entry[]>([]);
   const refresh = (): void => setRound((before) => before + 1);
   const isVersioned = bucketInfo?.details.versioning === true || bucketInfo?.details.versioningSuspended === true;
@@ -249,9 +249,7 @@ interface ContentsProps {
 }
 
 function Contents({ listing, mayUpload, prefix, identity, selection, onOpen, onRemove }: ContentsProps): JSX.Element {
-  const [order, setOrder] = useState<{ readonly by: Order; readonly isReversed: boolean }>();
-  useEffect(() => setOrder(undefined), [identity]);
-  const { entries, isComplete, error } = listing;
+  const { entries, isComplete, error, order } = listing;
   if (isDenied(error) && entries.length === 0)
     return <UnlistedFolder bucket={listing.query.bucket} prefix={prefix} mayUpload={mayUpload} />;
   if (error !== undefined && entries.length === 0) return <Problem error={error} onRetry={() => void listing.more()} />;
@@ -272,11 +270,7 @@ function Contents({ listing, mayUpload, prefix, identity, selection, onOpen, onR
         listing={listing}
         identity={identity}
         order={order}
-        onOrder={(by) => {
-          const next = { by, isReversed: order?.by === by ? !order.isReversed : by !== 'name' };
-          setOrder(next);
-          listing.sort(next.by, next.isReversed);
-        }}
+        onOrder={(by) => listing.sort({ by, isReversed: order?.by === by ? !order.isReversed : by !== 'name' })}
         chosen={selection.chosen}
         onChoose={selection.choose}
         onOpen={onOpen}

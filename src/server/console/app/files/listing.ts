@@ -29,6 +29,11 @@ export interface ListingQuery {
 
 export type Order = 'name' | 'size' | 'time';
 
+export interface Ordering {
+  readonly by: Order;
+  readonly isReversed: boolean;
+}
+
 type Next = Readonly<Record<string, string>> | undefined;
 
 const FOUND_MAX = 10_000;
@@ -55,24 +60,36 @@ export class Listing {
   /** The folders that the user's policies name. They are all added with the first page, so later pages skip them. */
   #named: ReadonlySet<string> | undefined;
 
-  constructor(readonly query: ListingQuery) {
-    this.opened = this.more();
+  #order: Ordering | undefined;
+
+  /** @param previous the listing that this one refreshes. It keeps that one's order, and loads at least as much. */
+  constructor(
+    readonly query: ListingQuery,
+    previous?: Listing,
+  ) {
+    this.#order = previous && previous.#order;
+    this.opened = this.more(previous?.entries.length);
   }
 
   close(): void {
     this.#closed.abort();
   }
 
-  /** Fetches the next page that has entries to show, if any. A search continues until it has enough matches. */
-  async more(): Promise<void> {
+  /**
+   * Fetches the next page that has entries to show, if any. A search continues until it has enough matches, and a
+   * sorted listing until it is complete.
+   */
+  async more(atLeast = 0): Promise<void> {
     if (this.#isLoading || this.isComplete) return;
     this.#isLoading = true;
     this.error = undefined;
     const { signal } = this.#closed;
     try {
-      const enough = this.entries.length + (this.query.isDeep ? FOUND_MAX : 1);
+      const step = this.query.isDeep ? FOUND_MAX : 1;
+      const enough = this.#order === undefined ? Math.max(atLeast, this.entries.length + step) : Infinity;
       do await this.#page(signal);
       while (!this.isComplete && !signal.aborted && this.entries.length < enough);
+      if (this.order !== undefined) this.sort(this.order);
     } catch (error) {
       if (signal.aborted) return;
       this.error = toError(error);
@@ -81,8 +98,15 @@ export class Listing {
     this.#changed();
   }
 
+  /** The order that the user chose, once the entries are in it. */
+  get order(): Ordering | undefined {
+    return this.isComplete ? this.#order : undefined;
+  }
+
   /** Sorting by anything but the name needs the complete listing. */
-  sort(order: Order, isReversed: boolean): void {
+  sort(ordering: Ordering): void {
+    this.#order = ordering;
+    const { by: order, isReversed } = ordering;
     const sign = isReversed ? -1 : 1;
     const names = new Intl.Collator(undefined, { numeric: true }).compare;
     const by = (a: Entry, b: Entry): number =>
@@ -141,14 +165,16 @@ export function useListing(question: ListingQuery, round: number): Listing {
   const [listing, setListing] = useState(() => new Listing(question));
   const isFirst = useRef(true);
   useEffect(() => {
-    const next = isFirst.current ? listing : new Listing(question);
+    const isRefresh = JSON.stringify(listing.query) === JSON.stringify(question);
+    const next = isFirst.current ? listing : new Listing(question, isRefresh ? listing : undefined);
     isFirst.current = false;
     let isGone = false;
     const show = (): void => {
       if (!isGone) setListing(next);
     };
     void next.opened.then(show);
-    const timer = setTimeout(show, PATIENCE_MS);
+    // A refresh replaces the listing only when it has loaded, so that the rows and the selection stay meanwhile.
+    const timer = isRefresh ? undefined : setTimeout(show, PATIENCE_MS);
     return () => {
       isGone = true;
       clearTimeout(timer);

@@ -1,8 +1,10 @@
 /** Errors, empty states, loading indicators and notifications. */
 import type { ComponentChildren, JSX } from 'preact';
+import { useEffect, useState } from 'preact/hooks';
 import { Cell, useCell } from '../base/cell.js';
+import { duration } from '../base/format.js';
 import { isDenied } from '../base/http.js';
-import { lateError, type Loaded } from '../base/load.js';
+import { lateError, outdated, type Loaded } from '../base/load.js';
 import { t } from '../base/text.js';
 import { Icon } from './icon.js';
 
@@ -51,6 +53,23 @@ export const Pending = ({ of: { error, reload } }: { readonly of: Loaded<unknown
   ) : (
     <Problem error={error} onRetry={() => void reload()} />
   );
+
+/** The age of the oldest outdated data on the page. It floats, so that no control moves when it appears. */
+export function DataAge(): JSX.Element | null {
+  const times = useCell(outdated).map(({ loadedMs }) => loadedMs);
+  const [, redraw] = useState({});
+  const isShown = times.length > 0;
+  useEffect(() => {
+    const ticker = isShown ? setInterval(() => redraw({}), 1000) : undefined;
+    return () => clearInterval(ticker);
+  }, [isShown]);
+  if (!isShown) return null;
+  return (
+    <p class="data-age">
+      <Icon name="clock" /> {t('This data is {age} old.', { age: duration(Date.now() - Math.min(...times)) })}
+    </p>
+  );
+}
 
 const news = new Cell<{ readonly text: string } | undefined>(undefined);
 let timer: ReturnType<typeof setTimeout> | undefined;

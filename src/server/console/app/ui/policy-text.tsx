@@ -1,6 +1,7 @@
 /** A policy editor that checks syntax while the user types. The server does the full validation. */
 import type { JSX } from 'preact';
 import { useId } from 'preact/hooks';
+import { isRecord } from '../../../../shared/base/values.js';
 import { t } from '../base/text.js';
 
 const MEMBERS = [
@@ -25,16 +26,17 @@ export function problemOf(text: string): string | undefined {
     if (position === undefined) return t('Invalid JSON.');
     return t('Invalid JSON on line {line}.', { line: text.slice(0, Number(position)).split('\n').length });
   }
-  const statements = (policy as { Statement?: unknown } | null)?.Statement;
-  if (!Array.isArray(statements) || statements.length === 0) return t('"Statement" must be a non-empty array.');
-  for (const [index, one] of (statements as Readonly<Record<string, unknown>>[]).entries()) {
+  const statements = [(isRecord(policy) ? policy['Statement'] : undefined) ?? []].flat();
+  if (statements.length === 0) return t('"Statement" must be a statement or a non-empty array of statements.');
+  for (const [index, one] of statements.entries()) {
     const problem = problemOfStatement(one);
     if (problem !== undefined) return t('Statement {number}: {problem}', { number: index + 1, problem });
   }
   return undefined;
 }
 
-function problemOfStatement(statement: Readonly<Record<string, unknown>>): string | undefined {
+function problemOfStatement(statement: unknown): string | undefined {
+  if (!isRecord(statement)) return t('must be an object.');
   const unknown = Object.keys(statement).find((name) => !MEMBERS.includes(name));
   if (unknown !== undefined) return t('unknown field "{name}".', { name: unknown });
   if (statement['Effect'] !== 'Allow' && statement['Effect'] !== 'Deny')

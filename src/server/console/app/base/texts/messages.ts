@@ -2,13 +2,12 @@
 export const MESSAGES = {
   '"Action" is missing.': '缺少 "Action"。',
   '"Effect" must be "Allow" or "Deny".': '"Effect" 必须是 "Allow" 或 "Deny"。',
-  '"Statement" must be a non-empty array.': '"Statement" 必须是非空数组。',
+  '"Statement" must be a statement or a non-empty array of statements.': '"Statement" 必须是一条语句或非空的语句数组。',
   '3 to 63 lowercase letters, digits, dots and hyphens.': '3 到 63 个小写字母、数字、点或连字符。',
   'A prefix cannot contain wildcards or variables. Use a custom policy.':
     '前缀不能包含通配符或变量。请使用自定义策略。',
   'A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.':
     'ZIP 下载最多包含 {count} 个对象。请改用 `mts cp -r`。',
-  'Access denied. You do not have permission for this action.': '访问被拒绝。您没有执行此操作的权限。',
   'Add this lifecycle rule?': '添加此生命周期规则？',
   'Adding a rule here requires the admin:ServerInfo permission, to list the targets.':
     '在此添加规则需要 admin:ServerInfo 权限，以便列出目标。',
@@ -21,6 +20,8 @@ export const MESSAGES = {
     '允许匿名访问存储桶的一部分。此操作会修改存储桶策略。',
   'Allows retention periods and legal holds. Requires versioning and cannot be disabled later.':
     '支持保留期限和依法保留。需要版本控制，启用后无法关闭。',
+  'Another {size} is file system metadata, files outside the drives, or files that could not be read.':
+    '另有 {size} 是文件系统元数据、磁盘目录之外的文件或无法读取的文件。',
   'Anyone can list and download all objects without credentials.': '任何人无需凭证即可列出和下载所有对象。',
   'Anyone can list and download these objects.': '任何人都可以列出和下载这些对象。',
   'Anyone can list, download, upload, overwrite and delete objects without credentials.':
@@ -38,6 +39,7 @@ export const MESSAGES = {
     '默认对新对象进行服务器端加密。需要配置 KMS。',
   'Ask an administrator to create a bucket or grant you access to one.': '请联系管理员创建存储桶或授予访问权限。',
   'At least 8 characters.': '至少 8 个字符。',
+  'At most {days} days. Leave empty for a key that never expires.': '最多 {days} 天。留空表示永不过期。',
   'Behind a proxy, the protocol and port can differ.': '使用代理时，协议和端口可能不同。',
   'BUCKET, BUCKET/KEY or its ARN; empty for an action on the server.':
     'BUCKET、BUCKET/KEY 或其 ARN；针对服务器的操作请留空。',
@@ -70,6 +72,7 @@ export const MESSAGES = {
   'Delete all versions?': '删除所有版本？',
   'Delete bucket {name}?': '删除存储桶 {name}？',
   'Delete group {name}?': '删除用户组 {name}？',
+  'Delete objects, or add a lifecycle rule.': '删除对象，或添加生命周期规则。',
   'Delete objects, or transition them to a remote tier, at a given age.':
     '对象达到指定天数后将其删除或转换到远程存储层。',
   'Delete policy {name}?': '删除策略 {name}？',
@@ -95,14 +98,21 @@ export const MESSAGES = {
   'Finished work is not undone. The job can be resumed later.': '已完成的工作不会撤销。之后可以继续此任务。',
   'Finished.': '已完成。',
   'Folder objects are excluded from versioning.': '文件夹对象不受版本控制。',
+  'Freed with its versions.': '随所属版本一起释放。',
   'Governance mode: for {period}, only users with s3:BypassGovernanceRetention can delete a new object version or shorten its retention.':
     '监管模式：在 {period}内，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除新的对象版本或缩短其保留期限。',
   'Governance mode: until {time}, only users with s3:BypassGovernanceRetention can delete this version or shorten its retention.':
     '监管模式：在 {time} 之前，只有具备 s3:BypassGovernanceRetention 权限的用户才能删除该版本或缩短其保留期限。',
   'Healing is not available on a single drive, which has no parity.': '单磁盘部署没有校验数据，无法修复。',
+  'must be an object.': '必须是对象。',
   'No matching events.': '没有匹配的事件。',
   'Older events are left out. Use a filter, or run mts cluster events.':
     '较早的事件未显示。请使用筛选，或运行 mts cluster events。',
+  'Rebuilt {time}: {count|version|versions} ({size}), {failed} failed.':
+    '已于 {time} 重建完成：{count} 个版本（{size}），{failed} 个失败。',
+  'Removed by the server.': '由服务器自动清除。',
+  'The cluster could not store a session, so only the status and the history are available. Log in again when it accepts writes.':
+    '集群无法保存会话，因此只能查看状态和历史记录。请在集群恢复写入后重新登录。',
   'The disk space has not been counted.': '尚未统计磁盘空间。',
   'In your time zone, between 15 minutes and 365 days from now.': '使用您所在的时区，须在 15 分钟至 365 天之后。',
   'LDAP users and groups are listed only while a policy is attached to them.': '仅列出已附加策略的 LDAP 用户和用户组。',
@@ -116,6 +126,8 @@ export const MESSAGES = {
   'The new passwords do not match.': '两次输入的新密码不一致。',
   'The URL stops working earlier if you log out.': '如果您退出登录，此 URL 将提前失效。',
   'The users and groups whose policies apply to this bucket.': '其策略适用于此存储桶的用户和用户组。',
+  'These may be the objects of another deployment. mts leaves them alone.': '可能是其他部署的对象，mts 不会改动。',
+  'This data is {age} old.': '当前数据来自 {age} 前。',
   'This server does not serve websites.': '此服务器未提供网站服务。',
   'While the hold is on, no user can delete this version, whatever its retention.':
     '依法保留期间，无论保留设置如何，任何用户都无法删除此版本。',
@@ -128,7 +140,6 @@ export const MESSAGES = {
   'Its actions are no longer applied to any object.': '其操作将不再应用于任何对象。',
   'Keep previous versions of overwritten and deleted objects.': '保留被覆盖和删除的对象的历史版本。',
   'Key-value pairs for organizing buckets.': '用于分类管理存储桶的键值对。',
-  'Leave empty for a key that never expires.': '留空表示永不过期。',
   'Leave empty to keep the current secret key. A new one invalidates it and ends the console sessions of this user.':
     '留空则保留当前私有密钥。设置新密钥后，旧密钥立即失效，该用户的控制台会话也将结束。',
   'Letters, digits, hyphens and underscores. Bucket rules refer to the target by this name.':
@@ -304,6 +315,8 @@ export const MESSAGES = {
   'Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.':
     '没有 s3:ForceDeleteBucket 权限时，只能删除空存储桶。',
   'Write each condition value as KEY=VALUE.': '每个条件值的格式应为 KEY=VALUE。',
+  'You are a member of a disabled group, so all your requests are denied. Contact an administrator.':
+    '您所在的用户组已被禁用，因此您的所有请求都会被拒绝。请联系管理员。',
   'You are a member, so you cannot enable it again yourself.': '您是该用户组的成员，因此无法自行重新启用它。',
   'You are not allowed to change this.': '您无权更改此项。',
   'You are not allowed to list this folder.': '您无权列出此文件夹。',
