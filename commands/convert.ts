@@ -109,7 +109,7 @@ export default class Convert extends ProgressCommand<typeof Convert> {
     this.say(report, convertSummary(report));
   }
 
-  /** Throws a UsageError. */
+  /** Returns the server if the target is an alias, and otherwise the drive paths. Throws a UsageError. */
   #target(targets: readonly string[]): readonly string[] | RemoteLocation {
     const isAlias = (text: string): boolean => this.session.aliases.find(text.split('/')[0] ?? '') !== undefined;
     const remote = targets.filter(isAlias).map((text) => this.location(text, 'target'))[0];

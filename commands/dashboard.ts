@@ -30,7 +30,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
   async run(): Promise<void> {
     const [text = ''] = await this.given();
     const { alias, bucket, key } = this.server(text);
-    // Switch to another node if the alias's node is down. For an alias without a bucket, `given` has already done that.
+    // Switch to another node if the alias's node is down. If the argument is only an alias, `this.given()` has already
+    // done that.
     if (bucket !== '') await this.chooseNode(alias);
     const { admin } = await this.target(text);
     if (this.flags.json || !this.terminal.isTty || process.stdin.isTTY !== true || process.env['TERM'] === 'dumb') {
@@ -89,7 +90,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     };
     const end = await show();
     if (end === 'interrupted') process.exitCode = EXIT.interrupted;
-    // If the terminal is gone, end by the signal. On a normal exit, Node.js would try to restore its modes, and abort.
+    // If the terminal was closed, end the process with SIGHUP. On a normal exit, Node.js would try to restore the
+    // terminal's modes, fail, and abort.
     if (end === 'hung-up') process.kill(process.pid, 'SIGHUP');
   }
 

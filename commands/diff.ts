@@ -62,7 +62,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     return this.#hasExitCode;
   }
 
-  /** True if the exit code reports differences. It also works if the flags could not be parsed. */
+  /** True if the exit code reports differences. If the flags could not be parsed, this looks at the raw arguments. */
   get #hasExitCode(): boolean {
     if (this.flags === undefined) return this.argv.some((text) => text === '--exit-code' || text === '--download');
     return this.flags['exit-code'] || this.flags.download;
@@ -140,7 +140,7 @@ export default class Diff extends ObjectCommand<typeof Diff> {
     const kind = await kindOf(location, this.signal).catch((error: unknown) => {
       throw new Failure(`Unable to stat '${target}'.`, error);
     });
-    // A prefix whose objects are all deleted still has versions.
+    // A prefix whose objects are all deleted appears not to exist, but --versions can still compare its versions.
     const hasVersions = async (): Promise<boolean> =>
       this.flags.versions &&
       location.kind === 'remote' &&

@@ -79,7 +79,7 @@ export default class Du extends ObjectCommand<typeof Du> {
     }
   }
 
-  /** A server's total is the sum of its buckets. Each bucket is a level, even if it is empty. */
+  /** Prints the sum of a server's buckets. The buckets are the first level below it; empty ones are shown too. */
   async #sumServer(location: RemoteLocation, options: ListingOptions, depthMax: number): Promise<void> {
     let [sizeBytes, count] = [0, 0];
     for (const { name } of await location.s3.listBuckets(this.signal)) {

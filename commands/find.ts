@@ -28,7 +28,10 @@ import { formatJsonTime, formatSize, formatTime, printable } from '../src/cli/vi
 
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;
-/** Filters whose match of one object says nothing about the other objects under the same prefix. */
+/**
+ * With one of these filters, an object can match while others under the same prefix do not. --exec is then never run on
+ * a prefix that --maxdepth has produced.
+ */
 const OBJECT_FILTERS = ['ignore', 'larger', 'smaller', 'older-than', 'newer-than', 'metadata', 'tags'] as const;
 
 export default class Find extends ObjectCommand<typeof Find> {
@@ -155,13 +158,13 @@ export default class Find extends ObjectCommand<typeof Find> {
     const dated = hasAge && location.kind === 'local' ? (await loadFind()).makeDating() : undefined;
     let last = '';
     for await (const entry of this.#entries(inside, filter, hasAge || (hasObjectFilter && exec !== undefined))) {
-      // An object whose key ends with a slash keeps it; without it, the path would name another object.
+      // Only a folder loses its trailing slash. An object with the key `a/` keeps it, because `a` is another object.
       const full = isFile ? top : `${top}/${entry.type === 'folder' ? entry.name.replace(/\/$/, '') : entry.name}`;
       if (isFile && entry.name !== posix.basename(top)) break;
       if (entry.isDeleteMarker === true || !fits(full, (await dated?.(entry)) ?? entry)) continue;
       const key = maxdepth === undefined ? full : cut(full, top, maxdepth);
-      // Do not run --exec on a prefix that --maxdepth has cut, unless all of it matches: the command would affect every
-      // object in it.
+      // If --maxdepth has shortened the path to a prefix, the --exec command would affect every object under it. Run
+      // the command only if the prefix itself matches, and no filter selects among its objects.
       if (key !== full && exec !== undefined && (hasObjectFilter || !fits(key, entry))) continue;
       if ((key !== full && key === last) || (entry.type === 'file' && filter?.spares?.(entry.name) === true)) continue;
       last = key;
@@ -245,7 +248,7 @@ export default class Find extends ObjectCommand<typeof Find> {
   }
 }
 
-/** Truncates the name to `depth` elements, counting the last one of `top`. Deeper entries show as their prefix. */
+/** Shortens `full` to `depth` elements, counting the last one of `top`: with depth 2, `top/a/b` becomes `top/a/`. */
 function cut(full: string, top: string, depth: number): string {
   const below = full.slice(top.length + 1).split('/');
   if (depth === 0 || below.length < depth) return full;

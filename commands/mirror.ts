@@ -144,7 +144,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
       action: 'copy',
       noun: 'file',
       kind: this.flags.watch ? 'log' : 'bulk',
-      // If the only failures are entries that differ, the same command would achieve nothing.
+      // Suggest no retry command if the only failures are entries that need --overwrite: it would fail the same way.
       remainder: (line) =>
         totals.conflictCount > 0 && totals.conflictCount === totals.failedCount && !this.signal.aborted
           ? undefined
@@ -197,7 +197,8 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
       throw new UsageError(`--rewind ${flags.rewind} is in the future.`, 'Check the time zone.');
     const isRollback = rewindMs !== undefined && (await addressOf(source)) === (await addressOf(target));
     if (!isRollback) this.#refuseAges();
-    // A rollback can be undone, so by default it both overwrites and removes, unless flags ask for less.
+    // A rollback (--rewind with the source as the target) only adds versions and delete markers, so it can be undone.
+    // It therefore both overwrites and removes, unless one of these flags says what to do.
     const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
     if (isComplete) this.location(target.text, 'clear', flags.dangerous);
     const isOverwriting = flags.overwrite || flags.update || (isRollback && !flags['no-overwrite']);
@@ -261,7 +262,10 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
         );
   }
 
-  /** MinIO does not list `a/b` while `a` has versions, so only a search of its drives shows that a restore lacks it. */
+  /**
+   * Reports a failure for each key that --rewind has missed because MinIO does not list it: `a/b` is left out of
+   * listings while `a` has versions. Such keys are found by searching the drives through the admin API.
+   */
   async #reportUnlisted(source: RemoteLocation, options: MirrorRunOptions, totals: TransferTotals): Promise<void> {
     const [{ unlistedKeys }, { NameFilter }] = [await loadUnlistedKeys(), await loadFilters()];
     const [{ s3, alias, key: prefix }, { signal }, filter] = [source, this, new NameFilter(options)];

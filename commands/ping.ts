@@ -156,7 +156,7 @@ async function ping(tally: Tally): Promise<number | undefined> {
   }
 }
 
-/** The members that scripts written for mc find in an endpoint. */
+/** The URL with the fields of Go's url.URL, which is how mc prints an endpoint with --json. */
 function goUrl(url: URL): object {
   return {
     Scheme: url.protocol.slice(0, -1),

@@ -74,8 +74,8 @@ export default class Ready extends MtsCommand<typeof Ready> {
     response?.body.destroy();
     if (response?.status === 404)
       throw new Failure('The server does not support this health check.', new UsageError(`${path} was not found.`));
-    // Recognize MinIO by its request ID, which the probes of mts lack. A proxy may replace the Server header, but not
-    // that.
+    // Recognize MinIO by the x-amz-request-id header, which the health endpoints of mts do not send. The Server header
+    // is unreliable, because a proxy may replace it.
     if (maintenance && response?.headers['x-amz-request-id'] !== undefined)
       throw new Failure(
         'Unable to tell whether a node can be stopped.',

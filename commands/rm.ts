@@ -85,8 +85,8 @@ export default class Rm extends ProgressCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      // Suggest no retry command with --rewind, because a second run would remove the next older versions. Nor if no
-      // argument is left to retry, as when the only failures are names that an ambiguous --exclude has kept.
+      // Suggest no retry command with --rewind alone, because a second run would remove the next older versions.
+      // Suggest none either if no argument had a failed removal, because the command would have no target.
       remainder: (line) =>
         (flags.rewind !== undefined && !flags.versions) || remaining.size === 0
           ? undefined
@@ -176,7 +176,7 @@ export default class Rm extends ProgressCommand<typeof Rm> {
   }
 }
 
-/** What is left to remove after the name `last` in the first location. */
+/** Lists, for the progress total, what remains to be removed: the first location after `last`, and all the others. */
 async function* removalsAfter(
   last: string,
   locations: readonly Location[],

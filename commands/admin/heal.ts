@@ -100,7 +100,8 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     const requested = admin.info(this.signal);
     const [info, background] = await Promise.all([requested, admin.backgroundHeal(this.signal)]).catch(
       async (error: unknown) => {
-        // MinIO reports an internal error if its peers are offline, and only the server information names them.
+        // MinIO fails the heal status request with an internal error if other nodes are offline, and does not name
+        // them. Print the affected drives from the server information before failing, so that the user sees the cause.
         const known = await requested.then((info) => clusterState({ info, nowMs: Date.now() })).catch(() => undefined);
         if (known !== undefined && !this.flags.json && view.unhealableDrives(known).length > 0)
           this.print(view.backgroundHealText(known, { itemsHealed: 0, bytesHealed: 0 }, style));

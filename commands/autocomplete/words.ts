@@ -27,10 +27,12 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     const table = JSON.parse(readFileSync(join(this.config.root, 'oclif.manifest.json'), 'utf8')) as CommandTable;
     const wanted = expected(words, table);
     const found = await this.#find(wanted).catch(() => []);
-    // Bash treats the text after a colon or an equals sign as a separate word.
+    // Bash treats the text after a colon or an equals sign as a separate word, and replaces only that text. Each
+    // completion is therefore printed without its first `passed` characters.
     const begun = words.at(-1) ?? '';
     const passed = shell === 'bash' ? Math.max(begun.lastIndexOf(':'), begun.lastIndexOf('=')) + 1 : 0;
-    // Bash quotes only places. A user's name such as `$(reboot)` must not reach the command line unquoted.
+    // The first line tells the completion script what follows. Bash quotes `places` (paths), but inserts `words` as
+    // they are. A user name such as `$(reboot)` would then be executed, so such names are declared as `places`.
     const needsQuotes = wanted.kind === 'name' && found.some((name) => /[^\w@%+=:,./-]/.test(name));
     this.print(wanted.kind === 'place' || needsQuotes ? 'places' : 'words');
     for (const word of found) this.print(isEncoded ? encodeURIComponent(word) : word.slice(passed));

@@ -75,7 +75,10 @@ export default class ClusterResize extends AdminCommand<typeof ClusterResize> {
     if (resize.stage === 'failed' || this.flags.wait) throw new Failure('The move has stopped before its end.');
   }
 
-  /** Shows each step. Returns the last status, which is not shown yet, and the stage before it. */
+  /**
+   * Prints each stage of the resize as it begins. Returns the final status, which the caller prints, and the stage that
+   * came before it.
+   */
   async #follow(
     client: PoolsClient,
     alias: string,
@@ -111,7 +114,7 @@ export default class ClusterResize extends AdminCommand<typeof ClusterResize> {
           this.note({ type: 'warning', message: warning }, `Warning: ${sanitize(warning)}.`);
       previous = resize.stage;
       if (resize.stage === 'moving' && monotonicMs() - progressMs >= PROGRESS_MS) {
-        // The next status reports a server that has stopped.
+        // Ignore a failure: if the server has stopped, the next poll of followResize() reports that.
         const job = await poolJob(this, alias, resize.jobId).catch(() => undefined);
         if (job !== undefined) this.say({ status: 'success', ...resize, job }, progressText(job));
         progressMs = monotonicMs();

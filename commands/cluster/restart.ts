@@ -4,7 +4,7 @@ import { loadCluster, type RestartEvent } from '../../src/cli/operations/index.j
 import { argument, AdminCommand, EXIT_HELP, Failure, failWith } from '../../src/cli/framework/index.js';
 import { restartEventText, stopText } from '../../src/cli/views/index.js';
 
-/** A wait is reported at most this often, because its counts change constantly. */
+/** The minimum interval between two `waiting` lines. They contain counts that change constantly. */
 const REPEAT_MS = 5000;
 
 export default class ClusterRestart extends AdminCommand<typeof ClusterRestart> {

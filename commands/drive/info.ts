@@ -26,7 +26,7 @@ export default class DriveInfo extends AdminCommand<typeof DriveInfo> {
 
   async run(): Promise<void> {
     const [target = '', name] = await this.givenNonEmpty();
-    // `given` chooses the node only for an alias without further arguments.
+    // Switch to another node if the alias's node is down. Without a drive name, `givenNonEmpty` has already done that.
     if (name !== undefined) await this.chooseNode(target);
     const { admin, alias, path } = await this.target(target);
     if (path !== '')

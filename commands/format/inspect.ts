@@ -50,7 +50,7 @@ export default class FormatInspect extends AdminCommand<typeof FormatInspect> {
     if (!report.isWhole) this.exit(EXIT.failed);
   }
 
-  /** If no node of this machine's service can report, its own drives can still be read. */
+  /** If the alias names this machine's mts service and no node responds, reads the service's local drives instead. */
   async #inspect(locations: readonly string[]): Promise<FormatReport> {
     const report = await inspectFormats(locations, sourceAccess(this, this.flags));
     const alias = locations.length === 1 ? this.session.aliases.find(locations[0] ?? '') : undefined;

@@ -13,7 +13,7 @@ import {
   walkFlags,
 } from '../../src/cli/framework/index.js';
 
-/** The storage class of a transitioned object is the name of its tier. */
+/** The storage classes of objects on the drives. Any other class is the name of the tier that holds the object. */
 const LOCAL_CLASSES = ['', 'STANDARD', 'REDUCED_REDUNDANCY'];
 
 export default class IlmRestore extends ObjectCommand<typeof IlmRestore> {

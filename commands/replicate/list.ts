@@ -22,7 +22,7 @@ export default class ReplicateList extends AdminCommand<typeof ReplicateList> {
     const [{ getRules, ruleJson }, { ruleText }] = await Promise.all([loadReplicationRules(), loadReplicationView()]);
     const rules = await getRules(admin.s3, bucket).catch(failWith('Unable to get the replication configuration.'));
     if (rules.length === 0) throw new UsageError(`${url} has no replication rules.`);
-    // The rules can be read without the permission to list targets.
+    // Ignore a failure, so that a user who may read the rules but not list the targets still sees the rules.
     const targets = this.flags.json ? [] : await admin.targets(bucket).catch(() => []);
     const { status } = this.flags;
     const shown = rules.filter(({ isEnabled }) => status === undefined || isEnabled === (status === 'enabled'));

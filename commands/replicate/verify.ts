@@ -20,8 +20,8 @@ const WORDS = {
 } as const;
 
 /**
- * The most harmless differences shown for each bucket and reason. There can be one for every old object, which would
- * bury the losses.
+ * The maximum number of harmless differences (those that lose nothing) shown for each bucket and reason. There can be
+ * one for every old object, which would bury the differences that are losses.
  */
 const HARMLESS_SHOWN_MAX = 3;
 

@@ -63,7 +63,7 @@ export default class RescueCat extends MtsCommand<typeof RescueCat> {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
-    // The reader owns the buffer, so copy it in case the pipe queues the write.
+    // Copy the bytes: readChecked() may reuse its buffer while the write is still queued for a pipe.
     if (!standardOutput().write(Uint8Array.from(bytes))) await once(standardOutput(), 'drain');
   }
 }

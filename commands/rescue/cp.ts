@@ -78,7 +78,8 @@ export default class RescueCp extends ProgressCommand<typeof RescueCp> {
       );
     const selects = await keyFilter(this, source);
     const [counts, bytes] = [new Map<CopyResult['outcome'], number>(), { saved: 0 }];
-    // A second run cannot recover lost objects, and would add each version to a server again.
+    // Suggest a second run only after an interruption or a failed write; it cannot recover lost objects. Never suggest
+    // one for --versions to a server (the sink with `writeMarker`), which would get each version a second time.
     const mayRetry = (): boolean =>
       (this.signal.aborted || counts.has('failed')) && !(this.flags.versions && sink.writeMarker !== undefined);
     const noun = this.flags.versions ? 'version' : 'object';

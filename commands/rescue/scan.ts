@@ -4,7 +4,7 @@ import { loadRescue, type ScanProblem } from '../../src/cli/offline/index.js';
 import { argument, EXIT, ProgressCommand } from '../../src/cli/framework/index.js';
 import { loadRescueView, type ShownScan } from '../../src/cli/views/index.js';
 
-/** The most problems that the page shows. */
+/** The maximum number of problems that the --html report lists. */
 const PAGE_PROBLEMS_MAX = 1000;
 
 export default class RescueScan extends ProgressCommand<typeof RescueScan> {

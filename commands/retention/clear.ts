@@ -62,7 +62,7 @@ export default class RetentionClear extends ObjectCommand<typeof RetentionClear>
     const { s3, bucket, text } = asWholeBucket(this.location(target, 'target'));
     const { getObjectLock, putObjectLock } = await loadObjectLock();
     const fail = failWith('Unable to apply bucket lock configuration.');
-    // Amazon S3 would enable object lock on the bucket, which is irreversible.
+    // Refuse a bucket without object lock: on Amazon S3, the request below would enable it, which is irreversible.
     if ((await getObjectLock(s3, bucket).catch(fail)) === undefined)
       throw new UsageError(`Object lock is not enabled on bucket \`${text}\`.`);
     if (this.isDryRun) return this.sayWouldChange('Clearing the default retention of', target);

@@ -37,7 +37,7 @@ export default class ShareDownload extends ObjectCommand<typeof ShareDownload> {
     const { parseExpiry, shareDownload } = await loadShare();
     const expiryMs = parseExpiry(this.flags.expire);
     const links = new ShareLinks(this.session.aliases.dir, 'download');
-    // Saved once, because each save rewrites the whole file.
+    // Collect the URLs for `share list` and save them at the end, because each save rewrites the whole file.
     const created: ShareLink[] = [];
     const save = (): void => {
       if (created.length > 0) links.add(created.splice(0), Date.now());

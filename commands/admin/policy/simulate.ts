@@ -2,7 +2,7 @@ import { Flags } from '@oclif/core';
 import { sanitize, UsageError } from '../../../src/shared/base/index.js';
 import { AdminCommand, argument, failWith } from '../../../src/cli/framework/index.js';
 
-/** Distinct from the status of a failure. */
+/** The exit status for a denied request. A command that failed exits with 1, so scripts can tell the two apart. */
 const EXIT_DENIED = 2;
 
 export default class AdminPolicySimulate extends AdminCommand<typeof AdminPolicySimulate> {

@@ -84,8 +84,9 @@ export default class AdminReplicateAdd extends AdminCommand<typeof AdminReplicat
       ),
       recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => (yes ? one.limits(yes) : one.removals) },
     });
-    // An mts site that gets the request first has the joining sites take over the members' state. MinIO does not, so if
-    // the request goes to MinIO, this command does it.
+    // Before the sites are joined, the new sites must take over the settings and identities of the existing members.
+    // If `adder`, the site that receives the join request, runs mts, it sees to that itself. MinIO does not, so the
+    // command does it here. Only MinIO reports no `history`.
     if (adder.history === undefined) await join.align(confirmed.limits(yes));
     const options = {
       replicateILMExpiry,

@@ -12,7 +12,7 @@ import {
 } from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-/** The time limit for the status. A lost site can delay it, and must still be removable. */
+/** The time limit for reading the replication backlog. An unreachable site delays it, but must still be removable. */
 const STATUS_LIMIT_MS = 10_000;
 const SHOWN_COUNT = 5;
 
@@ -55,8 +55,9 @@ export default class AdminReplicateRemove extends AdminCommand<typeof AdminRepli
   }
 
   /**
-   * Refuses a removal that an offline MinIO site would miss; an mts server checks this itself. If the offline sites are
-   * unknown, it only warns, because a lost site can stall MinIO's response and must still be removable.
+   * Refuses the removal if a remaining site is offline, because MinIO would never send it the removal. An mts server
+   * checks this itself. If MinIO did not say which sites are offline, this only warns or prompts: an unreachable site
+   * can stall MinIO's response, and must still be removable.
    */
   async #checkPeersOfMinio({ peers, offline, obstacle }: PeerReach, names: readonly string[]): Promise<void> {
     const refusal = siteRemovalRefusal(names, offline ?? peers);

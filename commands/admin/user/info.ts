@@ -19,7 +19,8 @@ export default class AdminUserInfo extends AdminCommand<typeof AdminUserInfo> {
     const info = await users.info(user).catch(failWith('Unable to get user info.'));
     const policies = this.flags.json ? await groups.policies(info.memberOf ?? []) : new Map();
     const sshKeys = await users.sshKeys(user).catch((error: unknown) => {
-      // MinIO and LDAP users have no SSH keys, and users may see their own account without admin:GetUser.
+      // Show the user without SSH keys if the server has none to list (MinIO, or an LDAP user) or denies the request:
+      // users may see their own account without admin:GetUser, but not its SSH keys.
       if (isUnknownAdminCall(error) || (isS3Error(error) && error.status < 500)) return [];
       return failWith('Unable to list the SSH keys.')(error);
     });

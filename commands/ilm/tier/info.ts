@@ -26,7 +26,7 @@ export default class IlmTierInfo extends AdminCommand<typeof IlmTierInfo> {
     const tiers = stats
       .filter(({ Name }) => name === undefined || Name === name)
       .map(({ Name, Type, ...rest }) => ({ Name, API: Type, Type: Type === 'internal' ? 'hot' : 'warm', ...rest }));
-    // MinIO has no statistics for a tier until it has scanned it.
+    // MinIO has no statistics for a new tier until its next scan, so check the list before calling the tier unknown.
     if (name !== undefined && tiers.length === 0 && !(await calls.list()).some(({ Name }) => Name === name))
       throw new Failure(failure, new Error(`The tier ${name} does not exist.`));
     const rows = tiers.map(({ Name, API, Type, Stats, DailyStats }) => [

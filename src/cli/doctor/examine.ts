@@ -29,7 +29,7 @@ export interface ExamineOptions {
 }
 
 const ORDER: readonly Severity[] = ['critical', 'unknown', 'warning'];
-/** The Date header has whole seconds. */
+/** The server's clock is read from the Date header, which has whole seconds, so an offset can be wrong by this much. */
 const DATE_RESOLUTION_MS = 1000;
 /**
  * The time limit for `info` from a starting server: mts holds admin requests while it starts, and then rejects them.
@@ -152,14 +152,14 @@ class Examination {
     ];
   }
 
-  /** MinIO lacks this call. */
+  /** Asks the server which tiers it cannot reach. MinIO lacks this call, and gets no findings. */
   async #tiers(): Promise<Finding[]> {
     const calls = new (await loadTiers()).TierCalls(this.admin.s3);
     const unavailable = await orNone(calls.unavailable(this.options.timeoutMs / 2, this.#signal));
     return checkTiers(unavailable ?? [], this.#alias);
   }
 
-  /** A finding if the server is up but cannot describe the cluster. */
+  /** Returns the server information, or a finding if the server is up but cannot provide it. */
   async #info(): Promise<ServerInfo | Finding> {
     try {
       return await this.admin.info(this.#signal);
@@ -178,7 +178,7 @@ class Examination {
     }
   }
 
-  /** MinIO measures no offsets, but each of its nodes timestamps its own metrics. */
+  /** The nodes' clock offsets from their median, for MinIO: it reports none, but each node timestamps its metrics. */
   async #nodeTimes(): Promise<ClockOffset[]> {
     const startedMs = performance.now();
     const times = await this.admin.nodeTimes(this.#signal);

@@ -29,7 +29,10 @@ export class IncompleteCheck extends Error {
   }
 }
 
-/** Checks every subject, so that one that fails or hangs hides no finding. Throws an IncompleteCheck. */
+/**
+ * Checks every subject, so that one that fails or hangs hides no finding of the others. If any has failed, throws an
+ * IncompleteCheck with those findings.
+ */
 export async function checkEach(
   subjects: readonly string[],
   signal: AbortSignal,
@@ -62,8 +65,8 @@ export interface Probe {
 }
 
 /**
- * An unsigned request, which works whatever the clocks say. It must be the first on its transport, because a resumed
- * TLS session has no certificate. Throws a ConnectionError.
+ * Requests the liveness endpoint. The request is unsigned, so it also works if the clocks differ. It must be the first
+ * on its transport, because a resumed TLS session does not show the certificate. Throws a ConnectionError.
  */
 export async function probe({ alias, transport }: S3, signal: AbortSignal): Promise<Probe> {
   const origin = new URL(alias.url);

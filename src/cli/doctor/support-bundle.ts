@@ -16,12 +16,18 @@ const LOG_LINES = 1000;
 const LOG_WAIT_MS = 2000;
 /** The types of settings that cannot hold a secret: numbers, durations, ranges and choices. */
 const PLAIN_TYPE = /^(number|count|duration|parity)$|\.\.|\|/;
-/** Values of such settings are searched for in the other files. A URL may have a token in its path. */
+/**
+ * Withheld values of settings with such a name are also redacted wherever they occur in the other files. URLs are
+ * included, because one may have a token in its path.
+ */
 const SECRET_NAME = /pass|secret|token|key|credential|seed|dsn|connection|license|jwt|url|endpoint/i;
 /** Shorter secrets are not searched for, because they would match ordinary text. */
 const SECRET_LENGTH_MIN = 6;
 
-/** The origin, then the path and query. Servers rewrite URLs, so the value of a setting does not always match. */
+/**
+ * Matches a URL with a path or query, and captures its `://host`. Searching for a setting's value is not enough,
+ * because a server may log the URL in a rewritten form.
+ */
 const URL_WITH_PATH = /(:\/\/[^\s/?#"']+)[/?#][^\s"']+/g;
 
 /** The credentials in a URL. The user name is included, because it can be a token. */
@@ -41,7 +47,7 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
     if (SECRET_NAME.test(name)) secrets.add(value);
     return value === '' ? '' : REDACTED;
   };
-  // First, because the certificate check needs a new connection.
+  // Run the checks before any other request: only a new TLS connection shows the certificate that they examine.
   const findings = await examine(admin, { ignored: [], timeoutMs: TIMEOUT_MS, signal: interrupt });
   const signal = AbortSignal.any([interrupt, AbortSignal.timeout(TIMEOUT_MS)]);
   const info = admin.info(signal);
@@ -92,7 +98,7 @@ export async function supportBundle(admin: Admin, interrupt: AbortSignal): Promi
 
 type Withhold = (name: string, value: string) => string;
 
-/** MinIO redacts only a few of its variables. */
+/** Redacts the values of all environment variables, because MinIO itself redacts only a few. */
 function withoutVariables(info: ServerInfo, withhold: Withhold): ServerInfo {
   const servers = (info.servers ?? []).map((server) => ({
     ...server,

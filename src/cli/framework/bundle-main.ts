@@ -1,4 +1,4 @@
-/** Runs a command line in the bundle of one command; bin/run.js has prepared the process. */
+/** The entry point of a bundle that contains only one command, and so loads faster. bin/run.js calls it. */
 import { handle } from '@oclif/core';
 import { normalizeArguments } from './command/arguments.js';
 import { requestsHelp, runCommand, type CommandClass } from './command/run-command.js';

@@ -21,7 +21,7 @@ export async function refuseRunningServer(paths: readonly string[]): Promise<voi
  */
 export async function refuseChangingSource(sources: readonly string[]): Promise<void> {
   for (const { path, pid, isMinio, isReadOnly } of await (await loadServer()).findServers(expandLocations(sources)))
-    // mts serves an FS drive read-only.
+    // Accept an mts server on an FS drive, which it always serves read-only.
     if (isMinio || (!isReadOnly && (await fsFormatOf(path)) === undefined))
       throw new UsageError(
         `${path} is in use by a running server (process ${pid}), whose further changes would be missing on the target`,

@@ -20,7 +20,7 @@ const WRITE_ACTIONS = [
   's3:DeleteBucket',
 ];
 
-/** The root credentials are hidden from every admin call, so this tries the default ones once. */
+/** No admin call reveals the root credentials, so this tries each published default pair with one request. */
 export async function checkCredentials(s3: S3, signal: AbortSignal): Promise<Finding[]> {
   return (await Promise.all(PUBLISHED_CREDENTIALS.map((keys) => tryCredentials(s3, keys, signal)))).flat();
 }
@@ -77,7 +77,10 @@ export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<F
   });
 }
 
-/** The command that ends public access. `anonymous set` suffices only if it wrote all public statements itself. */
+/**
+ * The command that ends public access: `anonymous set private` for each public prefix, if that removes every anonymous
+ * grant. Otherwise the policy has other public statements, and the command opens it in an editor.
+ */
 function closingCommand(policy: BucketPolicy | undefined, alias: string, bucket: string): string {
   const prefixes = accessRules(policy, bucket, '').map(({ resource }) =>
     resource.slice(bucket.length + 1).replace(/\*$/, ''),

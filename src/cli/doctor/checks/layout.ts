@@ -31,7 +31,7 @@ export function checkSharedDisks({ sets }: ClusterState, reported: readonly Wire
   );
 }
 
-/** A deployment on one node is not expected to survive its loss. */
+/** Finds the sets that lose their write quorum with one node. A single-node deployment is not checked. */
 export function checkNodeLoss({ nodes, sets }: ClusterState, alias: string): Finding[] {
   if (nodes.length < 2) return [];
   return sets.flatMap((set): Finding[] => {

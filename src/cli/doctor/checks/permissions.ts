@@ -17,7 +17,7 @@ interface Report {
   readonly unchecked: readonly string[];
 }
 
-/** Throws an IncompleteCheck. */
+/** If some drives could not be checked, throws an IncompleteCheck that carries the findings for the others. */
 export async function checkPermissions(s3: S3, signal: AbortSignal): Promise<Finding[]> {
   const { drives = [], unchecked = [] } = (await mtsReport<Report>(s3, 'open-directories', signal)) ?? {};
   const findings = drives.map(findingOf);

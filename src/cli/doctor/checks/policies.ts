@@ -12,7 +12,7 @@ interface Report {
 
 export async function checkPolicies(s3: S3, signal: AbortSignal): Promise<Finding[]> {
   const alias = s3.alias.name;
-  // A server that lacks this call narrows no policy.
+  // A server without this call, such as MinIO, evaluates policies as MinIO does, so there is nothing to report.
   const { policies = [], hidden = 0 } = (await mtsReport<Report>(s3, 'narrowed-policies', signal)) ?? {};
   const findings = policies.map(({ kind, name, narrowings }): Finding => ({
     check: 'policies',

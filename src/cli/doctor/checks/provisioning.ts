@@ -1,4 +1,4 @@
-/** The check of the differences between a server and the file that it started with. */
+/** Reports where a server's state differs from the provisioning file that it was started with (`server --apply`). */
 import type { S3 } from '../../../shared/client/index.js';
 import type { Difference } from '../../../shared/provision/index.js';
 import { shell, type Finding } from '../finding.js';

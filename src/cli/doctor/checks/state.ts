@@ -1,4 +1,4 @@
-/** The findings of the checks that `cluster status` also shows, with one for each node, drive or object. */
+/** Turns the problems that `cluster status` also shows into findings, one for each affected node, drive or object. */
 import { expiryProblems } from '../../../shared/health/status/checks/certificates.js';
 import { skewProblems, type ClockOffset } from '../../../shared/health/status/checks/clocks.js';
 import { READ_SERVICE_LOG } from '../../../shared/health/status/checks/nodes.js';

@@ -1,4 +1,7 @@
-/** Compares an inventory with the tables by which the server itself applies, ignores and rejects settings. */
+/**
+ * Rates how mts supports each feature in an inventory, which is the list of what a MinIO deployment uses. Settings are
+ * rated with the same tables by which the mts server applies, ignores and rejects them.
+ */
 import { errorMessage, groupBy } from '../../../shared/base/index.js';
 import {
   isInUse,
@@ -37,7 +40,7 @@ export interface FeatureUse {
   readonly usedBy: readonly string[];
   /** The consequence and what to do; empty if supported. */
   readonly note: string;
-  /** Each case of a difference that depends on clients. */
+  /** For a difference that only some clients notice: each situation, with what MinIO and mts do in it. */
   readonly cases?: readonly { readonly subject: string; readonly minio: string; readonly mts: string }[];
 }
 
@@ -103,7 +106,10 @@ function backendUse({ backend }: Inventory): FeatureUse {
   }
 }
 
-/** No file system blocks a migration, so one that is not reported gets the worst rating that any can have. */
+/**
+ * A file system whose type is not reported is rated `differs`, not `unknown`: whatever the type is, it cannot get a
+ * worse rating, because no file system blocks a migration.
+ */
 function fileSystemUse(drive: string, type: string): FeatureUse {
   if (isKnownFileSystem(type)) return use('supported', `file system ${type}`, [drive]);
   const note =
@@ -171,7 +177,10 @@ function settingUses(stored: StoredSettings): FeatureUse[] {
   );
 }
 
-/** A feature is in use if its document matches. Servers also store documents that enable nothing. */
+/**
+ * A bucket uses a feature if the named configuration document matches the pattern. The document's presence is not
+ * enough, because servers also store documents that enable nothing.
+ */
 const BUCKET_FEATURES: readonly (readonly [feature: string, document: string, pattern: RegExp])[] = [
   ['versioning', 'VersioningConfigXML', /<Status>/],
   ['object lock', 'ObjectLockConfigXML', /Enabled</],
@@ -203,7 +212,12 @@ function tierUse(name: string, type: string): FeatureUse {
   return use('unsupported', `${type} tier`, [name], note);
 }
 
-/** Stored policies are parsed more leniently than new ones. @param stored JSON text or its value */
+/**
+ * Rates a policy. The server parses stored policies more leniently than new ones, so a policy can be applied and still
+ * be refused when it is saved again.
+ *
+ * @param stored the policy as JSON text, or already parsed
+ */
 function policyUse(feature: string, name: string, stored: unknown, bucket?: string): FeatureUse {
   let document: unknown;
   try {

@@ -1,4 +1,4 @@
-/** The cases of the differences from MinIO that depend on what clients send. Each list is a table of the manual. */
+/** The differences from MinIO that only clients sending certain requests notice. Each list is a table of the manual. */
 export type DifferenceRow = readonly [subject: string, onMinio: string, onMts: string];
 
 export const CLIENT_DIFFERENCES = {

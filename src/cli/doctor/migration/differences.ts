@@ -21,9 +21,12 @@ export interface Difference {
   readonly subject: string;
   readonly onMinio: string;
   readonly onMts: string;
-  /** The affected policies or settings; undefined if the difference depends on clients, so that no deployment is exempt. */
+  /**
+   * Returns the names of the affected policies, settings or buckets. Absent if the difference depends on what clients
+   * send; the report then lists it for every deployment.
+   */
   readonly affects?: (deployment: Deployment) => readonly string[];
-  /** The affected policies lose access for certain. */
+  /** The affected policies certainly lose access, so the report rates the difference `unsupported`, not `differs`. */
   readonly isLoss?: true;
   /** The rows of the table that `onMts` links to. */
   readonly cases?: readonly DifferenceRow[];
@@ -89,7 +92,7 @@ const withPattern = (test: (pattern: string) => boolean): ReturnType<typeof poli
     ),
   );
 
-/** The stored settings and variables that enable an identity source. */
+/** Returns an `affects` function that names the variables and stored settings which enable an identity provider. */
 const source =
   (name: string, setting: string) =>
   ({ environment = {}, settings = {} }: Deployment): readonly string[] => {
@@ -109,7 +112,7 @@ const providers = (deployment: Deployment): readonly string[] => [...openId(depl
 
 const ATTACHING = 'AttachUserOrGroupPolicy UpdatePolicyAssociation';
 const SIDE_PATHS = 'ImportBucketMetadata ExportBucketMetadata InspectData ReplicationDiff SiteReplicationAdd';
-/** Actions for which MinIO also applies conditions on the headers of an upload or copy. */
+/** Actions other than s3:PutObject for which MinIO evaluates conditions against the headers of an upload or copy. */
 const BESIDE_UPLOADS = ['s3:GetObject', 's3:PutObjectRetention', 's3:PutObjectLegalHold', 's3:ReplicateObject'];
 const isOfUpload = (key: string): boolean =>
   UPLOAD_KEYS.has(keyName(key)) || (key.startsWith('s3:x-amz-') && key !== 's3:x-amz-content-sha256');

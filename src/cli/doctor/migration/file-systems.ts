@@ -14,7 +14,7 @@ interface NodePartitions {
   readonly partitions?: readonly Partition[];
 }
 
-/** File systems that have no block device number, and so look like those that MinIO omits. */
+/** File systems that report the major device number 0, as NFS and tmpfs do. For these, the size must match instead. */
 const MULTI_DEVICE = ['btrfs', 'zfs'];
 
 /** Returns the type by drive. */
@@ -37,14 +37,16 @@ export async function serverFileSystems(
 async function partitionsOf({ s3 }: Admin, signal: AbortSignal): Promise<readonly NodePartitions[]> {
   const query = { sysdrivehw: 'true', deadline: '10s' };
   const { body } = await s3.request({ method: 'GET', plainPath: '/minio/admin/v3/healthinfo', query, signal });
-  // Each line repeats the report with what has been collected so far.
+  // The response has one JSON report per line, each more complete than the one before, so use the last.
   const last = (await readText(body)).trim().split('\n').at(-1) ?? '';
   return (JSON.parse(last) as { sys?: { partitions?: NodePartitions[] } }).sys?.partitions ?? [];
 }
 
 /**
- * The type of the mount that holds a drive. MinIO omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be
- * a symbolic link. So the nearest mount point counts only if its kind of device and its size fit the drive.
+ * The file system type of the mount that holds a drive. The nearest mount point in MinIO's list can be the wrong one:
+ * the list omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be a symbolic link. So the type is unknown
+ * unless the mount's inode count matches the drive's, and the drive is on a block device (or has the same size, for
+ * btrfs and ZFS).
  */
 export function partitionType(drive: WireDrive, partitions: readonly Partition[]): string {
   const { path = '', major = 0, totalspace = 0, used_inodes = 0, free_inodes = 0 } = drive;

@@ -1,4 +1,7 @@
-/** The inventory of drives, which are opened read-only. MinIO may be running on them. */
+/**
+ * Reads which features and settings a deployment uses (its inventory) from its drives. They are opened read-only, so
+ * MinIO may be running on them.
+ */
 import type { Log } from '../../../shared/base/index.js';
 import { openStored, type Environment } from '../../../shared/config/index.js';
 import { kmsSettings, openDocument, openKms } from '../../../engine/content/index.js';
@@ -33,7 +36,7 @@ function fileSystemName(path: string): string {
   try {
     return fileSystemAt(path).name;
   } catch {
-    // The drive is missing or failing, and the others have a read quorum.
+    // One missing or failing drive must not fail the inventory, which is read from the other drives.
     return UNKNOWN_FILE_SYSTEM.name;
   }
 }
@@ -62,7 +65,8 @@ async function inventoryOf(
   };
   const has = async (path: string): Promise<boolean> => (await system.find(path)) !== undefined;
   const notOnDrives = 'they are not stored on the drives: check the alias of the running server';
-  // The variables of this command are assessed too, but they need not be all of the server's.
+  // Report the variables and flags as unknown. This command's own environment is assessed, but the server may run with
+  // other variables.
   gaps.all.push({ feature: 'environment variables', reason: notOnDrives });
   gaps.all.push({ feature: 'server flags', reason: notOnDrives });
   return {

@@ -1,4 +1,4 @@
-/** The inventory of a running server, by read-only admin calls. */
+/** Reads which features and settings a running server uses (its inventory) with read-only admin calls. */
 import { UsageError } from '../../../shared/base/index.js';
 import {
   loadConfiguration,
@@ -20,7 +20,7 @@ import { orNone } from '../requests.js';
 import { serverFileSystems } from './file-systems.js';
 import { Gaps, type BucketInventory, type Inventory } from './inventory.js';
 
-/** The files of a bucket metadata export. */
+/** Maps each file of a bucket metadata export to the name that the same document has in `.metadata.bin`. */
 const DOCUMENTS: Readonly<Record<string, string>> = {
   'policy.json': 'PolicyConfigJSON',
   'notification.xml': 'NotificationConfigXML',
@@ -74,7 +74,8 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
   const type = info.backend?.backendType?.toLowerCase() ?? 'gateway';
   return {
     backend: type.startsWith('erasure') ? 'erasure' : type === 'fs' ? 'fs' : 'gateway',
-    // MinIO runs one health report at a time, and the server flags need one too.
+    // Keep this request out of the Promise.all above. Like the one for the server flags, it runs a health report, and
+    // MinIO runs only one at a time, so concurrent requests would get in each other's way.
     fileSystems: await gaps.read('file system', () => serverFileSystems(admin, info, signal)),
     environment,
     commandLine,
@@ -101,7 +102,10 @@ async function joinLimitOf({ s3 }: Admin): Promise<string | undefined> {
   }
 }
 
-/** Only the export has all access keys in one call. Their secrets are not kept. */
+/**
+ * Extracts the inline policies of access keys from an IAM export, the only call that returns all keys at once. The
+ * export also contains the secret keys, which are discarded.
+ */
 async function keyPoliciesIn(archive: Uint8Array): Promise<ReadonlyMap<string, unknown>> {
   const file = (await readZip(archive)).find(({ name }) => name.endsWith('/svcaccts.json'));
   const keys = JSON.parse(Buffer.from(file?.bytes ?? 'null').toString()) as Record<
@@ -117,7 +121,8 @@ async function keyPoliciesIn(archive: Uint8Array): Promise<ReadonlyMap<string, u
 
 async function settingsOf({ s3 }: Admin): Promise<StoredSettings> {
   const { Configuration, readShown } = await loadConfiguration();
-  // An export comments out the targets that are not in use, and omits `enable=on` from the others.
+  // An export comments out the targets that are not in use, and omits `enable=on` from the others. Add it back, or the
+  // targets in use would be assessed as disabled.
   return readShown(await new Configuration(s3).export()).reduce<StoredSettings>(
     (stored, { subSystem, target = MAIN_TARGET, kv }) =>
       withValues(

@@ -5,7 +5,7 @@ import { mapLimited } from '../requests.js';
 
 export interface BucketInventory {
   readonly name: string;
-  /** By their names in `.metadata.bin`. */
+  /** The bucket's configuration documents, by their names in `.metadata.bin`, such as `PolicyConfigJSON`. */
   readonly documents: ReadonlyMap<string, string>;
 }
 
@@ -27,7 +27,10 @@ export interface Inventory {
   readonly users: number | undefined;
   readonly groups: number | undefined;
   readonly hasSiteReplication: boolean | undefined;
-  /** What this release cannot do in a live migration, and what to do instead. */
+  /**
+   * What the server's MinIO release cannot do in a live migration (mts joins it by site replication), and what to do
+   * instead. Undefined if there is no such limit.
+   */
   readonly joinLimit?: string | undefined;
   readonly gaps: readonly Gap[];
 }

@@ -7,7 +7,9 @@ import { literalPattern, loadAdmin, loadVerify, pages } from '../../../shared/cl
 import type { Admin, ListedKey, ListedVersion, S3, VerifyOptions } from '../../../shared/client/index.js';
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/format/index.js';
 
-/** A larger directory is searched key by key, so that no request keeps the server busy for long. */
+/**
+ * A directory with more keys is searched with one request per key, so that no request keeps the server busy for long.
+ */
 const DIRECTORY_KEYS_MAX = 50_000;
 const WILDCARD = /[*?[\]\\]/g;
 /**
@@ -17,7 +19,7 @@ const WILDCARD = /[*?[\]\\]/g;
 const FIXED_DEPTHS = ['*', '*/*', '*/*/*', '*/*/*/*'];
 const FORMAT_FILE = '.minio.sys/format.json';
 
-/** Empty for other servers. Throws if MinIO denies `admin:InspectData`. */
+/** Yields nothing if the server is not MinIO. Throws if MinIO denies `admin:InspectData`. */
 export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<ListedKey, void> {
   if (!(await s3.runs(['minio'], options.signal))) return;
   const admin = new (await loadAdmin()).Admin(s3);
@@ -28,7 +30,8 @@ export async function* unlistedKeys(s3: S3, bucket: string, options: VerifyOptio
 }
 
 /**
- * Yields glob patterns for metadata files below listed objects. One pattern covers a directory that has only objects.
+ * Yields glob patterns that match the xl.meta files below listed objects, such as `a/b/xl.meta` below the object `a`. A
+ * directory with only objects in it needs one pattern; any other needs patterns for each key.
  */
 async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): AsyncGenerator<string, void> {
   const { prefix, signal } = options;
@@ -47,7 +50,8 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
     }
     for (const directory of directories) yield* searchPatterns(s3, bucket, { ...options, prefix: directory });
   }
-  // An empty listing may mean that the prefix lies below an object, as `a/b` does if `a` is one.
+  // An empty listing may mean that the prefix itself lies below an object, as `a/b` does if `a` is one. Search below
+  // its parent then.
   if (isEmpty && prefix.includes('/')) yield* patternsBelow(prefix.slice(0, prefix.lastIndexOf('/')));
   else if (keys.size > 0) yield `${prefix}**/*/*/xl.meta`;
 }
@@ -59,7 +63,8 @@ function patternsBelow(key: string): string[] {
 
 async function search(admin: Admin, bucket: string, pattern: string, signal: AbortSignal): Promise<ListedKey[]> {
   const files = await admin.inspect(bucket, pattern, signal);
-  // Each file is named by its path, which begins with its drive's.
+  // The response names each file as DRIVE/BUCKET/KEY/xl.meta. It also contains each drive's format.json, whose name
+  // shows where DRIVE ends.
   const roots = files.flatMap(({ drive: path }) =>
     path.endsWith(FORMAT_FILE) ? `${path.slice(0, -FORMAT_FILE.length)}${bucket}/` : [],
   );

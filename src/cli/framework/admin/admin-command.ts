@@ -67,7 +67,10 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
     return chosen.url !== undefined;
   }
 
-  /** For calls that wait until the peers of a MinIO site have a user's policies. */
+  /**
+   * The options for a call that waits for the peer sites of a MinIO site: Ctrl-C ends the wait, and notices are
+   * printed.
+   */
   protected get peerWait(): PeerWait {
     return { signal: this.signal, notify: (message) => this.note({ type: 'warning', message }, `mts: ${message}`) };
   }
@@ -92,7 +95,10 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
     return new IdentitiesClient(s3);
   }
 
-  /** Runs a change that takes access away, and fails if a peer of a MinIO site may miss it. */
+  /**
+   * Runs a change that takes access away. With MinIO's site replication, a peer site that misses the change would keep
+   * granting the access, so the command fails if that may happen.
+   */
   protected async revoking(
     text: string,
     change: (identities: Identities) => Promise<void>,
@@ -103,7 +109,7 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
     await identities.sites.revoking(() => change(identities), { ...this.peerWait, isRevoking, isDisabling });
   }
 
-  /** For a change that a MinIO site never sends to its peers. */
+  /** Tells the user to repeat the command on the peer sites. For changes that MinIO's site replication never sends. */
   protected async warnOfPeers({ sites }: Identities): Promise<void> {
     const { peers } = await sites.reach({ signal: this.signal });
     if (peers.length > 0)

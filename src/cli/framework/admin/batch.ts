@@ -4,7 +4,7 @@ import { argument } from '../command/positionals.js';
 
 export const batchArguments = { target: argument('ALIAS'), id: argument('job ID from `batch start` or `batch list`') };
 
-/** Undefined if the server has no report: MinIO writes the first one some seconds after the start. */
+/** Undefined if the server has no status for the job. MinIO has none until some seconds after the job has started. */
 export function batchStatusOf(calls: BatchCalls, id: string): Promise<BatchStatus | undefined> {
   return calls.status(id).catch((error: unknown) => {
     if (isS3Error(error, 'XMinioAdminNoSuchJob')) return undefined;

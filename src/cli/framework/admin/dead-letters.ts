@@ -1,4 +1,4 @@
-/** The `event dead-letter` commands. */
+/** The `event dead-letter` commands. A dead letter is an event that the server has stopped trying to deliver. */
 import { Flags } from '@oclif/core';
 
 import { plural, UsageError } from '../../../shared/base/index.js';

@@ -63,5 +63,5 @@ export async function carryOut(command: Caller, target: string, change: Confirme
   if (isFailed) process.exitCode = EXIT.failed;
 }
 
-/** The sentences contain names and reasons from the server. */
+/** Joins the sentences and sanitizes them, because they contain names and reasons that the server supplied. */
 const linesOf = (sentences: readonly string[]): string => sentences.map((text) => sanitize(text)).join('\n');

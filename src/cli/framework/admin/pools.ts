@@ -30,7 +30,10 @@ export async function poolsClient(command: AdminCommand, text: string): Promise<
   return new (await loadAdmin()).PoolsClient(admin.s3);
 }
 
-/** The details of the job behind a status. Undefined on MinIO, and without the permission to see them. */
+/**
+ * The details of the background job that moves the data. Undefined if there is no job ID (as on MinIO), if the job is
+ * unknown, or if the user may not see it.
+ */
 export async function poolJob(
   command: AdminCommand,
   alias: string,
@@ -44,7 +47,7 @@ export async function poolJob(
   });
 }
 
-/** Fails if the objects would not fit. */
+/** Prints the result of a dry run, and throws a Failure if the objects would not fit in the other pools. */
 export async function sayMovePlan(command: AdminCommand, plan: MovePlan): Promise<void> {
   command.say({ status: 'success', dryRun: true, ...plan }, await (await loadPoolsView()).planText(plan));
   if (!plan.fits) throw new Failure('The other pools do not have enough free space.');

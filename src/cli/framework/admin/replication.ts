@@ -61,7 +61,7 @@ export async function siteAdmin(command: AdminCommand, text: string): Promise<Re
   return new Client(admin.s3);
 }
 
-/** The peer of a site, by its site name or by an alias of it. */
+/** Finds the peer of `admin`'s site that `text` names, either as a site name or as an alias. */
 export async function peerSite(command: AdminCommand, admin: ReplicationAdmin, text: string): Promise<Site> {
   const { sites = [], name } = await admin.sites().catch(failWith('Unable to fetch site replication info.'));
   if (sites.length === 0) throw new UsageError('Site replication is not enabled.');

@@ -23,7 +23,7 @@ export async function tierKeys(
   throw new UsageError('The credentials of the tier are missing.', 'Specify --access-key and --secret-key-file.');
 }
 
-/** The result in mc's form. */
+/** Prints a result. Its JSON form has the fields that mc prints, empty unless `details` sets them. */
 export function sayTierResult(command: AdminCommand, name: string, line: string, details: object = {}): void {
   command.say({ status: 'success', tierName: name, tierType: '', tierEndpoint: '', bucket: '', ...details }, line);
 }

@@ -49,7 +49,9 @@ export const ruleFlags = {
   }),
 };
 
-/** @param prefix from the target argument, where older scripts put it */
+/**
+ * @param prefix the part of the target argument after the bucket; older scripts give the prefix there, not in --prefix
+ */
 export function ruleOptions(flags: FlagValues<typeof ruleFlags>, prefix: string): RuleOptions {
   const { 'expire-days': expireDays, 'expire-date': expireDate, 'expire-delete-marker': expireDeleteMarker } = flags;
   if ([expireDays, expireDate, expireDeleteMarker || undefined].filter((one) => one !== undefined).length > 1)

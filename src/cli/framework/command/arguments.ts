@@ -78,7 +78,8 @@ function splitCommand(
     const next = [...words, text];
     if (!ids.has(next.join(':')) && !isTopic(next)) {
       if (ids.has(words.join(':'))) break;
-      // An unknown command also precedes the flags; after them, oclif would show the topic's help and succeed.
+      // Move an unknown command word in front of the flags too. Behind them, oclif would not report it as unknown, but
+      // show the help of the topic (the command group) and succeed.
       return { id: undefined, words: next, rest: [...rest, ...argv.slice(index + 1)] };
     }
     words.push(text);
@@ -90,7 +91,10 @@ function splitCommand(
   return { id: ids.get(words.join(':')), words, rest: [...rest, ...argv.slice(index)] };
 }
 
-/** Long and short names of the flags that take a value in every command that has them, and may precede a command. */
+/**
+ * The long and short names of the global flags that take a value. In `mts -C dir ls`, `dir` must not be taken for the
+ * command. A flag counts as global if more than half of all commands have it.
+ */
 function valuedFlags(table: CommandTable): ReadonlySet<string> {
   const all = Object.values(table.commands).map(({ flags = {} }) => flags);
   const common = Object.entries(all[0] ?? {}).filter(

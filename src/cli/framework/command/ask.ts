@@ -2,7 +2,10 @@
 import type * as Prompts from '@inquirer/prompts';
 import { Failure } from './failure.js';
 
-/** Ctrl-D and the end of input throw a Failure, and Ctrl-C interrupts the command. Inquirer would hang or throw its own error. */
+/**
+ * Runs a prompt. Ctrl-D and the end of input throw a Failure, and Ctrl-C interrupts the command. Left to itself, the
+ * Inquirer library would hang or throw an error of its own in these cases.
+ */
 export async function ask<Answer>(
   question: (prompts: typeof Prompts, context: { readonly signal: AbortSignal }) => Promise<Answer>,
 ): Promise<Answer> {

@@ -29,8 +29,9 @@ export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.Inferre
 
 export abstract class MtsCommand<T extends typeof Command = typeof Command> extends Command {
   /**
-   * Abstract subclasses must have no static fields. If a command's parent has any, oclif copies inherited fields only up
-   * to the first class without one, and the help loses these flags.
+   * Abstract subclasses must have no static fields. If a command's parent class has any, oclif copies the inherited
+   * fields into a plain object, but stops at the first ancestor that has none. It may then not reach this class, and
+   * the help would lose these flags.
    */
   static override baseFlags = globalFlags;
 
@@ -43,7 +44,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  /** Prints the message about the alias or node that was chosen automatically, so that it can be repeated. */
+  /** For each alias or node that was chosen automatically, a function that prints the notice again. */
   readonly #choices = new Map<'alias' | 'node', () => void>();
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
@@ -55,11 +56,12 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   override async init(): Promise<void> {
     await super.init();
     this.#watchProcess();
-    // Every request in flight listens to it.
+    // Every request in flight listens to the signal, so lift the limit above which Node.js warns of a leak.
     setMaxListeners(0, this.signal);
     const flags = this.ctor.flags ?? {};
     const all = { ...globalFlags, ...flags };
-    // Arguments are counted by `given`, whose error names the missing ones.
+    // Parse with `strict: false`, so that oclif does not count the arguments. `given()` does, and names the missing
+    // ones.
     const parsed = await this.parse(
       { flags: lenient(flags), baseFlags: lenient(globalFlags), strict: false },
       spellValues(this.argv, all),
@@ -179,7 +181,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
    */
   sayIfEmpty(text: string): boolean {
     const isSaid = this.terminal.isTty && !this.flags.json && this.lineCount === 0 && !process.exitCode;
-    // The sentence is no result, so it bypasses the count of lines.
+    // Write directly, because the sentence is not a result and must not count in `lineCount`.
     if (isSaid) process.stdout.write(`${text}\n`);
     return isSaid;
   }
@@ -219,8 +221,8 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   }
 
   /**
-   * For a risk that a script may have accepted, in a command without --yes: warns, and asks only on a terminal. Throws if
-   * the user declines.
+   * For a risky step in a command that has no --yes: prints the warning, and prompts only on a terminal, so that
+   * scripts keep working. Throws if the user declines.
    */
   protected async warnOrAsk(warning: string, question: string, declined: string): Promise<void> {
     this.warnOf(warning);
@@ -322,7 +324,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   /** Identifies the command's requests in traces and logs. */
   protected readonly userAgent: string | undefined = undefined;
 
-  /** False for commands that report the server's state. */
+  /** True if requests are retried while the server is unavailable. False for commands that should report the outage. */
   protected readonly waitsInOutage: boolean = true;
 
   #notice(text: string): void {
@@ -340,7 +342,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
       ...this.connectionOptions(),
       encryption: this.encryption(this.#arguments),
       resolve: new Map(resolve.map((text) => pair(text, '=', '--resolve', 'HOST:PORT=IP'))),
-      // A server refuses an `x-amz-` header that is not signed.
+      // Pass `x-amz-` headers as `headers`, which are signed, because a server refuses unsigned ones.
       headers: Object.fromEntries(custom.filter(isSigned).map(([name, value]) => [name.toLowerCase(), value])),
       customHeaders: {
         ...(this.userAgent !== undefined && { 'user-agent': this.userAgent }),
@@ -367,7 +369,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
         );
       void this.#interrupted(isReaderGone ? EXIT.brokenPipe : this.failureCode);
     };
-    // The framework's own listener would throw the error with a stack trace.
+    // Remove oclif's own listener, which would throw the write error with a stack trace.
     for (const stream of [process.stdout, standardOutput()])
       stream.removeAllListeners('error').on('error', onWriteError);
   }

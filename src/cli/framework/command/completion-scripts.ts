@@ -1,6 +1,6 @@
 /**
- * Shell completion scripts. They run mts with the line up to the cursor; the first line of its output is the kind of
- * the candidates that follow.
+ * Shell completion scripts. They run `mts autocomplete words` with the line up to the cursor. The first line of its
+ * output is `places` (paths, which need quoting) or `words`, and each further line is a candidate.
  */
 import { join } from 'node:path';
 import { UsageError } from '../../../shared/base/index.js';
@@ -9,7 +9,8 @@ export const SHELLS = ['bash', 'zsh', 'powershell'] as const;
 export type Shell = (typeof SHELLS)[number];
 
 export const completionScripts: Readonly<Record<Shell, string>> = {
-  // Bash adds spaces, quotes and slashes to file names, but leaves other words unchanged.
+  // For `places`, `-o filenames` makes Bash quote the candidates as it does file names. It inserts other words
+  // unchanged.
   bash: `_mts() {
   local kind= line
   COMPREPLY=()
@@ -33,7 +34,8 @@ _mts() {
 }
 compdef _mts mts
 `,
-  // Windows PowerShell garbles quotes in the arguments of a program, and decodes its output with the OEM code page.
+  // The line and the candidates are URL-encoded, because Windows PowerShell garbles quotes in the arguments of a
+  // program, and decodes its output with the OEM code page.
   powershell: `Register-ArgumentCompleter -Native -CommandName mts, mts.exe -ScriptBlock {
   param($word, $line, $point)
   $length = $point - $line.Extent.StartOffset
@@ -48,7 +50,7 @@ compdef _mts mts
 `,
 };
 
-/** The path that every release has told shells to load. */
+/** The file that holds the script. Its path must not change, because users' shell profiles load it. */
 export const completionFile = (cacheDir: string, shell: Shell): string =>
   shell === 'powershell'
     ? join(cacheDir, 'autocomplete', 'functions', 'powershell', 'mts.ps1')

@@ -11,7 +11,7 @@ export type Expected =
   | { readonly kind: 'name'; readonly of: NameKind; readonly alias: string; readonly begun: string }
   /** An alias, and nothing below it. */
   | { readonly kind: 'alias'; readonly begun: string }
-  /** `isLocal`: on this machine only. */
+  /** A file, an alias, or a bucket or key below an alias. With `isLocal`, only a local file. */
   | { readonly kind: 'place'; readonly begun: string; readonly isLocal: boolean };
 
 /** Commands that take only local drives or files; all others also accept remote paths. */
@@ -23,7 +23,8 @@ function nameKindOf(id: string, parameter: string): NameKind | undefined {
   if (parameter === 'drive' && id.startsWith('drive:')) return 'drive';
   if (parameter === 'node') return 'node';
   if (parameter === 'id' && id.startsWith('admin:jobs:')) return 'job';
-  // The other commands take a new user, a former root user, or a user of an identity provider.
+  // Offer no existing users to the commands that take a new user, a former root user, or a user of an identity
+  // provider.
   return parameter === 'user' && !/^(idp:|admin:user:add$|admin:root:)/.test(id) ? 'user' : undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The confirmation of all destructive commands. The destructive step receives the confirmed subject, and must not
- * select again, so that it cannot destroy something that the user was not shown.
+ * The confirmation of all destructive commands. The subject is what the user was shown, such as a plan or a list of
+ * versions. The destructive step receives the confirmed subject and must not select its targets again, so that it
+ * cannot destroy something that the user was not shown.
  */
 import { UsageError, type Confirmed } from '../../../shared/base/index.js';
 import { ask } from './ask.js';
@@ -13,7 +14,10 @@ export interface Confirmation<Subject> {
   readonly declined: string | (() => never);
   /** The error without --yes and without a terminal. */
   readonly unasked: Error;
-  /** For a step that cannot be limited to the subject: reads it again, and refuses if the part that was shown differs. */
+  /**
+   * For a step that the server cannot limit to the subject. After the answer, `read` fetches the subject again, and the
+   * command is refused if `shown` gives another value for it than before.
+   */
   readonly recheck?: { readonly read: () => Promise<Subject>; readonly shown: (subject: Subject) => unknown };
 }
 

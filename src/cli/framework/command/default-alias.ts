@@ -1,4 +1,7 @@
-/** The alias of a reporting command whose user named none. */
+/**
+ * Chooses the alias for a reporting command whose user named none. The last choice is the alias `@here` of this
+ * machine's service: the mts or MinIO server that /etc/default/mts or /etc/default/minio configures.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import { SERVICE_ALIAS, type LocalService, type Session } from '../../operations/index.js';
 import { ArgumentError } from './positionals.js';
@@ -33,12 +36,12 @@ export async function chooseAlias(
     first === undefined
       ? 'No alias is configured: add one with `mts alias set NAME URL`, or run the command as root on a node.'
       : `Specify one, or set MTS_ALIAS to one: ${names.join(', ')}${more}.`;
-  // The value is not quoted if it may be a URL with credentials.
+  // Do not repeat the value in the message if it may be a URL with credentials.
   const value = wanted.includes('@') ? 'The value of MTS_ALIAS' : `\`${wanted}\` in MTS_ALIAS`;
   throw new ArgumentError(wanted === '' ? `\`${words}\` needs an alias.` : `${value} is not an alias.`, hint, usage);
 }
 
-/** Defines the service's alias, which the user has named. Throws a UsageError if this machine has no readable service file. */
+/** Loads the service's alias when the user has named it. Throws a UsageError if no service file is readable. */
 export async function requireService(session: Session): Promise<ReturnType<typeof chosen>> {
   const service = await session.loadService();
   if (service !== undefined) return chosen(service);

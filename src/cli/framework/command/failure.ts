@@ -26,7 +26,7 @@ export function statusFailure(what: string, error: unknown): Failure {
 
 /** Replaces some server error messages with the familiar wording. */
 function reasonOf(error: S3Error): { readonly message: string; readonly fields: object } {
-  // Admin API errors have no BucketName field.
+  // Admin API errors have no BucketName field; they keep the server's message.
   if (error.code === 'NoSuchBucket' && error.fields.BucketName) {
     return {
       message: `Bucket \`${error.fields.BucketName}\` does not exist.`,
@@ -75,7 +75,7 @@ const plainWords = ({ message }: Error): string =>
 /** Describes file system errors. */
 function fileReason(error: unknown): string | undefined {
   const { code, path } = error as { code?: unknown; path?: unknown };
-  // Writes use a file descriptor, so the error has no path.
+  // These errors come from writes to a file descriptor and have no path, so test for them before the path is required.
   if (code === 'ENOSPC') return 'The disk is full: free some space or inodes';
   if (code === 'EDQUOT') return 'The disk quota is exceeded: free some space or increase the quota';
   if (code === 'EFBIG') return 'The target file exceeds the size limit of its file system or of `ulimit -f`';

@@ -1,13 +1,13 @@
 /**
- * Fast path that loads a command by the file named after it. The framework first reads the table of all commands and
- * flags twice, which takes half of a small command's run time.
+ * A fast path that loads a command directly from the file named after it. oclif would first read the table of all
+ * commands and flags twice, which takes half of a small command's run time.
  */
 import { requestsHelp, runCommand, type CommandClass } from './run-command.js';
 
 /** Loaders of the bundled commands, by the path of their compiled file: `dist/commands/admin/info.js`. */
 export type CommandModules = Readonly<Record<string, () => Promise<{ readonly default: CommandClass }>>>;
 
-/** Returns undefined if the framework must resolve it: help, aliases, topics and unknown commands. */
+/** Returns undefined if oclif must resolve the command line: help, command aliases, topics and unknown commands. */
 export function findCommand(
   root: string,
   modules: CommandModules,

@@ -19,9 +19,9 @@ export function targetArguments(count: Count = 'list'): Interfaces.ArgInput {
 const REPORTING_FLAGS = new WeakMap<object, readonly string[]>();
 
 /**
- * The first argument of a command that only reports on a server. Without arguments, the default alias is used, but only
- * if all of the command's own flags on the command line are among `reportingFlags`. So no new flag can change a server
- * that the user did not name.
+ * Declares the first argument of a command that can report on a server. If the argument is omitted, the default alias
+ * is used, but only if every flag of the command's own that was given is in `reportingFlags`. A flag that changes the
+ * server, including one that is added later, therefore requires the user to name the server.
  */
 export function defaultAlias(
   reportingFlags: readonly string[] = [],

@@ -1,4 +1,4 @@
-/** Runs a command as the framework does, but without loading its configuration and the table of all commands. */
+/** Runs a command as oclif does, but without loading oclif's configuration and the table of all commands. */
 import type { Command, Config } from '@oclif/core';
 
 interface ConcreteCommand extends Command {
@@ -8,7 +8,7 @@ interface ConcreteCommand extends Command {
 export type CommandClass = Omit<typeof Command, 'prototype'> &
   (new (argv: string[], config: Config) => ConcreteCommand);
 
-/** Help needs the table of all commands. */
+/** True if --help comes before any `--`. Help needs the table of all commands, so `runCommand` cannot show it. */
 export function requestsHelp(args: readonly string[]): boolean {
   const end = args.indexOf('--');
   return args.slice(0, end < 0 ? args.length : end).includes('--help');

@@ -64,7 +64,9 @@ const FOREIGN: Refusals = [
 ];
 const TRANSFERS = ['cat', 'cp', 'get', 'mirror', 'mv', 'pipe', 'put', 'rm'];
 
-/** Throws a UsageError if the arguments, which could not be parsed, contain such a flag. */
+/**
+ * Called after parsing has failed. Throws a UsageError with an explanation if `args` has a flag of the tables above.
+ */
 export function refuseUnsupportedFlags(command: string, args: readonly string[]): void {
   const given = new Set(args.map((text) => /^--?([^=]+)/.exec(text)?.[1]));
   for (const [flags, reason] of [...(UNSUPPORTED[command] ?? []), DEADLINES]) {

@@ -54,7 +54,10 @@ export function sourceAccess(
   };
 }
 
-/** An unusable file is only a warning, because the peer may still be read over SSH. */
+/**
+ * Loads the root credentials from the environment file of this machine's service. An unusable file is only a warning,
+ * because the drives of other machines may still be readable over SSH.
+ */
 async function loadService(command: AdminCommand): Promise<LocalService | undefined> {
   const service = await command.session
     .loadService()

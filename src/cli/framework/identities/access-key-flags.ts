@@ -54,7 +54,7 @@ export async function accessKeyChange(flags: FlagValues<typeof accessKeyFlags>):
   return change;
 }
 
-/** False if the change affects only the key's name and description. */
+/** True if the change can take access away; false if it affects only the key's name and description. */
 export const mayRevoke = ({ newSecretKey, newPolicy, newExpiration }: AccessKeyChange): boolean =>
   [newSecretKey, newPolicy, newExpiration].some((value) => value !== undefined);
 

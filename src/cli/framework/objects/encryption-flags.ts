@@ -31,7 +31,8 @@ export const encryptionFlags = {
 
 /**
  * The encryption options from the flags and the environment; undefined if there are none. Throws a UsageError, also for
- * a flag that would have no effect on the command's `paths`. The environment is shared by commands, and may cover others.
+ * a flag whose prefix matches none of the command's `paths`. The MC_ENC_* variables are not checked in that way,
+ * because they are set once for commands on many paths.
  */
 export function encryptionFrom(
   flags: Partial<Record<keyof typeof encryptionFlags, readonly string[] | undefined>>,

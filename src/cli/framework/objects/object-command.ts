@@ -18,17 +18,21 @@ import { formatPreciseSize, printable } from '../../views/index.js';
 import { filterFlags, sizeFlags, type dryRunFlags, type walkFlags } from './object-flags.js';
 import { encryptionFrom } from './encryption-flags.js';
 
-/** A command may have only some of them. */
+/** The flags that this class reads. All are optional, because each command declares only some of them. */
 type SharedFlags = Partial<
   FlagValues<typeof walkFlags & typeof dryRunFlags> & { recursive: boolean; stdin: boolean; links: boolean }
 >;
 
 export abstract class ObjectCommand<T extends typeof Command = typeof Command> extends MtsCommand<T> {
-  /** Filters are validated as for a removal, unless a command states that it does less. */
+  /**
+   * What the command does with the selected objects. The default, `remove`, gets the strictest checks of the filters.
+   */
   protected filterUse: SelectionUse = 'remove';
   /** True if requests use the keys of the encryption flags and of the MC_ENC_* variables. */
   protected readonly usesEncryption: boolean = false;
-  /** The content of the filter files that were pipes. */
+  /**
+   * The content of the filter files that were pipes. A pipe can be read only once, but a retry command needs it again.
+   */
   protected readonly pipedInput = new Map<string, Uint8Array>();
   #patterns: Promise<NamePatterns | undefined> | undefined;
   #names: NameList | undefined;
@@ -51,7 +55,8 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
       slowTimeoutMs: timeoutMs,
       connectTimeoutMs: parseIntervalMs(contimeout, '--contimeout'),
       attempts: retries,
-      // A stated number of attempts replaces the default wait.
+      // With --retries, stop after that many attempts instead of waiting out an outage, unless MTS_OUTAGE_SECONDS asks
+      // for the wait.
       ...(retries !== undefined && !process.env['MTS_OUTAGE_SECONDS'] && { outage: undefined }),
     };
   }
@@ -149,7 +154,7 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
       );
   }
 
-  /** True if the command fails with a list of names that selects nothing. */
+  /** True if the command fails when no name in a --files-from list matches a file. */
   protected get needsListedName(): boolean {
     return ['copy', 'sync'].includes(this.filterUse);
   }

@@ -1,5 +1,6 @@
 /**
- * mc treats a name as a prefix of longer names. mts refuses that, and prints a command line that selects those names.
+ * Given `logs/app`, mc also acts on `logs/app-1` and `logs/apple`. mts does not. If only such longer names exist, it
+ * fails with a PrefixOnlyError, and suggests a command line that selects them with a filter.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { PrefixOnlyError } from '../../operations/index.js';
@@ -15,7 +16,7 @@ export function withPrefixCommand(error: unknown, words: string, line: CommandLi
   if (!(error instanceof PrefixOnlyError) || line.flags.some(({ name }) => name in filterFlags && name !== 'exclude'))
     return error;
   const escaped = error.start.replace(/[*?[\]{}\\]/g, '\\$&');
-  // Only a rule can escape a wildcard.
+  // --include cannot escape wildcard characters, so a name that contains one needs --filter rules.
   const filters =
     escaped === error.start
       ? [{ name: 'include', value: `${escaped}*` }]

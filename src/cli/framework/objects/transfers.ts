@@ -24,9 +24,12 @@ import { dryRunFlags, filterFlags, sizeFlags, treeFlags, walkFlags } from './obj
 import { withPrefixCommand } from './prefix-hint.js';
 import type { ObjectCommand } from './object-command.js';
 
-/** The lines of this period are written together. */
+/** The output lines of the copies that start within this time are written together, to save system calls. */
 const FLUSH_MS = 20;
-/** A transfer that ends sooner has not grown its heap, and does not load what limits it. */
+/**
+ * The delay before the growth of V8's young generation is limited. A shorter transfer has used little memory, and is
+ * spared the cost of setting the limit.
+ */
 const LIMIT_HEAP_AFTER_MS = 500;
 
 const AFTER_FAILURE =
@@ -217,7 +220,8 @@ export async function copyAll(
       const sources = copies.remainingSources;
       if (sources.length === 0) return undefined;
       const args = [...sources, target].map(({ text }) => text);
-      // A retry of a move needs no list of names, because the moved files are gone from the source.
+      // The retry command gets a list of the remaining names, so that it does not copy the finished files again. It
+      // needs none if nothing was copied, or for a move, whose finished files are gone from the source.
       const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
       const list = names && saveRetryFile(command.session.aliases.dir, names.map((name) => `/${name}\0`).join(''));
       if (list === undefined) return { flags, args };
@@ -286,7 +290,7 @@ export function sayPlanned(
   command.say({ status: 'success', source, target, size, dryRun: true }, `DRYRUN: ${line}`);
 }
 
-/** mc's table or JSON object. On a terminal, the summary replaces it. */
+/** Prints the totals as mc's table or JSON object. On a terminal, ProgressCommand prints its summary instead. */
 export function printTotals(
   command: ProgressCommand,
   { sizeBytes, movedBytes }: TransferTotals,

@@ -35,11 +35,14 @@ export const statsFlags = {
 
 interface RunOptions extends Pick<Run, 'action' | 'noun'> {
   /**
-   * `single` has one item, whose error says everything. `summarized` prints a summary of its own. `log` prints a line for
-   * each event, and has no display.
+   * `bulk` works on many items, and gets a summary. `single` has one item, so a failure needs no summary beside its
+   * error. `summarized` prints a summary of its own. `log` prints a line for each event, and has no progress display.
    */
   readonly kind: 'bulk' | 'single' | 'summarized' | 'log';
-  /** Narrows the command line to the work that is left. Undefined if no command does just that. */
+  /**
+   * Turns the command line into the retry command, which does only the work that is left. Returns undefined if no retry
+   * should be suggested.
+   */
   readonly remainder?: (line: CommandLine) => CommandLine | undefined;
 }
 
@@ -55,7 +58,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
   /** True if at least one failure may be temporary. */
   #maySucceedLater = false;
 
-  /** The times that the flags meant when the command started. */
+  /** The points in time that --older-than, --newer-than and --rewind meant when they were first read, by flag. */
   readonly #times = new Map<string, Date>();
 
   /** True if a person is watching standard output. */
@@ -86,7 +89,10 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     return super.commandLine;
   }
 
-  /** A retry must select the same files later, so it gets absolute times. */
+  /**
+   * The command line with durations such as `7d` replaced by absolute times, so that a later retry selects the same
+   * files.
+   */
   override get commandLine(): CommandLine {
     const { flags, args } = super.commandLine;
     return { flags: flags.map(({ name, value }) => ({ name, value: this.#times.get(name)?.toJSON() ?? value })), args };
@@ -183,7 +189,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     const isRequested = run.isDryRun || this.#statsTimer !== undefined;
     const isNotable = (ending !== 'Done' || process.stderr.isTTY === true) && kind === 'bulk';
     if (!isOnScreen && !isRequested && (!isNotable || this.flags.json || this.flags.quiet)) return;
-    // The error of a run that never began needs no figures.
+    // Print no summary for a run that failed before its first item: all its counts would be zero.
     if (ending === 'Incomplete' && totals.itemCount + totals.skippedCount + totals.failedCount === 0) return;
     const lines = isOnScreen ? this.#hiddenErrors() : [];
     if (kind !== 'summarized' || ending === 'Interrupted')
@@ -200,7 +206,10 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     this.note({ type: 'summary', ...sizes, ...countsObject(run), retryCommand: command }, lines.join('\n'));
   }
 
-  /** Replaces pipes with files, because the command would select other names without their content. */
+  /**
+   * The text of the retry command. A filter list that came from a pipe is saved to a file, because the retry would
+   * select other names without it. Undefined if that file cannot be saved.
+   */
   #pastable({ flags, args }: CommandLine): string | undefined {
     const saved: CommandLine['flags'][number][] = [];
     for (const { name, value: typed } of flags) {
@@ -219,7 +228,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
   }
 }
 
-/** True for an outage or a changing source, also as the cause of another error. */
+/** True if a retry may succeed: the error or one of its causes is an outage, a changing source or the like. */
 const isPassing = (error: unknown): boolean =>
   error instanceof Error &&
   (isTransient(error) ||

@@ -34,8 +34,8 @@ export async function sendPlain(destination: Destination, object: PlainObject): 
   const parts = object.parts?.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));
   const storageClass = findName(object.version.metaUser, 'x-amz-storage-class');
   const customerKey = headersWithKey(destination.s3, object.customerKey);
-  // With a customer key, pass no kind of encryption. These bytes are decrypted, but `sendObject` takes the bytes of an
-  // object of the kind SSE-C for ciphertext.
+  // For SSE-C, leave `encryption` undefined. With `SSE-C` there, `sendObject` would treat the bytes as ciphertext, but
+  // they have already been decrypted.
   const encryption = customerKey === undefined ? encryptionKind(object.version.metaSys) : undefined;
   const outgoing = { ...object, length: object.size, parts, encryption, checksum: object.checksum };
   const { sendObject } = await loadTransfer();

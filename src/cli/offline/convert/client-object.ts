@@ -18,7 +18,7 @@ interface ClientObject {
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
   readonly etag: string;
-  /** False if the ETag depends on secrets of the source server: at the target it would not match the content. */
+  /** False for SSE-C and SSE-KMS. Their ETag is not the MD5 of the content, so the target must compute its own. */
   readonly isEtagKept: boolean;
   readonly checksum: ChecksumRecord | undefined;
   readonly read: VersionSource['read'];

@@ -1,6 +1,7 @@
 /**
  * `.minio.sys/mts/conversion.json` on the target drives records which source was fully converted, and when. A later run
- * then copies nothing, so that users' changes are preserved.
+ * with that source copies nothing, because it would bring back what users have since deleted on the target. The source
+ * is identified by a fingerprint, a hash of the listing of all its versions.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -38,7 +38,10 @@ export function drivesTarget(source: SourceStore, target: Store): ConvertTarget 
   };
 }
 
-/** An import replaces all settings at once, so a bucket that has any is left unchanged. */
+/**
+ * Creates the bucket with its settings. An import replaces all settings at once, so a bucket that already has any on
+ * the target is left unchanged, and a note is returned for each setting that differs.
+ */
 async function importBucket(target: Store, bucket: string, settings: BucketSettings): Promise<SettingNote[]> {
   const there = await orUndefined(target.bucketSettings(bucket), 'bucket-not-found');
   if (there === undefined || there.documents.size === 0) {
@@ -56,7 +59,7 @@ interface Stores {
   readonly bucket: string;
 }
 
-/** The readers of one key. */
+/** Adds the readers of one key's versions: `from` reads them on the source, and `copies` on the target. */
 interface KeyStores extends Stores {
   readonly from: Pick<ObjectStore, 'open'>;
   readonly copies: Pick<ObjectStore, 'stat' | 'open'>;

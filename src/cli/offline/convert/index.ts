@@ -18,7 +18,7 @@ interface ConvertOptions {
   readonly sources: readonly string[];
   /** Drive arguments, or a server. */
   readonly target: readonly string[] | RemoteLocation;
-  /** Only counts. */
+  /** Count what would be copied, and write nothing. */
   readonly isDryRun: boolean;
   /** Keys for decrypting objects that are sent to a server. */
   readonly keysFor: KeysFor;

@@ -26,7 +26,10 @@ import { loadServer } from '../format/server-setup.js';
 
 /** The read operations that a conversion needs. */
 export interface SourceStore extends Pick<ObjectStore, 'listBuckets' | 'bucketSettings' | 'open' | 'listVersions'> {
-  /** True if a version has more shards than needed and all are consistent; never true without shards. */
+  /**
+   * True if a version has more good shards than a read needs, and all agree with their parity. Its data is then intact
+   * even if it does not match its ETag. Absent for an FS drive, which has no shards.
+   */
   isConsistent?(bucket: string, key: string, versionId: string): Promise<boolean>;
   /** Absent for an FS drive, which has no versions. */
   readonly readHistory?: Store['readHistory'];

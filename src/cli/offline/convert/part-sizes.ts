@@ -17,8 +17,8 @@ interface PartSize {
 export type ReadRange = (start: number, length: number) => AsyncIterable<Uint8Array>;
 
 /**
- * Undefined for a single PUT. FS drives of 2017 stored no part sizes, so sizes that clients use are tried until the
- * ETag matches.
+ * The parts in which to upload the object; undefined for a single PUT. FS drives of 2017 stored no part sizes, so for
+ * their multipart objects, sizes in whole MiB are tried until one gives the same ETag.
  */
 export async function partSizes(
   { parts, size }: { readonly size: number; readonly parts: readonly PartSize[] },

@@ -17,7 +17,10 @@ const RESOURCES: Readonly<Record<string, string>> = {
 };
 const VERSIONING = 'VersioningConfigXML';
 
-/** An unconfigured bucket also has notification and object lock documents, but without any of these elements. */
+/**
+ * Matches a document that configures something. A successful GET does not show that: a server also returns notification
+ * and object lock documents for an unconfigured bucket, but without any of these elements.
+ */
 const HAS_ENTRIES = /^\s*\{|<(?:Rule|Tag|(?:Queue|Topic|CloudFunction|EventBridge)Configuration)[\s/>]/;
 
 interface PreparedBucket {

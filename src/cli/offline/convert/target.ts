@@ -28,7 +28,7 @@ export interface KeyTarget {
 }
 
 export interface ConvertTarget {
-  /** How often the source of a new version is read. */
+  /** How many times the data of a new version is read from the source; the progress display needs it. */
   readonly passCount: number;
   /** Creates the bucket unless it exists, with its settings. Never overwrites a setting on the target. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;

@@ -1,4 +1,7 @@
-/** The result of `mts format inspect`. */
+/**
+ * The result of `mts format inspect`. The reference deployment is the one that most of the inspected drives belong to.
+ * A drive table is the list of a pool's drive IDs in format.json, and a slot is a position in an erasure set.
+ */
 
 export type DriveCondition =
   /** Belongs to the reference deployment and agrees with the other drives of its pool. */

@@ -25,7 +25,7 @@ export interface FormatObservation {
   readonly isHealing: boolean;
 }
 
-/** format.json of a thousand drives takes 40 KB. */
+/** The size limit for reading format.json. It is generous: the file of a thousand drives takes 40 KB. */
 export const FORMAT_SIZE_MAX = 16 * 1024 * 1024;
 
 /** `/data{1...4}` -> four locations. Throws a UsageError for a malformed range. */
@@ -66,7 +66,7 @@ async function isBeingHealed(path: string): Promise<boolean> {
     const bytes = await readIfThere(join(path, SYSTEM_VOLUME, 'buckets', '.healing.bin'), FORMAT_SIZE_MAX);
     return bytes !== undefined && !decodeHealingTracker(bytes).isFinished;
   } catch {
-    // An unreadable tracker counts as unfinished.
+    // If .healing.bin cannot be read, assume that the heal has not finished.
     return true;
   }
 }
@@ -101,7 +101,7 @@ export async function eachOnce(observations: readonly FormatObservation[]): Prom
     const key = locationKey(observation.path);
     const known = byLocation.get(key);
     const isSame = known?.format?.driveId === observation.format?.driveId;
-    // Conflicting results for one location are both kept.
+    // If two observations of one location show different drive IDs, keep both, so that the conflict is reported.
     if (known === undefined || known.format === undefined) byLocation.set(key, observation);
     else if (observation.format !== undefined && !isSame)
       byLocation.set(`${key} ${observation.format.driveId}`, observation);
@@ -111,7 +111,7 @@ export async function eachOnce(observations: readonly FormatObservation[]): Prom
     const id = one.format?.driveId;
     const twin = id ? distinct.find(({ format }) => format?.driveId === id) : undefined;
     if (twin === undefined || !(await isSameDirectory(one, twin))) distinct.push(one);
-    // Prefer the server's observation, which names the drive as the layout does.
+    // Prefer the server's observation, which names the drive as the server's drive arguments do.
     else
       distinct[distinct.indexOf(twin)] = { ...(one.server ? one : twin), isHealing: one.isHealing || twin.isHealing };
   }

@@ -44,7 +44,10 @@ function compareFormats(observations: readonly FormatObservation[]): FormatRepor
   return { ...info, summary: summarize(info) };
 }
 
-/** One format per pool, in drive order. Tables that share drives are one pool; the table on most drives wins. */
+/**
+ * One format.json per pool, in the order of the given drives. Formats whose drive tables (lists of drive IDs) overlap
+ * describe the same pool; of those, the one that most drives have is returned.
+ */
 function poolTables(formats: readonly FormatJson[]): FormatJson[] {
   const bySize = [...groupBy(formats, tableKey).values()].sort((a, b) => b.length - a.length);
   const pools: FormatJson[] = [];

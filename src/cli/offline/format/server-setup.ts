@@ -4,7 +4,10 @@ import { findServiceFile, withEnvironmentFile, wordsOf, type Environment } from 
 
 export const loadServer = () => import('../../../server/main/index.js');
 
-/** The command's own variables override those of the files. */
+/**
+ * The setup from this command's environment. If that names no drives, the service's environment file supplies them,
+ * along with the variables that the environment does not set.
+ */
 export async function ownSetup(environment: Environment): Promise<ServerSetup> {
   const { serverSetup } = await loadServer();
   const given = await withEnvironmentFile(environment);

@@ -13,7 +13,7 @@ export interface ServerAccess {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads a file on those of a location's drives that `paths` names, as their observations do. */
+/** Reads one file from each of the drives in `paths` that has it. The paths are those of the drives' observations. */
 export type ReadCopies = (paths: readonly string[], volume: string, file: string) => Promise<Uint8Array[]>;
 
 export interface SeenByServer {
@@ -71,13 +71,18 @@ export async function seeServer(
   }
 }
 
-/** mts names a copy by its drive. MinIO appends the file, and omits the scheme. */
+/**
+ * True if `name`, from an inspect response, is the file on this drive. mts gives just the drive as the name. MinIO
+ * gives the drive without its URL scheme, followed by the file's path.
+ */
 function isOnDrive(name: string, drive: string, file: string): boolean {
   const bare = (text: string): string => text.replace(/^(?:https?:)?\/+/, '');
   return name === drive || bare(name) === bare(drive) + file;
 }
 
-/** MinIO omits drives without the file, so those are taken from the server info. */
+/**
+ * One observation per drive. MinIO's inspect response omits drives without format.json, so those come from `drives`.
+ */
 function observationsOf(
   files: readonly InspectedFile[],
   drives: readonly WireDrive[],

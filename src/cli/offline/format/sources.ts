@@ -241,7 +241,10 @@ async function foldersOn(host: string, volumes: readonly string[]): Promise<stri
   return urls.filter((_, index) => same[index]).map(({ pathname }) => decodeURIComponent(pathname));
 }
 
-/** How to reach a host's server: as an alias or the service does, or else as a probe shows. Undefined if none listens. */
+/**
+ * The origin of a host's server. It is taken from an alias or from this machine's service file, or else found by
+ * connecting. Undefined if no port was given, nothing listens on the default one, and no alias settles it.
+ */
 async function originOf(host: string, port: string | undefined, access: SourceAccess): Promise<string | undefined> {
   const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80');
   const ofHost = access.session.aliases

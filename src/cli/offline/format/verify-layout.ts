@@ -78,7 +78,10 @@ export async function verifyLayout(options: VerifyOptions): Promise<VerifyReport
   }
 }
 
-/** The arguments of this machine's server if `args` are its directories in a cluster, otherwise `args`. */
+/**
+ * If `args` are only this node's directories of a cluster, returns the drive arguments of the whole cluster from this
+ * machine's server setup. Otherwise returns `args`.
+ */
 export async function completeArguments(
   args: readonly string[],
   environment: NodeJS.ProcessEnv,
@@ -133,7 +136,8 @@ async function verifyPool(pool: PoolLayout, { seen }: VerifyOptions, guards: Pla
     const deploymentId = plan.kind === 'start' ? plan.format.deploymentId : '';
     return { ...shape, isNew: plan.kind === 'format-new', deploymentId, drives: drivesOf(plan, named.drives) };
   } catch (error) {
-    // Do not report a missing quorum if every drive that could be checked is valid.
+    // Drives on nodes that were not queried count as offline, so `planPool` may find no quorum. Do not report that if
+    // every drive that could be checked is valid.
     const formats = answers.flatMap((answer) => (answer.kind === 'formatted' ? [answer] : []));
     const [first] = formats;
     const areValid =

@@ -1,4 +1,6 @@
-/** `cluster events --local DRIVE...`: reads the history from drives without a server, and writes nothing. */
+/**
+ * `cluster events --local DRIVE...`: reads the cluster's event history from drives without a server. Writes nothing.
+ */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, isErrno, mapParallel, UsageError } from '../../../shared/base/index.js';
@@ -17,7 +19,7 @@ import { expandLocations, lookAt } from '../format/observation.js';
 import { readIfThere } from '../read-file.js';
 
 const DRIVES_AT_ONCE = 8;
-/** A file has about 32 KiB, and grows only by the ends and sums of its entries. */
+/** The size limit for reading one history file. It is generous: a file normally has about 32 KiB. */
 const FILE_SIZE_MAX = 8 * 1024 ** 2;
 
 interface DriveHistory {
@@ -37,7 +39,8 @@ export async function localHistory(locations: readonly string[], query: HistoryQ
       first === undefined ? 'No drive was named.' : `\`${first.path}\` is not a drive: ${first.reason}.`,
       'Name the directories that contain .minio.sys.',
     );
-  // An outdated copy of an entry may match where the current one does not, so times are compared only after the merge.
+  // Several drives hold copies of an entry, and a copy may be outdated: it may lack the time at which a problem ended.
+  // So filter only by kind here, and let `respond` filter by time after it has merged the copies.
   const entries = drives.flatMap((drive) => selectEntries(drive.entries, { kinds: query.kinds }, -Infinity));
   return {
     ...respond(entries, query, undefined),
@@ -46,7 +49,7 @@ export async function localHistory(locations: readonly string[], query: HistoryQ
   };
 }
 
-/** A drive whose format.json is lost still has its history. */
+/** Reads the history files of one drive. It does not require format.json, because the history survives its loss. */
 async function readDrive(path: string): Promise<DriveHistory> {
   const directory = join(path, SYSTEM_VOLUME, HISTORY_DIRECTORY);
   let reason: string | undefined;

@@ -117,7 +117,7 @@ function parseJson(bytes: Uint8Array): unknown {
   }
 }
 
-/** The format.json among users and policies has nothing in it but its version. */
+/** True for config/iam/format.json, which has the name of a drive's format.json but contains only a version. */
 function isIamFormat(json: unknown): boolean {
   return typeof json === 'object' && json !== null && Object.keys(json).join() === 'version';
 }
@@ -127,7 +127,10 @@ function isOldObject(json: unknown): boolean {
   return typeof json === 'object' && json !== null && 'erasure' in json && 'stat' in json;
 }
 
-/** Detects a DARE or sio header; data encrypted with the root credentials starts with a salt. */
+/**
+ * True if the bytes look encrypted. They start with a version byte of MinIO's DARE format (0x10 or 0x20) or, if
+ * encrypted with the root credentials, with a 32-byte salt and a cipher ID of 0 or 1.
+ */
 function isSealed(bytes: Uint8Array): boolean {
   return bytes.length >= 32 && (bytes[0] === 0x20 || bytes[0] === 0x10 || bytes[32] === 0 || bytes[32] === 1);
 }
@@ -153,7 +156,7 @@ function plain(value: unknown, name = ''): unknown {
     );
   if (Array.isArray(value)) return value.map((item: unknown) => plain(item));
   if (typeof value !== 'object' || value === null) return value;
-  // Server settings are stored as `{"key": NAME, "value": VALUE}`.
+  // Server settings are stored as `{"key": NAME, "value": VALUE}`, so NAME decides whether VALUE is hidden as a secret.
   const setting = 'key' in value && typeof value.key === 'string' ? value.key : undefined;
   return Object.fromEntries(
     Object.entries(value).map(([key, of]: [string, unknown]) => [

@@ -31,7 +31,9 @@ import {
 import { readIfThere } from '../read-file.js';
 
 const XL_META = 'xl.meta';
-/** An xl.meta with 10,000 versions of 128 KiB inline data each would be larger, but is not inspected by hand. */
+/**
+ * The size limit for reading an xl.meta. Only an extreme file exceeds it, such as 10,000 versions of 128 KiB inline.
+ */
 const XL_META_SIZE_MAX = 1024 * 1024 * 1024;
 
 interface PartReport {
@@ -51,9 +53,9 @@ export interface VersionReport {
   readonly modTime: Date;
   readonly modTimeNs: bigint;
   readonly signature: string;
-  /** Why the rest is missing: the record could not be decoded. */
+  /** Set if the version's record could not be decoded; `writtenBy` and `object` are then absent. */
   readonly fault?: string;
-  /** Release that wrote the record. */
+  /** The date of the server release that wrote the record. */
   readonly writtenBy?: Date | undefined;
   readonly object?: ObjectSummary;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
@@ -204,8 +206,8 @@ function keptAs(version: ObjectVersion, faults: string[]): Pick<ObjectSummary, '
 }
 
 /**
- * Compares actual and expected part file sizes. Legacy part files are in `legacy/` or in the object's directory and do
- * not contain their hash.
+ * Compares actual and expected part file sizes. Part files from the time of xl.json are in `legacy/` or in the object's
+ * directory. They may or may not contain bitrot hashes, so both sizes are accepted for them.
  */
 async function inspectParts(version: ObjectVersion, folder: string, faults: string[]): Promise<PartReport[]> {
   const { dataDir, erasure, parts } = version;

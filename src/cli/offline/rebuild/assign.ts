@@ -1,4 +1,4 @@
-/** Assigns a distinct slot to each lost drive. */
+/** Assigns a distinct slot (a position in an erasure set) to each drive whose format.json is lost. */
 import { UsageError } from '../../../shared/base/index.js';
 import { fail } from './fail.js';
 import type { Option } from './options.js';

@@ -1,4 +1,7 @@
-/** Applies the server's check of what a directory holds to the drives that are to be rebuilt. */
+/**
+ * Before a drive gets a new format.json, checks as the server would that any data on it belongs to its erasure set. The
+ * data is compared with that on witnesses, which are other drives that still have their format.json.
+ */
 import { getOrInsert, orUndefined } from '../../../shared/base/index.js';
 import { refuseOccupied, witnessOf, type Witness } from '../../../engine/cluster/index.js';
 import { LocalDrive, nestedDrives, type Drive } from '../../../engine/drive/index.js';
@@ -17,8 +20,8 @@ interface Known {
 type Open = (path: string) => Drive;
 
 /**
- * Throws a UsageError for a drive with data that may not be its erasure set's. Returns a warning for each of the set's own
- * drives that has a bucket which the others lack.
+ * Throws a UsageError if a drive holds data that may not belong to its erasure set. Returns a warning for each drive
+ * that passes, but has a bucket that the other drives lack.
  */
 export async function checkContents(
   drives: readonly RebuiltDrive[],
@@ -71,7 +74,7 @@ function witnessesAt({ readCopies }: InspectedLocation, mates: readonly FormatOb
   return [{ copiesOf }];
 }
 
-/** A drive that is being healed may lack buckets. */
+/** The formatted local drives of all sets, as witnesses. Drives being healed are left out, as they may lack buckets. */
 const localSources = (seen: readonly InspectedLocation[], open: Open): Witness[] =>
   seen
     .flatMap(({ readCopies, observations }) => (readCopies === undefined ? observations : []))

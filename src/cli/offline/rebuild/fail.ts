@@ -1,4 +1,4 @@
-/** For unreachable states: every lost drive has a slot, and every drive table comes from a peer. */
+/** Throws for a state that cannot occur, as in `list[index] ?? fail()`. */
 export function fail(): never {
   throw new Error('assertion failed: a lost drive has no slot, or a drive table has no peer');
 }

@@ -1,8 +1,8 @@
-/** Relates the drive names of a layout to the directories of this machine. */
+/** Relates the drive names in a layout (the server's drive arguments) to the directories of this machine. */
 import { systemHosts } from '../../../shared/net/index.js';
 import type { FormatObservation } from '../format/observation.js';
 
-/** True if a server reports no identity for a URL that refers to one of these local directories. */
+/** True if a server failed to read a drive whose URL refers to one of these local `folders`. */
 export async function isMissedHere(
   { path, failure }: FormatObservation,
   folders: readonly string[],

@@ -1,4 +1,7 @@
-/** Finds the candidate slots of one lost drive. */
+/**
+ * Finds the slots (positions in an erasure set) that a drive whose format.json is lost can have had. Its peers are the
+ * other drives of the deployment, and the layout is the server's drive arguments.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import type { FormatJson } from '../../../shared/format/index.js';
 import { sharesDrives } from '../format/report.js';
@@ -14,7 +17,7 @@ interface Known {
   readonly pools: readonly number[];
   readonly free: readonly FreeSlot[];
   readonly claims: ReadonlyMap<string, string>;
-  /** Place in the layout -> slot. */
+  /** The slot of each drive that the layout names, by `locationKey`. */
   readonly locations: ReadonlyMap<string, FreeSlot>;
   readonly silent: RebuildPlan['silent'];
 }

@@ -1,4 +1,7 @@
-/** Finds this machine's unformatted drives in a layout. Any doubt is a UsageError that asks for the drives. */
+/**
+ * Finds this machine's unformatted drives in a layout (the cluster's drive URLs) when the operator has named none. Any
+ * doubt is a UsageError that asks the operator to name them.
+ */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, isErrno, UsageError } from '../../../shared/base/index.js';
@@ -72,7 +75,8 @@ export async function findOwnDrives(search: Search): Promise<OwnDrives> {
 
 /** The URLs whose host is this machine. */
 async function ownNames({ layout, host }: Search, observations: readonly FormatObservation[]): Promise<string[]> {
-  // An old server names its drives without their positions, and so has no layout.
+  // An old server reports its drives without their positions, so the layout is empty. Use the reported drive names
+  // then.
   const all = layout.flat().length > 0 ? layout.flat() : observations.map(({ path }) => path);
   const urls = distinct(all.filter(isUrl));
   if (urls.length === 0) throw unsure('the peers do not name the host of each drive');
@@ -140,7 +144,10 @@ async function refuseUnlessEmpty({ path, failure }: FormatObservation): Promise<
   if (other !== undefined) throw unsure(`${path} has no format.json, but is not empty (it contains ${other})`);
 }
 
-/** An empty directory may be a mount point without its disk. The other drives of the node and of the peers show that. */
+/**
+ * Throws a UsageError if an empty directory may be a mount point whose disk is not mounted. That is suspected if it is
+ * not a mount point, although the node's other drives are or the peers' drives have their own file systems.
+ */
 async function refuseUnmounted(
   lost: readonly OwnDrive[],
   ofNode: readonly OwnDrive[],

@@ -1,4 +1,8 @@
-/** Derives a deployment's drive tables, occupied slots and slot locations from the peers and the layout. */
+/**
+ * Derives what a rebuild of format.json needs from the peers (the drives that still have theirs) and the layout (the
+ * server's drive arguments): each pool's table of drive IDs, the slots in that table that are in use, and each slot's
+ * location.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import { generationName, type FormatJson } from '../../../shared/format/index.js';
 import { sharesDrives } from '../format/report.js';

@@ -1,6 +1,6 @@
 /**
- * Derives a lost drive's identity from its peers: a pure function. If the result is not certain, it throws a UsageError
- * that names the drives and says what to do.
+ * Derives the format.json of a drive that has lost it from its peers, the other drives of the deployment. The task is
+ * to find the drive's slot, its position in an erasure set. This is a pure function, and it never guesses.
  */
 import { halfOf } from '../../../engine/cluster/index.js';
 import { encodeXl1, OFFLINE_DRIVE_ID, withDriveId, type FormatJson } from '../../../shared/format/index.js';
@@ -40,8 +40,9 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
       observation.format?.driveId === slot.driveId &&
       observation.bytes !== undefined &&
       Buffer.compare(observation.bytes, bytes) === 0;
-    // MinIO heals a drive only while half of its set has no healing tracker. If too few peers qualify, a drive that
-    // still has its data gets no tracker, so that it counts as a source.
+    // A healing tracker (.healing.bin) marks a drive as incomplete. MinIO heals a drive only while half of its set has
+    // no tracker. If too few peers are without one, a drive that still has its data gets none, so that it counts toward
+    // that half.
     const mates = table.sets[slot.set] ?? [];
     const sources = peers.filter(({ format, isHealing }) => !isHealing && mates.includes(format?.driveId ?? ''));
     const isSource = hasData === true && sources.length < halfOf(mates.length);

@@ -1,4 +1,8 @@
-/** Restores the identity of lost drives: inspects, plans and writes. */
+/**
+ * `mts format rebuild`: restores the identity (the format.json) of drives that have lost it. Their peers, the other
+ * drives of the deployment, show which slots (positions in an erasure set) are free. The layout is the server's drive
+ * arguments.
+ */
 import { existsSync } from 'node:fs';
 import { readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -138,7 +142,7 @@ async function refuseUnusable(paths: readonly string[]): Promise<void> {
 
 /**
  * The drives of each pool: from `--layout`, this machine's settings, or the peers. If no drives were named, the peers
- * come before this machine's settings, which on a new machine may still be the example of the package.
+ * come before this machine's settings, which on a new machine may still be the example that the package installed.
  */
 function layoutOf(
   { drives, layout }: RebuildOptions,
@@ -163,7 +167,10 @@ async function planWith(choose: RebuildOptions['choose'], request: RebuildReques
   });
 }
 
-/** Writes each drive's healing tracker and then its identity, each atomically. Returns the backup paths. */
+/**
+ * Writes each drive's healing tracker, which makes a server heal the drive, and then its format.json, each atomically.
+ * Returns the paths of the backups of replaced files.
+ */
 export function applyRebuild(plan: Confirmed<RebuildPlan>, nowMs: number): Promise<WrittenIdentity[]> {
   const drives = plan.drives.map((drive) => ({
     ...drive,
@@ -212,8 +219,8 @@ async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<Form
 }
 
 /**
- * Applies the server's guard against formatting an empty mount point. Returns warnings where only the drives of other
- * machines could show whether the root device is intended.
+ * Applies the server's guard against formatting an empty mount point, and throws a UsageError if it objects. For a
+ * drive on the root file system, it returns a warning if no formatted local drive shows whether that is intended.
  */
 async function checkMounts(
   lost: readonly string[],
@@ -221,7 +228,7 @@ async function checkMounts(
   guards: PlanOptions,
 ): Promise<string[]> {
   const responses = await Promise.all(lost.map(localAnswer));
-  // Only a drive on the root device is compared with the others.
+  // The neighbors are needed only to judge a drive on the root file system, so they are not opened otherwise.
   const isCompared = responses.some((response) => response.kind === 'unformatted' && response.isRootDevice);
   const others = await Promise.all([...new Set(isCompared ? neighbors : [])].map(localAnswer));
   return lost.flatMap((path, index) => {

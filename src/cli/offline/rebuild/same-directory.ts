@@ -1,8 +1,8 @@
-/** Refuses one directory under two paths, which a link or a second mount of a disk gives it. */
+/** Refuses two drive paths that lead to the same directory, through a symbolic link or a second mount of a disk. */
 import { UsageError } from '../../../shared/base/index.js';
 import { identityOf } from '../../../shared/platform/index.js';
 
-/** A directory holds one format.json, so the identity of the second drive would replace that of the first. */
+/** Throws a UsageError, because the format.json written for the second path would replace that of the first. */
 export async function refuseSameDirectory(paths: readonly string[]): Promise<void> {
   const pathsByIdentity = new Map<string, string>();
   for (const path of new Set(paths)) {

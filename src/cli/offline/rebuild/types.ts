@@ -1,4 +1,7 @@
-/** Requests and plans for rebuilding the identity of lost drives. */
+/**
+ * Requests and plans for rebuilding the identity (the format.json) of drives that have lost it. Peers are the other
+ * drives of the deployment, a slot is a position in an erasure set, and the layout is the server's drive arguments.
+ */
 import type { SlotEvidence } from '../../../engine/cluster/index.js';
 import type { FormatObservation } from '../format/observation.js';
 
@@ -13,7 +16,7 @@ export interface LostDrive {
   readonly observation: FormatObservation;
   /** The slot that the operator specified. */
   readonly wanted?: DriveSlot | undefined;
-  /** The slot derived from the drive's objects, per pool in the order of `peerTables`. */
+  /** For each pool's drive table, in the order of `peerTables`: the slot that the drive's objects indicate, if any. */
   readonly evidence?: readonly (SlotEvidence | undefined)[];
   /** True if the drive has lost only its format.json, not its objects. */
   readonly hasData?: boolean;
@@ -24,7 +27,7 @@ export interface LostDrive {
 export interface RebuildRequest {
   readonly lost: readonly LostDrive[];
   readonly peers: readonly FormatObservation[];
-  /** Slots of peers that lost their ids, from the objects on them. */
+  /** For peers whose format.json has an empty drive ID: the slots that their objects indicate. */
   readonly peerEvidence?: ReadonlyMap<FormatObservation, SlotEvidence>;
   /** Drives of each pool in the order of the layout; empty where it is not known. */
   readonly layout: readonly (readonly string[])[];
@@ -37,7 +40,7 @@ export interface RebuiltDrive extends DriveSlot {
   readonly bytes: Uint8Array;
   /** The previous content; undefined if there was no file. */
   readonly replaces: Uint8Array | undefined;
-  /** How the slot is known, as a clause. */
+  /** How the slot was determined, for messages, such as "derived from the layout". */
   readonly because: string;
   /** True if the drive gets a healing tracker, which makes MinIO and mts rebuild its contents. */
   readonly hasTracker: boolean;

@@ -1,4 +1,6 @@
-/** Writes a drive's identity atomically, and only if nothing has changed since it was inspected. */
+/**
+ * Writes a drive's identity (its format.json) atomically, and only if the file has not changed since it was inspected.
+ */
 import { randomBytes } from 'node:crypto';
 import { chown, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,7 +12,7 @@ import { lookAt } from '../format/observation.js';
 import type { RebuiltDrive } from './types.js';
 
 export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
-  /** A healing tracker to be written too, before the identity. */
+  /** The content of .healing.bin, which makes a server heal the drive. It is written before the identity. */
   readonly tracker?: Uint8Array | undefined;
 }
 
@@ -20,7 +22,7 @@ export interface WrittenIdentity {
   readonly backup: string | undefined;
 }
 
-/** Writes the identities that are not done, and none if a drive has changed since it was inspected. */
+/** Writes the identities of the drives that lack them. If any drive has changed since its inspection, writes none. */
 export async function writeIdentities(drives: readonly NewIdentity[], nowMs: number): Promise<WrittenIdentity[]> {
   const unwritten = drives.filter(({ isDone }) => !isDone);
   for (const drive of unwritten) await refuseIfChanged(drive);
@@ -52,7 +54,7 @@ async function writeClaimed(
 ): Promise<string | undefined> {
   const system = join(path, SYSTEM_VOLUME);
   const { uid, gid } = await stat(path);
-  // Run as root, it must not leave files that the server's user cannot write.
+  // If the command runs as root, new files get the owner of the drive's directory, so that the server can write them.
   const owner = { uid, gid };
   await makeFolder(system, owner);
   const backup =

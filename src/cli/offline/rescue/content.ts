@@ -62,7 +62,7 @@ export async function readChecked(
   take: (bytes: Uint8Array) => Promise<void> | void,
   signal?: AbortSignal,
 ): Promise<boolean> {
-  // Decryption already authenticates the content.
+  // Skip the ETag check for an encrypted object, whose content the decryption already authenticates.
   const check = new EtagCheck(read.content?.encryption === undefined ? etagOf(read.version) : '', read);
   try {
     for await (const bytes of clientBytes(read, { signal })) {

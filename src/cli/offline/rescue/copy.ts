@@ -1,4 +1,7 @@
-/** Copies objects from drives: the best readable version of each key, or all versions. */
+/**
+ * Copies objects from offline drives: the best readable version of each key, or all versions. A leftover is a version
+ * of which only remains exist, because its write was incomplete or it was overwritten or deleted. It is not a loss.
+ */
 import { isStorageError, mapInOrder, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../../shared/format/index.js';
 import { clientEtag, clientSize, isTransformed } from '../../../engine/content/index.js';
@@ -63,7 +66,10 @@ export interface CopyResult {
   readonly bucket: string;
   readonly key: string;
   readonly versionId: string;
-  /** `older`: the newest version is lost, this is the one before it. `partial`: with holes. */
+  /**
+   * `older`: the newest version is lost, and an earlier one was saved. `partial`: saved with holes. `lost`: the drives
+   * cannot supply it. `failed`: not saved for another reason. `present`: the target already had it.
+   */
   readonly outcome: 'copied' | 'present' | 'older' | 'partial' | 'lost' | 'failed' | 'marker';
   readonly size: number;
   readonly modTime: Date;
@@ -355,6 +361,6 @@ async function etagFor(
   keysFor: KeysFor,
 ): Promise<string> {
   const read = async (): Promise<string> => clientEtag(version, name, keysFor(version, name));
-  // Invalid metadata is reported when the content is read.
+  // Fall back to the stored ETag if the metadata is invalid. That error is reported when the content is read.
   return (await orUndefined(read(), 'content-unknown')) ?? etagOf(version);
 }

@@ -10,9 +10,9 @@ export interface DamageMapColumn {
   objects: number;
   lost: number;
   degraded: number;
-  /** Intact versions on each row's drive. */
+  /** For each drive (row): how many of this column's versions are intact on it. */
   readonly good: number[];
-  /** Versions scanned in the set of each row's drive. */
+  /** For each drive (row): how many of this column's versions belong to its erasure set. */
   readonly seen: number[];
 }
 
@@ -22,14 +22,16 @@ export class DamageMap {
   #columns: DamageMapColumn[] = [];
   #objectsPerColumn = 1;
 
-  /** @param rowCount drives of all sets */
+  /** @param rowCount the number of drives in all erasure sets */
   constructor(private readonly rowCount: number) {}
 
   get columns(): readonly DamageMapColumn[] {
     return this.#columns;
   }
 
-  /** `firstRow`: of the set's first drive. */
+  /**
+   * Adds a version. `states` has its state on each drive of its set, and `firstRow` is the row of the first of them.
+   */
   add(name: string, verdict: 'whole' | 'degraded' | 'lost', firstRow: number, states: readonly SalvageState[]): void {
     const column = this.#column(name);
     column.objects++;

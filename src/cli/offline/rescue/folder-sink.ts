@@ -19,7 +19,9 @@ export interface FolderSinkOptions {
   readonly folder: string;
   /** Put each bucket into a folder of its own. */
   readonly withBucket: boolean;
-  /** The source drives, which a bucket name or key may lead to from `folder`. Nothing is written to them. */
+  /**
+   * The source drives. A bucket name or key can turn a path below `folder` into one on a drive; that write is refused.
+   */
   readonly drives: readonly string[];
 }
 
@@ -39,7 +41,7 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
   const driveAround = driveFinder(drives);
   const tree = new TargetTree(folder);
   let checkedParent: string | undefined;
-  /** Creates the directories of a path, which may itself be one. */
+  /** Creates the parent directories of `path`, and with `isDirectory` also `path` itself. */
   const makeParent = async (path: string, isDirectory = false): Promise<void> => {
     const parent = isDirectory ? path : dirname(path);
     const drive = parent === checkedParent ? undefined : await driveAround(parent);
@@ -164,7 +166,10 @@ export async function smallContent({ read, signal }: CopyJob): Promise<Uint8Arra
   return (await collect(await readAround(read, signal))).bytes;
 }
 
-/** A sparse file: holes read as zeros, and are listed. */
+/**
+ * Writes the readable ranges of a lost object as a sparse file, and returns the missing ones, which read as zeros.
+ * Encrypted or compressed bytes are first collected in the temporary file `storedPath`, and decoded from there.
+ */
 async function writeRanges(file: FileHandle, storedPath: string, job: CopyJob): Promise<Hole[]> {
   const { read, signal } = job;
   const { content } = read;

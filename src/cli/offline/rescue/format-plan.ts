@@ -1,7 +1,7 @@
 /**
  * Derives from the objects the format.json that each drive needs for a server to start: a pure function. A pool's drive
- * table is reused if any drive still has it; otherwise a new one is created, with each drive in the slot that its
- * objects indicate.
+ * table (the list of drive IDs in format.json) is reused if any drive still has it. Otherwise a new one is created,
+ * with each drive in the slot, or position in its set, that its objects indicate.
  */
 import { randomUUID } from 'node:crypto';
 import { UsageError } from '../../../shared/base/index.js';
@@ -22,9 +22,9 @@ export type FormattedDrive = Omit<RebuiltDrive, 'hasTracker'>;
 
 export interface FormatPlan {
   readonly deploymentId: string;
-  /** True if no drive records the deployment ID. */
+  /** True if no drive has a drive table, so that all tables are new. */
   readonly isNewDeployment: boolean;
-  /** `sets` by pool, each with the paths by slot; undefined where the drive is not here. */
+  /** For each pool, its sets as lists of drive paths in slot order; undefined for a drive that was not given. */
   readonly pools: readonly { readonly sets: readonly (readonly (string | undefined)[])[]; readonly isNew: boolean }[];
   readonly drives: readonly FormattedDrive[];
   /** Notes for the operator, as complete sentences. */
@@ -54,7 +54,7 @@ export function planFormats({ sets, deploymentId: remembered, knownId }: FormatP
   refuseForeign(sets);
   refuseDoubles(sets);
   const known = sets.filter(({ table }) => table !== undefined);
-  // Drives from before 2018-08 have no deployment ID; a server assigns one.
+  // If a drive table survives without a deployment ID (from before 2018-08), leave the ID empty; a server assigns one.
   const deploymentId = remembered !== '' ? remembered : (knownId ?? (known.length > 0 ? '' : randomUUID()));
   const unknown = sets.filter(({ table }) => table === undefined);
   const notes: string[] = [];
@@ -161,7 +161,10 @@ function newPools(sets: readonly IdentifiedSet[], deploymentId: string, notes: s
   return sets.map((one) => ({ sets: [one], algorithm: one.isLegacy ? 'CRCMOD' : 'SIPMOD+PARITY' }));
 }
 
-/** The sets in the order that their keys hash to; undefined where they do not. */
+/**
+ * Orders the sets so that each one's sampled keys hash to its index under this deployment ID; undefined if no order
+ * does.
+ */
 function orderByHash(sets: readonly IdentifiedSet[], deploymentId: string): IdentifiedSet[] | undefined {
   if (new Set(sets.map(({ size }) => size)).size > 1) return undefined;
   const chooser = setChooser('SIPMOD', deploymentId, sets.length);

@@ -1,6 +1,7 @@
 /**
- * Identifies the erasure set and slot of each directory, even without format.json. The objects show which drives belong
- * together and in which slots; any remaining format.json supplies the set number and the deployment.
+ * Identifies the erasure set and slot (position in the set) of each directory, even without format.json. A sample of
+ * the objects shows which drives belong together and in which slots. Any remaining format.json supplies the deployment
+ * and the pool's table of drive IDs.
  */
 import { setChooser } from '../../../engine/cluster/index.js';
 import type { Drive } from '../../../engine/drive/index.js';
@@ -28,11 +29,11 @@ export interface IdentifiedSet {
   readonly pool: number | undefined;
   readonly set: number | undefined;
   readonly size: number;
-  /** By slot, copies of one drive beside each other. */
+  /** Sorted by slot. Two directories can have the same slot, if one is a copy of the other. */
   readonly drives: readonly IdentifiedDrive[];
   /** The pool's format.json, if any drive still has one. */
   readonly table: FormatJson | undefined;
-  /** True where the set holds objects of before 2021. */
+  /** True if the set holds objects in the xl.json format of releases before 2021. */
   readonly isLegacy: boolean;
   /** A remark, set if its drives belong to a different deployment than most of the given drives. */
   readonly foreign: string | undefined;
@@ -51,7 +52,7 @@ export interface Identified {
 type GivenDrive = Pick<IdentifiedDrive, 'path' | 'drive' | 'observation'>;
 type Looked = GivenDrive & { readonly samples: Samples };
 
-/** Reads the first objects of every drive. Rejects for bugs only. */
+/** Samples the first objects of every drive. A drive that fails does not make this reject. */
 export async function identify(drives: readonly GivenDrive[]): Promise<Identified> {
   const looked = await Promise.all(
     drives.map(async (one): Promise<Looked> => ({ ...one, samples: await sampleDrive(one.drive) })),
@@ -62,7 +63,7 @@ export async function identify(drives: readonly GivenDrive[]): Promise<Identifie
   const sets: IdentifiedSet[] = [];
   const strays: IdentifiedDrive[] = [];
   const isNamed = (group: readonly number[]): boolean => group.some((i) => looked[i]?.observation.format !== undefined);
-  // Groups with a format.json are placed first.
+  // Each position is given out only once, so let the groups that have a format.json claim theirs first.
   for (const group of groups.sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)) || b.length - a.length)) {
     const members = group.flatMap((i) => looked[i] ?? []);
     const foreign = foreignOf(members, tables);
@@ -147,8 +148,8 @@ function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): 
 }
 
 /**
- * The pool that most of the drives name and the set that their keys hash to; without any format.json, the free position
- * that matches the keys.
+ * Finds a group's pool and set, and adds that position to `taken`. The pool is the one that most of its format.json
+ * files name, or without any the first that fits and has the set free. The set is the one that its keys hash to.
  */
 function positionOf(members: readonly Looked[], tables: readonly FormatJson[], taken: Set<string>): SetPosition {
   const named = mostFrequent(

@@ -28,7 +28,8 @@ export interface RescuedKey {
   readonly key: string;
   readonly copies: readonly KeyInSet[];
   /**
-   * True if this key comes from the drives of a foreign deployment, and the main deployment has a key of the same name.
+   * True if this key is on drives of another deployment than most of the given drives, and a key of the same name has
+   * already been yielded for a different deployment.
    */
   readonly isNamesake: boolean;
 }
@@ -103,7 +104,10 @@ function byDeployment(copies: readonly KeyInSet[]): KeyInSet[][] {
     .filter((own) => own.length > 0);
 }
 
-/** Pools may hold a version twice after a rewrite. The older copy is a leftover if the newer one is readable. */
+/**
+ * Two pools may both hold a version ID after the version was rewritten. If the newer one is readable, the older one
+ * gets the verdict `leftover`, so that it is neither copied nor counted as lost.
+ */
 function withoutDoubles(copies: readonly KeyInSet[]): readonly KeyInSet[] {
   if (copies.length === 1) return copies;
   const newest = new Map<string, SalvagedVersion>();

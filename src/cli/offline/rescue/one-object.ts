@@ -4,7 +4,10 @@ import { salvagedKey, type StoredVersion } from '../../../engine/store/index.js'
 import { explainDamage } from './scan.js';
 import type { Rescue } from './open.js';
 
-/** The version to read; without an id the newest that can be read. Throws object-not-found, version-not-found, delete-marker, read-quorum. */
+/**
+ * Finds the version to read; without an ID, the newest that can be read. Throws object-not-found, version-not-found,
+ * delete-marker or read-quorum.
+ */
 export async function findObject(
   { sets }: Rescue,
   bucket: string,

@@ -21,7 +21,10 @@ export interface Rescue {
   close(): Promise<void>;
 }
 
-/** A bad sector can stall a disk for minutes, which must not take the drive offline. */
+/**
+ * The time limit for one drive operation. It is long, because a bad sector can stall a disk for minutes, and a drive
+ * that exceeds the limit is taken offline.
+ */
 const DEADLINE_MS = 300_000;
 
 /** More threads would be no faster, and sixteen use 300 MB at startup. */

@@ -1,6 +1,7 @@
 /**
- * Recovers the readable ranges of a lost encrypted or compressed object. Encrypted packages of 64 KiB decrypt
- * independently. A compressed part is read up to its first hole, and beyond that only if the part has an index.
+ * Recovers the readable ranges of a lost encrypted or compressed object. A hole is a range that no drive can supply.
+ * Encrypted packages of 64 KiB decrypt independently. A compressed part is read up to its first hole, and beyond that
+ * only if the part has a compression index, which allows seeking.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { isStorageError, StorageError } from '../../../shared/base/index.js';

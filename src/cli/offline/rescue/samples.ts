@@ -32,11 +32,11 @@ export interface Sample {
 /** Samples by a fingerprint of the version, which is equal on all drives of its set and found on no others. */
 export type Samples = ReadonlyMap<string, Sample>;
 
-/** Enough to outvote objects that were copied to the wrong drive; a second of reading. */
+/** Enough to outvote objects that were copied to the wrong drive, and few enough to read in about a second. */
 const SAMPLES_MAX = 512;
 const SYSTEM_SAMPLES_MAX = 64;
 
-/** Rejects for bugs only: after a read error, it returns the samples collected so far. */
+/** A read error does not make this reject: it returns the samples collected so far. */
 export async function sampleDrive(drive: Drive): Promise<Samples> {
   const samples = new Map<string, Sample>();
   try {

@@ -5,7 +5,10 @@ import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
 import type { Rescue } from './open.js';
 import { DamageMap } from './damage-map.js';
 
-/** Versions, delete markers too. */
+/**
+ * Numbers of versions, including delete markers. `degraded`: readable, but not intact on every drive. `leftover`: the
+ * harmless remains of a version that was incomplete, overwritten or deleted.
+ */
 export interface Counts {
   whole: number;
   degraded: number;
@@ -42,7 +45,7 @@ export interface ScanReport {
   readonly buckets: ReadonlyMap<string, Counts>;
   /** Keys whose xl.meta no drive could read. */
   readonly unreadableKeys: number;
-  /** By set and its drives, in the rescue's order. */
+  /** For each set, the counts of each of its drives, in the order of `rescue.sets`. */
   readonly drives: readonly (readonly DriveCounts[])[];
   readonly damageMap: DamageMap;
 }

@@ -72,7 +72,7 @@ async function send(
     if (small !== undefined) yield small.subarray(start, start + length);
     else if (length > 0) yield* clientBytes(verified, { range: { start, length }, signal });
   }
-  // The target bucket may not have object lock.
+  // Drop the retention and legal hold, because a target bucket without object lock would refuse the upload.
   const unlocked = { ...version, metaUser: withLock(version.metaUser, {}) };
   const object = { key, version: unlocked, etag: '', size, parts: isMultipart ? parts : undefined, customerKey, read };
   await sendPlain({ s3, bucket, protocol: 'plain', signal }, object);

@@ -42,7 +42,7 @@ export interface VerifySummary {
     readonly wrong: number;
     readonly states: Readonly<Partial<Record<VerifiedState, number>>>;
   }[];
-  /** By set: slots without a drive. */
+  /** For each set, the positions (from 0) whose drives were not given. */
   readonly missing: readonly { readonly set: string; readonly slots: readonly number[] }[];
 }
 

@@ -1,6 +1,6 @@
 /**
- * Fetches a bucket's full configuration for `stat`. These calls are numerous but rarely made, so the AWS SDK parses
- * their responses. The S3 client sends the requests.
+ * Fetches a bucket's full configuration for `stat`. mts's own S3 client sends the requests. The AWS SDK only builds
+ * their queries and parses the responses, which saves writing a parser for each of these rarely used documents.
  */
 import {
   GetBucketEncryptionCommand,

@@ -1,4 +1,4 @@
-/** Creates a bucket with those settings of another that its copies need. */
+/** Creates the target bucket of a mirror with those settings of the source bucket that the copied objects need. */
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
 import { getBucketPolicy, putBucketPolicy } from './policy.js';
 

@@ -49,7 +49,10 @@ export async function emptyBucket(s3: S3, bucket: string, signal?: AbortSignal):
   }
 }
 
-/** A replicated bucket cannot be removed before its deletions are sent, so this waits while its backlog shrinks. */
+/**
+ * Deletes an emptied bucket. A replicated bucket is reported as not empty until its deletions have been replicated, so
+ * this retries for as long as its replication backlog shrinks.
+ */
 export async function removeEmptiedBucket(s3: S3, bucket: string, signal: AbortSignal): Promise<void> {
   let smallest = Infinity;
   for (let idleAttempts = 0; ; idleAttempts++) {

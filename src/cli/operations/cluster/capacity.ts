@@ -1,4 +1,6 @@
-/** The space for objects, and how it changed in the last hour. A forecast needs the history's daily samples. */
+/**
+ * The space for objects, and how it changed in the last hour. That is too short for a forecast, so none is made here.
+ */
 import { groupBy, sum } from '../../../shared/base/index.js';
 import type { ServerInfo } from '../../../shared/client/index.js';
 import type { ClusterState } from '../../../shared/health/status/cluster-views.js';
@@ -31,7 +33,8 @@ export class CapacityMeter {
         drives: drives.filter(({ state, totalBytes = 0 }) => state !== 'offline' && totalBytes > 0),
       }));
     if (measured.length === 0 || measured.some(({ drives }) => drives.length === 0)) return undefined;
-    // Each drive takes an equal part of every object, so the fullest one limits its set. MinIO omits values of 0.
+    // Each drive takes an equal part of every object, so the fullest one limits its set. A missing size means 0, which
+    // MinIO omits.
     const sample = {
       atMs,
       usedBytes: sum(
@@ -62,7 +65,10 @@ export class CapacityMeter {
   }
 }
 
-/** By drive. Directories on one file system each report all of its space. */
+/**
+ * For each drive, the number of drives on its file system. Each of them reports the whole file system's space, so the
+ * caller divides by this number.
+ */
 function drivesPerFileSystem(servers: ServerInfo['servers']): Map<string, number> {
   const groups = (servers ?? []).flatMap(({ drives }) => [
     ...groupBy(drives ?? [], ({ endpoint, major = 0, minor = 0 }) =>

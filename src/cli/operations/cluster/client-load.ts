@@ -26,7 +26,7 @@ export async function sampleClients(
   const lines: TraceLine[] = [];
   for await (const line of admin.trace({ types: ['s3'], durationMs: SAMPLE_MS, signal }))
     if (lines.push(line) === SAMPLE_REQUESTS_MAX) break;
-  // MinIO sends its response a second late.
+  // Count at most SAMPLE_MS: MinIO sends its response a second late, which would make the rates too low.
   const seconds = Math.min(SAMPLE_MS, Math.max(1, now() - startedMs)) / 1000;
   const allBytes = Math.max(1, sum(lines.map(bytesOf)));
   const share = (load: ClientLoad): number => load.requestsPerSecond / lines.length + load.bytesPerSecond / allBytes;

@@ -10,7 +10,7 @@ const OFFERED_MAX = 200;
 
 export async function completeNames(s3: S3, kind: NameKind, begun: string, signal: AbortSignal): Promise<string[]> {
   const names = await namesOf(s3, kind, signal);
-  // A line break would split one name into two completions.
+  // Omit names with control characters: a line break would split one name into two completions.
   return names
     .filter((name) => name.startsWith(begun) && !/\p{Cc}/u.test(name))
     .sort()

@@ -88,7 +88,7 @@ export interface FeedOptions {
 
 const HISTORY_MAX = 600;
 const SEEN_MAX = 50;
-/** The scanner updates usage at most once a minute. */
+/** The interval between requests for the usage. It need not be short: the scanner updates it at most once a minute. */
 const USAGE_EVERY_MS = 15_000;
 const RECONNECT_MS = 2000;
 /** A server that does not respond within this time is considered offline. MinIO takes 10 s without a quorum. */
@@ -217,7 +217,7 @@ export class DashboardFeed {
     return this.#value;
   }
 
-  /** MinIO needs several calls for this, so it is polled less often. */
+  /** Lists the background jobs. MinIO needs several calls for that, so it is asked only when the usage is due too. */
   async #listJobs(nowMs: number, signal: AbortSignal): Promise<readonly JobSummary[] | undefined> {
     if (this.#jobs?.isMinio === true && nowMs - this.#usageAtMs < USAGE_EVERY_MS) return undefined;
     this.#jobs ??= new (await loadAdmin()).JobsClient(this.#admin.s3);
@@ -262,8 +262,8 @@ export class DashboardFeed {
 }
 
 /**
- * True for the failed requests that `mts doctor` sends to a healthy server. Only these two are hidden, because any
- * client can send doctor's user agent.
+ * True for the two requests of `mts doctor` that fail on a healthy server: a login with the default credentials, and
+ * reading a bucket policy that does not exist. The user agent alone hides nothing, because any client can send it.
  */
 function isDoctorProbe({ funcname, path, http }: TraceLine): boolean {
   if (http?.request.headers?.['User-Agent']?.[0] !== DOCTOR_USER_AGENT) return false;
@@ -306,7 +306,7 @@ function bucketsOf(
   };
 }
 
-/** The leader's cycle, with the work of all nodes that take part in it. */
+/** The scan cycle of the node that coordinates scanning (the leader), with the counts of all nodes in that cycle. */
 function clusterScanner(nodes: readonly WireScanner[]): WireScanner {
   const leader = nodes.find(({ isLeader }) => isLeader === true) ?? nodes[0];
   const sharing = nodes.filter(({ startedMs }) => startedMs === leader?.startedMs);

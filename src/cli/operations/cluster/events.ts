@@ -1,4 +1,7 @@
-/** Selects events of the history by key prefix, and finds what is new in repeated responses. */
+/**
+ * Selects events of the cluster's history by key prefix, and finds what is new in repeated responses. The server sums
+ * up similar events, such as one user's deletions in a folder, into one event whose `count` grows: a sum.
+ */
 import { groupBy } from '../../../shared/base/index.js';
 import type { HistoryEvent } from '../../../shared/history/index.js';
 
@@ -27,11 +30,13 @@ export class ShownEvents {
       seriesOf,
     );
     return events.flatMap((event) => {
-      // An event that is merged from several nodes has the ID of its first entry, which changes if that node is down.
+      // An event that is merged from several nodes has the ID of the first node's entry, so its ID changes while that
+      // node is down. Recognize it then by its series and time.
       const before = this.#shown.get(event.id) ?? vanished.get(seriesOf(event))?.find((old) => overlap(old, event));
       const news = before === undefined ? event : changeOf(before, event);
       if (before !== undefined) this.#shown.delete(before.id);
-      // Such a response also has smaller sums, which must not replace those that were shown.
+      // While a node is down, a sum can be smaller than the one that was shown. Keep the larger one, or the difference
+      // would be shown again when the node returns.
       this.#shown.set(event.id, before === undefined || news !== undefined ? event : { ...before, id: event.id });
       return news ?? [];
     });
@@ -48,7 +53,10 @@ const lastMs = (event: HistoryEvent): number => event.endMs ?? (canEnd(event) ? 
 const overlap = (a: HistoryEvent, b: HistoryEvent): boolean => a.startMs <= lastMs(b) && b.startMs <= lastMs(a);
 const folderOf = (prefix = ''): string => prefix.slice(0, prefix.lastIndexOf('/') + 1);
 
-/** The events of one series never overlap in time, so two that do are the same event. */
+/**
+ * A key for the events about the same thing, such as one check of one drive. They never overlap in time, so two events
+ * with the same key that do overlap are the same event.
+ */
 function seriesOf(event: HistoryEvent): string {
   if (event.kind === 'problem') return JSON.stringify([event.check, event.subject, event.severity]);
   if (event.kind !== 'objects') return event.kind === 'job' ? (event.job ?? event.id) : event.id;

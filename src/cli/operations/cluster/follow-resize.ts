@@ -27,8 +27,9 @@ const isTemporary = (error: unknown): boolean =>
     : error instanceof ConnectionError && (isTransientCode(error.code) || error.code === 'ENOTFOUND');
 
 /**
- * The last status is `done`, or one that needs the operator: it has problems, the move has failed, or the resize has
- * been reversed (`ready`). Throws the errors that waiting does not resolve.
+ * Polls the resize and starts each step when it is possible. The last status is `done`, or one that needs the operator:
+ * it has problems, the move has failed, or the stage is `ready` again because the operator has reversed the resize.
+ * Throws the errors that waiting does not resolve.
  */
 export async function* followResize(
   client: Pick<PoolsClient, 'list' | 'resize'>,

@@ -6,7 +6,10 @@ import { isS3Error, type Admin, type HealResultItem, type HealSettings } from '.
 const POLL_MS = 1000;
 /** Short, because a small heal has results almost immediately. */
 const POLL_FIRST_MS = 50;
-/** MinIO reports a stopped heal as finished for up to a second, and then forgets it. It keeps a finished one for minutes. */
+/**
+ * MinIO reports a stopped heal as finished for up to a second and then forgets it, but keeps a finished one for
+ * minutes. Polling once more after this time tells the two apart.
+ */
 const MINIO_FORGETS_MS = 1500;
 
 const STOPPED = 'it was stopped on the server before it had checked everything; run it again';
@@ -89,7 +92,7 @@ async function* follow(
   }
 }
 
-/** False if a heal that was joined does less than the requested one, as another operator's dry run does. */
+/** False if the heal that was already running does less than the requested one, for example because it is a dry run. */
 function covers(running: Partial<HealSettings>, wanted: HealSettings): boolean {
   const isWithin = (key: 'pool' | 'set'): boolean => (running[key] ?? wanted[key]) === wanted[key];
   return (

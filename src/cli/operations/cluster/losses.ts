@@ -10,14 +10,18 @@ export function lossesAt(path: string, versions: readonly LostVersion[]): LostVe
   return versions.filter((version) => lostName(version) === path || lostName(version).startsWith(prefix));
 }
 
-/** Every page of the list, sorted by name. MinIO has no such list, and rejects the request. */
+/**
+ * Every page of the list, sorted by name. `deleted` selects the remains of versions that were probably deleted on
+ * purpose. MinIO has no such list, and rejects the request.
+ */
 export async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promise<LostVersion[]> {
   const byId = new Map<string, LostVersion>();
   for (let page = await admin.listLosses('', kind); ; page = await admin.listLosses(page.next, kind)) {
     for (const version of page.versions) byId.set(version.id, { ...byId.get(version.id), ...version });
     if (page.next === undefined) break;
   }
-  // A server of release 0.6 also lists probable deletions that it has not stored yet. A restore would revive those keys.
+  // Filter by kind here too. A server of release 0.6 can include probably deleted versions in the `lost` list, and
+  // restoring those would bring deleted objects back.
   return [...byId.values()]
     .filter(({ isProbablyDeleted = false }) => isProbablyDeleted === (kind === 'deleted'))
     .sort((a, b) => (lostName(a) < lostName(b) ? -1 : 1));

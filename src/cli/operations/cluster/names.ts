@@ -5,7 +5,7 @@ import type { ClusterState, DriveView, NodeView } from '../../../shared/health/s
 
 const CANDIDATES_SHOWN = 16;
 
-/** Without the empty slots, which stand for drives that the server did not list. */
+/** The drives that the server has listed, without the placeholders that the state has for the others. */
 export const listedDrives = (state: ClusterState): DriveView[] =>
   allDrives(state).filter(({ endpoint }) => endpoint !== '');
 

@@ -1,4 +1,4 @@
-/** Restarts the nodes of a cluster one at a time, each when the health model allows it. */
+/** Restarts the nodes of a cluster one at a time, each when the other nodes can serve all requests without it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage, monotonicMs, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, type Admin, type ServerInfo } from '../../../shared/client/index.js';
@@ -20,7 +20,10 @@ const POLL_MS = 500;
 /** The time limit for `info`, in which the nodes wait up to three seconds for each other's reports. */
 const INFO_MS = 15_000;
 
-/** Each node's decision, in the order of the restart. Throws a UsageError if the cluster cannot be restarted this way. */
+/**
+ * For each node, in the order of the restart, whether it can be stopped now. Throws a UsageError if the cluster cannot
+ * be restarted node by node.
+ */
 export function restartPlan(info: ServerInfo): StopDecision[] {
   const { nodes, maintenance = [], waitingFor } = clusterState({ info, nowMs: Date.now() });
   const together = 'Run `mts admin service restart`, which interrupts the service briefly.';
@@ -71,7 +74,10 @@ async function* requestRestart(
   options: RestartOptions,
 ): AsyncGenerator<RestartEvent, string> {
   const deadlineMs = monotonicMs() + options.timeoutMs;
-  /** The node's start time at a request whose response was lost. */
+  /**
+   * The node's start time when a restart request failed without a clear answer. If the start time changes later, that
+   * request has worked, and the node must not be restarted again.
+   */
   let unconfirmed: string | undefined;
   for await (const info of polls(admin, options)) {
     const started = typeof info === 'string' ? undefined : startOf(info, node);
@@ -81,7 +87,7 @@ async function* requestRestart(
     if (reasons.length === 0) reasons = [typeof info === 'string' ? info : `${node} is not online`];
     if (started !== undefined && decision?.canStop === true) {
       try {
-        // The server decides again, on current state.
+        // The server checks again whether the node can be stopped, and refuses if that has changed since the poll.
         await admin.restartNode(node, options.signal);
         return started;
       } catch (error) {
@@ -102,7 +108,10 @@ async function* requestRestart(
   throw new Error('assertion failed: polls do not end');
 }
 
-/** The server's information, or why there is none: the node behind the alias restarts too. */
+/**
+ * Yields the server's information at each poll, or the error message if the request failed. Failures are expected,
+ * because the node behind the alias is restarted too.
+ */
 async function* polls(admin: Admin, { signal }: RestartOptions): AsyncGenerator<ServerInfo | string, void> {
   for (;;) {
     const late = new AbortController();

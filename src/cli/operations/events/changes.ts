@@ -1,4 +1,7 @@
-/** The names that events have reported as changed, until they are compared. */
+/**
+ * Collects the names that change events have reported, until a watching command (such as `mirror --watch`) takes them
+ * to compare each with its target. A gap means that events were missed, so that everything must be compared.
+ */
 
 /** A file is compared once it has been idle this long, because editors and copies write in many steps. */
 const SETTLE_MS = 300;

@@ -53,7 +53,7 @@ async function* filesAt(root: string, name: string, signal: AbortSignal): AsyncG
   try {
     for await (const entry of walkTree(path, signal)) if (entry.kind === 'file') yield join(name, entry.name);
   } catch {
-    // The directory is gone or unreadable.
+    // Ignore a directory that is gone or unreadable, but not an interruption.
     signal.throwIfAborted();
   }
 }

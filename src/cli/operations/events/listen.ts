@@ -138,7 +138,10 @@ export function parseEvents(line: string): RemoteEvent[] {
 
 const textOf = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-/** Only older servers form-encode the key. That is detectable only if the key contains a slash. */
+/**
+ * Decodes a key that an older server has form-encoded. Only a `%2F` in a key without any slash reveals the encoding, so
+ * other keys are returned unchanged.
+ */
 function plainKey(key: string): string {
   if (!key.includes('%2F') || key.includes('/')) return key;
   try {

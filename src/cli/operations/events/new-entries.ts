@@ -6,7 +6,7 @@ import type { Listed } from '../objects/list.js';
 import { watchFiles } from './folder-events.js';
 import { followEvents } from './follow.js';
 
-/** `s3:ObjectCreated:*` also covers changes of tags, retention and legal hold. */
+/** The event types of writes. `s3:ObjectCreated:*` would also report changes of tags, retention and legal hold. */
 const WRITES = ['Put', 'Post', 'Copy', 'CompleteMultipartUpload'].map((name) => `s3:ObjectCreated:${name}`);
 const FILE = { type: 'file', etag: '', storageClass: '', versionOrdinal: 1 } as const;
 const MISSED = 'Some changes are not reported.';
@@ -96,7 +96,7 @@ async function writtenObjects(
   const events = await followEvents(location.s3, options, signal, onMissed);
   async function* entries(): AsyncGenerator<Listed> {
     for await (const { bucket, key, sizeBytes, time } of events) {
-      // The server treats `*` in a prefix as a wildcard.
+      // Check the prefix again: the server treats `*` in it as a wildcard, and so can report keys outside it.
       if (!key.startsWith(location.key)) continue;
       const name = location.bucket === '' ? `${bucket}/${key}` : key.slice(location.key.length);
       yield { ...FILE, name, key, bucket, sizeBytes, modifiedAt: new Date(time) };

@@ -62,8 +62,8 @@ export class FolderWatch {
   }
 
   /**
-   * Stops watching a directory. Only a shortage of watches is reported here; the mirror reports an unreadable
-   * directory.
+   * Stops watching a directory after an error. Only a shortage of inotify watches is reported to the listener. An
+   * unreadable directory is not, because `mirror --watch` reports it when it lists the source.
    */
   #failed(name: string, error: Error): void {
     this.#dropFolder(name);
@@ -92,7 +92,7 @@ export class FolderWatch {
     this.#isUpdating = true;
     for (const name of this.#renamed) {
       this.#renamed.delete(name);
-      // Another directory may have taken the name.
+      // Drop any old watch of this name, which may belong to a directory that was since moved or replaced.
       this.#dropFolder(name);
       const stats = await lstat(join(this.root, name)).catch(() => undefined);
       if (stats?.isDirectory() === true) await this.#addFolder(name);

@@ -1,4 +1,4 @@
-/** The events of a watched source: file system events for a directory, notifications for a server that has them. */
+/** The change events of the source of `mirror --watch`: file system events for a directory, or bucket notifications. */
 import type { Stats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { monotonicMs } from '../../../shared/base/index.js';
@@ -26,7 +26,7 @@ export interface WatchedSource {
   close(): void;
 }
 
-/** Mirroring another directory could empty the target, so the watch ends. */
+/** Ends the watch if the source directory was unmounted or replaced: mirroring the new one could empty the target. */
 export class SourceReplaced extends Error {
   override readonly name = 'SourceReplaced';
 }
@@ -98,7 +98,7 @@ export class WatchedServer implements WatchedSource {
       stream = await EventStream.open(s3, options, { signal: this.signal, timeoutMs: OPEN_MS_MAX });
       if (stream === undefined) this.#nextAttemptMs = monotonicMs() + RESUBSCRIBE_MS;
     } catch (error) {
-      // The comparison that follows reports the error if it is not specific to notifications.
+      // Fall back to polling. If the error affects more than notifications, the mirror's next listing reports it.
       if (!isS3Error(error) && !isTransient(error)) throw error;
     }
     this.close();

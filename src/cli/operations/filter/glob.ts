@@ -47,7 +47,7 @@ function characterSet(token: string): string {
 }
 
 function regularExpression(token: string): string {
-  // JavaScript has no named sets, and refuses needless escapes.
+  // Rewrite what rclone accepts but JavaScript does not: named sets such as `[:digit:]`, and escapes such as `\-`.
   const source = token
     .slice(2, -2)
     .replace(/\[:\w+:\]|\\[^a-z\d]/giu, (each) => (each.startsWith('[') ? namedSet(each) : escapeSequence(each)));

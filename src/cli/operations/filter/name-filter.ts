@@ -33,7 +33,7 @@ export interface NamePatterns {
   readonly rules?: Selection | undefined;
   /** Both limits are included. */
   readonly sizes?: { readonly min: number; readonly max: number } | undefined;
-  /** A link is matched by its own name, without the suffix of its object. */
+  /** True with --links. A symbolic link is then stored as the object NAME.rclonelink, but matched as NAME. */
   readonly keepsLinks?: boolean | undefined;
 }
 
@@ -145,7 +145,7 @@ export class NameFilter implements Selection {
   }
 }
 
-/** The AWS CLI's form of a plain bracket. */
+/** Replaces `[[]`, which is how a literal `[` is written for the AWS CLI. */
 const unescaped = (pattern: string): string => pattern.replaceAll('[[]', '[');
 
 /** Compiles a pattern; everything but `*` and `?` stands for itself. */

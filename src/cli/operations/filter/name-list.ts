@@ -16,7 +16,9 @@ export class NameList implements Selection {
    */
   readonly #hollow = new Set<string>();
 
-  /** @param keepsLinks a link may be listed with the suffix of its object */
+  /**
+   * @param keepsLinks true with --links; a symbolic link may then be listed as NAME or as its object, NAME.rclonelink
+   */
   constructor(private readonly keepsLinks = false) {}
 
   /** Throws SyntaxError. */
@@ -56,7 +58,10 @@ export class NameList implements Selection {
     return false;
   }
 
-  /** The names that select nothing, other than the parents of listed names, which `find` prints too. */
+  /**
+   * The listed names that selected nothing. Parent directories of other listed names are left out, because a list that
+   * was made with `find` contains them as a matter of course.
+   */
   unmatched(): string[] {
     const names: string[] = [];
     for (const [name, isMet] of this.#names)

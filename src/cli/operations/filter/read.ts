@@ -41,7 +41,8 @@ export async function readRules(
     if (count === before) onEmptyFile?.(sourceName(file));
   };
   const exclude = (pattern: string): void => {
-    // rsync accepts rules in such a file. As patterns they would exclude nothing.
+    // rsync accepts `+ PATTERN` and `- PATTERN` in an exclude file. Refuse them: read as patterns, they would exclude
+    // nothing.
     if (/^[+-] /.test(pattern)) throw new SyntaxError('it is a rule; use --filter-from, or put \\ before a name');
     add(`- ${pattern}`);
   };
@@ -77,13 +78,13 @@ async function readLines(
     new UsageError(`Invalid ${kind} in ${sourceName(file)}: ${reason}.`, hint);
   let text: string;
   try {
-    // Without a byte-order mark, UTF-16 is indistinguishable from NUL-separated names.
+    // Accept UTF-16 only with a byte-order mark. Without one, it cannot be told from NUL-separated names.
     const isMarked = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
     text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {
     if (format === 'text') throw invalid('it is not UTF-8 text');
-    // Accept names that are not UTF-8, as `find` prints them. The walk reports those, and the other names are still
-    // used.
+    // A raw list, such as the output of `find`, may have names that are not UTF-8. Escape them as the directory walk
+    // does, so that it reports those files and the rest of the list is still used.
     text = Buffer.from(bytes)
       .toString('latin1')
       .replace(format === 'nul' ? /[^/\0]+/g : /[^/\n]+/g, (element) => {

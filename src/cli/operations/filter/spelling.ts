@@ -51,7 +51,10 @@ export function refuseAmbiguousFilters(flags: readonly GivenFlag[], paths: reado
   );
 }
 
-/** The pattern without a leading argument, which names do not contain; undefined if it has none. */
+/**
+ * If the pattern starts with one of the command's paths, returns the rest of it: `data/a.tmp` gives `a.tmp` for the
+ * argument `data`. Patterns match names below the argument, so the longer form would not match. Otherwise undefined.
+ */
 function belowArgument(pattern: string, paths: readonly string[]): string | undefined {
   const [first = ''] = pattern.replace(/^\.?\//, '').split('/');
   // The pattern is meant as written if the tree has a subdirectory of its own name, as in `data/data`.
@@ -65,7 +68,10 @@ function belowArgument(pattern: string, paths: readonly string[]): string | unde
   return root && pattern.slice(root.length);
 }
 
-/** What an `--include` or `--exclude` pattern of rclone, rsync or tar must be here; undefined if it is valid as it is. */
+/**
+ * Translates an `--include` or `--exclude` pattern in the style of rclone, rsync or tar into patterns for mts, such as
+ * `*.{jpg,png}` into `*.jpg` and `*.png`. Undefined if the pattern needs no change.
+ */
 export function respelledPatterns(pattern: string, paths: readonly string[]): string[] | undefined {
   const plain = (belowArgument(pattern, paths) ?? pattern).replace(/^(?:\.?\/)+/, '').replace(/(?<=^|\/)$/, '*');
   const [, before, choices, after] = /^(.*?)\{([^{},]*,[^{}]*)\}(.*)$/s.exec(plain) ?? [];

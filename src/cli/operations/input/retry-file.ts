@@ -1,4 +1,4 @@
-/** Stores the input of a retry command: the names that a copy has left, or filters that came from a pipe. */
+/** Stores the input of a retry command: the names that remain to be copied, or filters that came from a pipe. */
 import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from '../../../shared/platform/index.js';

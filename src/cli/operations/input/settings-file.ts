@@ -8,7 +8,7 @@ const SETTINGS_BYTES_MAX = 4 * 1024 * 1024;
 
 function statsOf(file: string): Stats | undefined {
   try {
-    // Since Node.js 22, `throwIfNoEntry: false` also hides ENOTDIR.
+    // Do not use `throwIfNoEntry: false`: since Node.js 22 it also hides ENOTDIR, which gets its own message below.
     return statSync(file);
   } catch (error) {
     if (isErrno(error, 'ENOENT')) return undefined;

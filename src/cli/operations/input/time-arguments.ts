@@ -41,7 +41,7 @@ function parseMoment(text: string, given: string): Date {
   if (match === null) throw new UsageError(`Unable to parse the time \`${given}\`: unknown format.`, HOW_TO_WRITE);
   const [, year = '', , month = '', day = '', hour = '00', minute = '00', second = '00', fraction = '', zone] = match;
   const asUtc = new Date(`${year}-${month}-${day}T${hour}:${minute}:${second}${fraction}Z`);
-  // 30 February would be taken for 2 March.
+  // Compare the day too, because Date would accept 30 February as a day in March.
   if (Number.isNaN(asUtc.getTime()) || asUtc.getUTCDate() !== Number(day))
     throw new UsageError(`Unable to parse the time \`${given}\`: the date or time is out of range.`, HOW_TO_WRITE);
   return new Date(asUtc.getTime() - offsetMinutes(zone, asUtc, given) * 60_000);

@@ -1,9 +1,15 @@
-/** A server leaves the lock of an object out of its headers for a user who may not read it. */
+/**
+ * Finds out whether a user can see object locks. A server omits the lock headers for a user who may not read them, so
+ * their absence does not prove that an object is unlocked.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
 import { getLegalHold, getObjectLock, getRetention, type LockedObject } from './stored.js';
 
-/** With `unknown`, this user sees no locks, and cannot find out whether the bucket has object lock. */
+/**
+ * `none`: the bucket has no object lock. `visible`: the user may read locks. `hidden`: the bucket has object lock, but
+ * the user may not read locks. `unknown`: the user may read neither locks nor whether the bucket has object lock.
+ */
 type Visibility = 'none' | 'visible' | 'hidden' | 'unknown';
 
 const known = new WeakMap<S3, Map<string, Promise<Visibility>>>();
@@ -28,6 +34,6 @@ async function findOut(object: LockedObject): Promise<Visibility> {
   if (locks === 'none') return locks;
   const reads = await Promise.allSettled([getRetention(object), getLegalHold(object)]);
   if (!reads.some((read) => read.status === 'rejected' && isDenied(read.reason))) return 'visible';
-  // Object lock requires versioning.
+  // Object lock requires versioning, so a bucket on which versioning is not enabled has no locks to hide.
   return (await s3.versioningOf(bucket).catch(() => 'Enabled')) === 'Enabled' ? locks : 'none';
 }

@@ -1,7 +1,7 @@
 /**
- * The age of a file in a local `--backup-dir` counts from its backup, as that of an object does, although the file
- * keeps its modification time. A hidden directory (the mark) identifies a backup directory, and a file in it records
- * when each backup was made. A file without a record, as in the backups of 0.5.0, counts from its change time.
+ * The age of a file in a local `--backup-dir` counts from the time of its backup, although the file keeps its
+ * modification time. A hidden directory (the mark) identifies a backup directory, and a file in it records when each
+ * backup was made. A file without a record, as in the backups of 0.5.0, counts from its ctime.
  */
 import { hash } from 'node:crypto';
 import { appendFile, constants, lstat, readFile, rm } from 'node:fs/promises';
@@ -17,8 +17,8 @@ const MARK = `${METADATA_DIRECTORY}/.mts-backup/`;
 const RECORDS = `${MARK}times`;
 
 /**
- * The ID of a record. It is a hash, to hide the names in a private directory, and uses whole seconds, which survive
- * `tar`.
+ * The ID of a record. It is a hash, so that the records do not reveal file names in private directories. It uses the
+ * modification time in whole seconds, so that it still matches after `tar` has dropped the fraction.
  */
 const idOf = (name: string, modifiedMs: number): string =>
   hash('sha256', `${Math.floor(modifiedMs / 1000)} ${name}`, 'base64url').slice(0, 22);
@@ -53,8 +53,9 @@ export class BackupTimes {
   }
 
   /**
-   * Records a backup's age at its new path if its whole backup directory is copied or moved. It would otherwise count
-   * from its preserved modification time, and be pruned early. Copying only the directory's contents is a restore.
+   * If a whole backup directory is copied or moved, records the backup time of this file at its new path. The file's
+   * age would otherwise count from its preserved modification time, and it would be pruned early. Nothing is recorded
+   * if only the directory's contents are copied, because that is a restore.
    */
   async carry({ source, target, place }: CopyItem, isMove: boolean): Promise<void> {
     if (source.kind !== 'local' || target.kind !== 'local' || place === undefined) return;
@@ -80,8 +81,8 @@ export class BackupTimes {
   }
 
   /**
-   * Removes the mark of each visited backup directory that has no files and no recent record. Any other mark gets a
-   * records file, because the empty marks of 0.5.0 would be removed along with empty directories.
+   * Removes the mark of each visited backup directory that has no files and no record since `beforeMs`. Any other mark
+   * gets a records file if it has none. 0.5.0 left its marks empty, and a removal of empty directories would take them.
    */
   async tidy(beforeMs: number, signal: AbortSignal): Promise<void> {
     for (const root of this.#roots) {

@@ -8,14 +8,14 @@ type Headers = Readonly<Record<string, string>>;
 
 /** The checksum and time that rclone stores. */
 const OWN_HEADER = /^x-amz-meta-(?:md5chksum|mtime)$/;
-/** mc and s3cmd store them as fields of one header. */
+/** The headers in which mc and s3cmd store a checksum and a time as fields among other file attributes. */
 const ATTRIBUTES = /^x-amz-meta-(?:mc|s3cmd)-attrs$/;
 const OWN_FIELD = /^(?:md5|mtime):/;
 
 const DECODERS = { gzip: createGunzip, 'x-gzip': createGunzip, deflate: createInflate, br: createBrotliDecompress };
 const ZSTD_MAGIC = '28b52ffd';
 
-/** Identifies the content of a file. An equal change time saves reading it. */
+/** Identifies the content of a file. If the ctime is unchanged, the file need not be read to compare its hash. */
 interface Content {
   readonly ctime: string;
   readonly sha256: string;
@@ -43,8 +43,10 @@ export async function contentOf(path: string, headers: Headers): Promise<Content
 }
 
 /**
- * The headers that still apply to the file at `path`. An edited file keeps its encoding only if it has that encoding.
- * @param content the stored result of `contentOf`; 0.5.0 stored none
+ * The saved headers that still apply to the file at `path`. An edited file loses the checksums and times, and keeps
+ * Content-Encoding only if its bytes still have that encoding.
+ * @param content the result of `contentOf` at the download. 0.5.0 stored none, so for its files only the encoding is
+ * checked.
  */
 export async function applicableHeaders(path: string, headers: Headers, content: unknown): Promise<Headers> {
   const { ctime, sha256 } = (content ?? {}) as Partial<Content>;
@@ -72,7 +74,8 @@ async function mayHaveEncoding(path: string, encodings: string): Promise<boolean
   if (decoder === undefined) return true;
   const file = createReadStream(path);
   return new Promise<boolean>((resolve, reject) => {
-    // Brotli has no signature, and its decoder stops without an error at text that begins like the end of a stream.
+    // Brotli has no signature, and its decoder ends without an error on some plain text. So require that it has
+    // consumed all that was read.
     decoder.once('end', () => resolve(name !== 'br' || decoder.bytesWritten === file.bytesRead));
     decoder.once('error', () => resolve(false));
     file.once('error', reject).pipe(decoder).resume();

@@ -45,15 +45,16 @@ export function makeDating(): (entry: Listed) => Promise<Listed> {
   const times = new BackupTimes();
   return async (entry) => {
     const path = entry.type === 'folder' ? `${entry.key}/` : entry.key;
-    // No age selects an entry whose time cannot be read.
+    // A time that cannot be read becomes NaN, which matches neither --older-than nor --newer-than.
     const timeMs = await times.of(path, entry.modifiedAt?.getTime() ?? 0).catch(() => NaN);
     return { ...entry, modifiedAt: new Date(timeMs) };
   };
 }
 
 /**
- * Omits the folder objects that have contents, about which their own age or size says nothing.
- * @param isComplete false if a filter may have removed the contents from `entries`
+ * Omits each folder object (`NAME/`) that has objects below it. Its own age or size says nothing about theirs, so it
+ * must not match an age or size filter for them.
+ * @param isComplete false if a filter may have removed the contents from `entries`; all folder objects are then omitted
  */
 export async function* withoutFilledFolders(
   entries: AsyncIterable<Listed>,

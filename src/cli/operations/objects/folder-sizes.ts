@@ -35,7 +35,7 @@ interface CountOptions {
   readonly signal: AbortSignal;
   /** Counting stops after about this many objects. */
   readonly objectsMax: number;
-  /** Tallies by path that need no counting. Those that the count completes are added, at all depths. */
+  /** A cache of tallies by path. These paths are not counted again, and completed counts at any depth are added. */
   readonly known: Map<string, Tally>;
 }
 

@@ -22,7 +22,8 @@ export async function* objectsInOrder(
     const skipped = isSorted ? directoriesOf(lastKey, prefix).find((each) => skips?.(each)) : undefined;
     const startAfter = `${skipped}\u{10FFFF}`;
     if (skipped !== undefined && compareKeys(lastKey, startAfter) < 0) {
-      // Not every server supports `start-after`.
+      // Not every server supports `start-after`. If the request fails or the server ignores it, continue from the
+      // marker.
       const page = await s3.listObjects(bucket, { prefix, startAfter, signal }).catch(() => undefined);
       if (page?.entries.every(({ key }) => compareKeys(key, startAfter) > 0) === true) return page;
     }
@@ -75,7 +76,8 @@ const directoriesOf = (key: string, prefix: string): string[] =>
 
 /**
  * Passes a sorted listing on, about a page at a time. Once it turns out to be unsorted, the rest is read and sorted in
- * memory. Throws UsageError if that is too late, because existing keys would then appear to be missing.
+ * memory. Throws UsageError if a key belongs before one that was already passed on, because the caller has by then
+ * treated that key as missing.
  */
 async function* inOrder<T>(
   batches: AsyncIterable<readonly T[]>,
@@ -128,7 +130,8 @@ async function isListedEarly(
     if (!(await list('/')).some(precedes)) return false;
     return (await list('')).find((key) => key !== prefix)?.startsWith(directory) === true;
   } catch {
-    // A policy may allow only one prefix. The order of the listing itself is still checked.
+    // Assume the right order if this probe fails, as when a policy allows listing only one prefix. `inOrder` still
+    // checks the order of the keys that it receives.
     signal.throwIfAborted();
     return false;
   }

@@ -186,7 +186,7 @@ async function* listFolder(
   startsWith = '',
   enclosing: readonly string[] = [],
 ): AsyncGenerator<Listed> {
-  // A symbolic link may lead back to an enclosing directory.
+  // Stop at a symbolic link that leads back to an enclosing directory, which would recurse without end.
   const real = await fs.promises.realpath(path).catch(() => path);
   if (enclosing.includes(real)) return;
   // A subdirectory may have been deleted since its parent was read.

@@ -10,7 +10,7 @@ export async function* pagesAhead<T>(fetch: (marker: Marker | undefined) => Prom
       const page: Page<T> = await next;
       next = page.next && fetch(page.next);
       settled = next?.catch(() => undefined);
-      // The reader may keep the event loop busy, so the request must be sent first.
+      // Let the event loop send the next request now. The reader may keep the loop busy while it processes this page.
       if (next !== undefined) await setImmediate();
       yield page;
     }

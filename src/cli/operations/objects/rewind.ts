@@ -1,4 +1,7 @@
-/** The state of a key at the time of `--rewind`. Missing history makes it unknown, not absent. */
+/**
+ * Finds the version that a key had at the time of `--rewind`. If a version may have been removed since, for example by
+ * a lifecycle rule, the key's state is reported as unknown, not as absent.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import { isS3Error, isTransient, type VersionEntry, type VersioningState } from '../../../shared/client/index.js';
 import { FIRST_WRITE_HEADER } from '../transfer/file-attributes.js';
@@ -9,7 +12,7 @@ import { historiesInOrder } from './key-order.js';
 export class MissingHistory extends Error {
   override readonly name = 'MissingHistory';
 
-  /** @param isDoubtful nothing shows that a version is missing, but it cannot be ruled out */
+  /** @param isDoubtful true if nothing indicates a removed version, but the lifecycle rules could not be read */
   constructor(
     reason: string,
     readonly isDoubtful = false,
@@ -56,7 +59,7 @@ export async function versionAt(
   return rule && new MissingHistory(`the lifecycle rule \`${rule.id}\` may have expired its version`);
 }
 
-/** Infinity unless the folder object has replaced an earlier one. */
+/** When a folder object that was overwritten in place was first written; Infinity if the server does not say. */
 async function firstWriteMs({ s3, bucket, key }: Pick<RemoteLocation, 's3' | 'bucket' | 'key'>): Promise<number> {
   const head = await s3.head(bucket, key).catch((error: unknown) => {
     if (!isS3Error(error) || isTransient(error)) throw error;
@@ -64,7 +67,10 @@ async function firstWriteMs({ s3, bucket, key }: Pick<RemoteLocation, 's3' | 'bu
   return Date.parse(String(head?.headers[FIRST_WRITE_HEADER])) || Infinity;
 }
 
-/** The versions that were current at `atMs`. A key whose state is unknown has its latest version, and the reason. */
+/**
+ * The versions that were current at `atMs`. A key whose state is unknown is yielded with its latest version and the
+ * reason in `unknown`, unless the reason is only a doubt (`isDoubtful`); such a key is left out.
+ */
 export async function* objectsAt(
   location: RemoteLocation,
   prefix: string,

@@ -55,7 +55,7 @@ export async function* selectRows(location: RemoteLocation, given: SelectOptions
   let options = given;
   let rows = request(location, options);
   const first = await rows.next().catch(async (error: unknown) => {
-    // A CSV file that was read with the default options may use another delimiter.
+    // With the default options, these errors may mean that the CSV file uses another delimiter. Detect it, and retry.
     const isLayoutError = error instanceof S3Error && LAYOUT_ERRORS.includes(error.code);
     const isDefault = given.csvInput === undefined && formatOf(location.key, given) === 'CSV';
     const delimiter =
@@ -199,7 +199,7 @@ function parseOptions(
 const section = (name: string, values: ReadonlyMap<string, string>): string =>
   wrap(name, [...values].map(([key, value]) => wrap(key, escaped(value))).join(''));
 const wrap = (name: string, content: string): string => `<${name}>${content}</${name}>`;
-/** XML parsers turn a literal carriage return into a line feed. */
+/** Escapes a carriage return too, because XML parsers turn a literal one into a line feed. */
 const escaped = (text: string): string => escapeXml(text).replaceAll('\r', '&#13;');
 
 function refusal(bucket: string, key: string, headers: Readonly<Record<string, string>>): S3Error {

@@ -26,7 +26,7 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
   const isMeant = namedKeys(location, isRecursive);
   let isThere = false;
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // A key is listed before all longer keys that start with it, so its versions end here.
+    // The named key is listed before all longer keys that start with it, so its versions end at the first other key.
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;

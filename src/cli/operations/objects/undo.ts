@@ -29,7 +29,8 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
   for await (const versions of groupByKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {
-      // A key is listed before all longer keys that start with it, so its versions end here.
+      // Without --recursive, stop at the first other key: the named key is listed before all longer keys that start
+      // with it.
       if (isRecursive) continue;
       return;
     }

@@ -103,7 +103,7 @@ export class LightConnection {
     socket.setTimeout(IDLE_TIMEOUT_MS, () =>
       socket.destroy(new Error(`no response within ${IDLE_TIMEOUT_MS / 1000} s`)),
     );
-    // An abandoned socket may still emit events while the next request runs on another.
+    // Ignore the events of a socket that was replaced, which would otherwise fail the request on the new one.
     socket.on('error', (error: Error) => {
       if (this.#socket === socket) this.#fail(error);
     });

@@ -21,7 +21,9 @@ export interface PerfOptions {
   readonly warmUpMs?: number | undefined;
   /** Objects to read, list or delete. */
   readonly objects: number;
-  /** An existing or new bucket; only objects under `perf/` are touched and removed. A bucket of its own when undefined. */
+  /**
+   * An existing or new bucket, in which only objects under `perf/` are touched. If undefined, a temporary one is used.
+   */
   readonly bucket?: string | undefined;
   readonly signal: AbortSignal;
   /** Receives progress messages. */
@@ -168,7 +170,8 @@ async function cleanUp(station: LoadTarget, isOwnBucket: boolean): Promise<void>
     if (station.pool.size > 0 || isOwnBucket) await emptyBucket(station);
     if (isOwnBucket) await firstClient(station).removeBucket(station.bucket);
   } catch {
-    // Do not mask the run's own error. Leftovers are named after the tool and contain only its data.
+    // Ignore a failed cleanup, so that it does not mask the run's own error. What remains is only test data, under
+    // `perf/`.
   }
 }
 

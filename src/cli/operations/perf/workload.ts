@@ -17,7 +17,7 @@ export class ObjectPool {
     return this.#keys.length;
   }
 
-  /** A key that was not used before; folders of 1,000 keys keep listings in proportion. */
+  /** A key that was not used before. Each folder gets 1,000 keys, so that a listing of one folder fills one page. */
   freshKey(): string {
     const serial = this.#serial;
     this.#serial += 1;
@@ -75,7 +75,7 @@ const stat: Step = async ({ client, bucket, pool }) => {
   return { bytes: 0, items: 1 };
 };
 
-/** A page of keys counts as its keys, as warp counts it. */
+/** Each listed key counts as one item, as in warp, MinIO's benchmark tool. */
 const list: Step = async ({ client, bucket, pool }) => {
   const page = await client.list(bucket, encodeURIComponent(pool.somePrefix()), '');
   return { bytes: 0, items: page.keys.length };

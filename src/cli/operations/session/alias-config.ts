@@ -13,7 +13,10 @@ import { IS_WINDOWS, renameSync } from '../../../shared/platform/index.js';
 import { aliasesFromEnvironment, aliasFromEnvironment } from './alias-environment.js';
 import { readSettings } from '../input/settings-file.js';
 
-/** Stands for the deployment in this machine's service file. No configured alias can have this name. */
+/**
+ * The alias of the server that this machine's service file, such as /etc/default/mts, configures. It is not a valid
+ * name for a configured alias, so the two cannot collide.
+ */
 export const SERVICE_ALIAS = '@here';
 
 /** The oldest version that stores credentials per named server. */
@@ -64,7 +67,7 @@ export function isPreset({ name, url, accessKey, credentialProvider, source }: A
  */
 export class AliasConfig {
   readonly file: string;
-  /** Set once the service's file has been read. It is never listed or stored. */
+  /** The alias SERVICE_ALIAS, set once the service file has been read. It is never listed or stored. */
   service: Alias | undefined;
 
   constructor(readonly dir: string) {
@@ -105,7 +108,9 @@ export class AliasConfig {
     this.#write(config);
   }
 
-  /** False when there is no such alias. An alias of mc is hidden, because its file is never written. */
+  /**
+   * False if there is no such alias. One that is inherited from mc is only hidden, because mc's file is never written.
+   */
   remove(name: string): boolean {
     if (!this.#entries().has(name)) return false;
     const config = this.#own() ?? this.#initial();
@@ -134,7 +139,10 @@ export class AliasConfig {
     return readConfig(this.file);
   }
 
-  /** @param isOptional ignores an invalid file, which must not disable the aliases of this directory */
+  /**
+   * Reads mc's config.json, if this directory inherits from it.
+   * @param isOptional if true, an invalid file is ignored, so that it does not disable the aliases of this directory
+   */
   #inherited(isOptional: boolean): (StoredConfig & { readonly file: string }) | undefined {
     const [, folder] = settingsFolders(this.dir);
     if (folder === undefined) return undefined;
@@ -189,7 +197,8 @@ function parseConfig(text: string, file: string): StoredConfig {
     hiddenAliases,
   } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown; hiddenAliases?: unknown };
   const version = typeof given === 'number' ? String(given) : given;
-  // Until 2020 aliases were called hosts; until 2016 credentials belonged to host name patterns.
+  // mc called the table `hosts` until 2020. Versions before OLDEST_VERSION keyed credentials by host name pattern,
+  // which cannot be converted to aliases.
   const table = aliases ?? hosts;
   if (typeof version === 'string' && Number.parseFloat(version) < OLDEST_VERSION)
     throw new UsageError(

@@ -1,4 +1,7 @@
-/** Chooses the node that a report asks: that of the alias, or another one of its deployment if that is down. */
+/**
+ * Chooses the node that a reporting command, such as `cluster status`, sends its requests to: that of the alias or, if
+ * that is down, another node of the same deployment.
+ */
 import { errorMessage } from '../../../shared/base/index.js';
 import { ConnectionError, isNodeDown, loadAdmin, type Alias } from '../../../shared/client/index.js';
 import { knownNodes, NODES_MAX } from './known-nodes.js';
@@ -38,7 +41,8 @@ export async function findOtherNode(
     .filter((url) => new URL(url).origin !== own && (url.startsWith('https:') || own.startsWith('http:')))
     .slice(0, NODES_MAX);
   if (others.length === 0) return undefined;
-  // `doctor` reads the certificate from its first connection, so the probes do not share its transport.
+  // Probe over separate connections. `doctor` can read the certificate only from the first connection of its transport,
+  // because later ones resume the TLS session.
   const transport = session.newTransport(alias);
   const probe = async (url: string): Promise<Probed> => {
     const origin = new URL(url);
@@ -78,7 +82,10 @@ export async function findOtherNode(
   }
 }
 
-/** Returns why the node cannot replace the alias's node, if so. Its address may have been given to another cluster. */
+/**
+ * Returns undefined if the node belongs to the deployment, and otherwise the reason not to use it. The check is needed
+ * because a remembered address may since have been given to another cluster.
+ */
 async function verify(session: Session, node: Alias, deploymentId: string, signal: AbortSignal): Promise<unknown> {
   const { Admin } = await loadAdmin();
   const transport = session.newTransport(node);

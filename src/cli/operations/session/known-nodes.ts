@@ -1,4 +1,7 @@
-/** The nodes that each alias last reported, in the directory `nodes` beside config.json. It holds no credentials. */
+/**
+ * Remembers the nodes of each alias's cluster, so that a command can use another node if the alias's own is down. The
+ * files are in the directory `nodes` beside config.json, and hold no credentials.
+ */
 import { createHash } from 'node:crypto';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -16,7 +19,9 @@ export interface KnownNodes {
 export const NODES_MAX = 64;
 const ORIGIN = /^https?:\/\/(?:[\w.-]+|\[[\da-f:.]+\])(?::\d{1,5})?$/i;
 
-/** An alias that is pointed at another URL starts without nodes, because that may be another deployment. */
+/**
+ * The file name includes a hash of the URL, so that an alias that is pointed at another deployment forgets its nodes.
+ */
 function fileOf(configDir: string, { name, url }: Alias): string {
   return join(configDir, 'nodes', `${name}-${createHash('sha256').update(url).digest('hex').slice(0, 16)}.json`);
 }
@@ -37,10 +42,10 @@ export function knownNodes(configDir: string, alias: Alias): KnownNodes | undefi
 
 export function rememberNodes(configDir: string, alias: Alias, info: ServerInfo): void {
   const { deploymentID: deploymentId, mode } = info;
-  // A node that is starting may not know the others yet.
+  // Keep the stored list if the node is starting, because it may not know the others yet.
   if (!deploymentId || mode === 'initializing') return;
   const servers = info.servers ?? [];
-  // Behind a load balancer, the nodes may use TLS although the alias does not.
+  // Take the scheme from the drive URLs. Behind a load balancer, the nodes may use TLS although the alias does not.
   const hasTls = servers.some(({ drives }) => drives?.some(({ endpoint }) => endpoint.startsWith('https://')));
   const origins = servers.map(({ endpoint }) => `${hasTls ? 'https' : 'http'}://${endpoint}`).sort();
   const current = servers.length > 1 ? { deploymentId, nodes: usable(origins, alias) } : undefined;
@@ -53,11 +58,14 @@ export function rememberNodes(configDir: string, alias: Alias, info: ServerInfo)
     writeFileSync(fresh, JSON.stringify(current), { mode: 0o600 });
     renameSync(fresh, file);
   } catch {
-    // A report must also work with a read-only home directory.
+    // Ignore the failure: the command must also work with a read-only home directory.
   }
 }
 
-/** An alias with TLS never leads to plain HTTP, even if its nodes are behind a proxy that ends TLS. */
+/**
+ * The valid origins. For an alias with TLS, plain HTTP nodes are dropped, so that switching nodes never gives up
+ * encryption, even if a proxy ends TLS in front of them.
+ */
 function usable(nodes: readonly unknown[], { url }: Alias): string[] {
   const hasTls = new URL(url).protocol === 'https:';
   return nodes

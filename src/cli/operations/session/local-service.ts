@@ -51,12 +51,13 @@ export async function findLocalService(read?: ReadFile): Promise<LocalService | 
   return { alias: { ...alias, api: 's3v4', path: 'on' }, nodes, folders, authorities: [...own, ...trusted] };
 }
 
-/** In the home directory of the user that each project's unit file names. */
+/** The default is in the home directory of the user that the systemd unit of MinIO or of mts runs as. */
 const defaultCertsDir = (path: string): string =>
   join(path.includes('minio') ? '/home/minio-user' : '/var/lib/mts', '.minio/certs');
 
 async function credentialsIn({ path, variables }: ServiceFile): Promise<Pick<Alias, 'accessKey' | 'secretKey'>> {
-  // Other secret files, such as the KMS key, are not needed and may not have been restored yet.
+  // Read only the files of the root credentials. Other secret files, such as the KMS key, may not have been restored
+  // yet, and must not fail the command.
   const needed = Object.entries(variables).filter(([name]) => /^MINIO_(ROOT_|ACCESS_KEY|SECRET_KEY)/.test(name));
   const environment = await withFiles(Object.fromEntries(needed));
   const accessKey = keyFrom(environment, ROOT_VARIABLES.accessKey)?.value;
@@ -78,7 +79,7 @@ async function clusterNodes(
 ): Promise<Pick<LocalService, 'nodes' | 'folders'>> {
   const drives = urls.map((text) => {
     const url = parseUrl(text, file);
-    // `URL` drops an explicit port if it is the scheme's default.
+    // Read the port from the text, because `URL` drops an explicit port that is the scheme's default, such as 80.
     const port = /^\w+:\/\/[^/]*:(\d+)(?:\/|$)/.exec(text)?.[1] ?? ownPort;
     url.port = port;
     return { url, port };
@@ -106,7 +107,7 @@ async function singleNode(host: string, port: string, hasCertificate: boolean, f
   const isWildcard = ['', '0.0.0.0', '[::]'].includes(host);
   const plain = parseUrl(`http://${isWildcard ? '127.0.0.1' : host}:${port}`, file);
   if (!hasCertificate && !(await new Transport().speaksTls(plain))) return plain.origin;
-  // A certificate rarely covers the loopback address, but does cover the server's public URL.
+  // Prefer MINIO_SERVER_URL: a certificate rarely covers the loopback address, but does cover the server's public URL.
   const named = file.variables['MINIO_SERVER_URL'] ?? '';
   return parseUrl(named.startsWith('https://') ? named : `https://${isWildcard ? 'localhost' : host}:${port}`, file)
     .origin;

@@ -114,7 +114,7 @@ function refuseLocal({ text }: LocalLocation, use: LocationUse): void {
       `${EMPTY_VARIABLE} To use the root directory, specify \`/.\`.`,
     );
   }
-  // A UNC path starts with two slashes.
+  // On Windows, skip the first character, because a UNC path starts with two slashes.
   if (use === 'clear' && /[/\\]{2}/.test(IS_WINDOWS ? text.slice(1) : text)) {
     throw new UsageError(`\`${text}\` has an empty path element between two slashes.`, EMPTY_VARIABLE);
   }

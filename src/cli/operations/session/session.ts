@@ -41,7 +41,7 @@ export class Session {
     return this.#transportFor(this.serviceOf(alias));
   }
 
-  /** The service's CAs are trusted only for the service's own alias. */
+  /** A transport that also trusts the CAs of this machine's mts or MinIO service, if it is for that service's alias. */
   #transportFor(service: LocalService | undefined): Transport {
     return new Transport({ ...this.#options, ...(service && { authorities: service.authorities }) });
   }
@@ -51,7 +51,10 @@ export class Session {
     this.#clients.set(alias.name, this.s3Of({ ...alias, url }));
   }
 
-  /** Reads this machine's service file and defines its alias. Undefined without one; throws a UsageError if it is invalid. */
+  /**
+   * Reads the environment file of this machine's mts or MinIO service, and defines the alias `@here` from it. Undefined
+   * if there is no such file; throws a UsageError if it is invalid.
+   */
   async loadService(): Promise<LocalService | undefined> {
     const found = this.#service?.found ?? (await (await import('./local-service.js')).findLocalService());
     if (found === undefined) return undefined;
@@ -81,7 +84,7 @@ export class Session {
     const [name = '', ...rest] = slashed.split('/');
     const alias = this.aliases.find(name);
     if (alias === undefined) return { kind: 'local', text: withRealParents(typedPath(text)) };
-    // mc treats `S//b` (from S=s/) as `s/b`. Do the same for read-only commands.
+    // With S=s/, `$S/b` becomes `s//b`, which mc treats as `s/b`. Do the same for read-only commands.
     if (use === 'look' && rest[0] === '' && rest.length > 1)
       return this.#parse([name, ...rest.slice(1)].join('/'), use);
     const [bucket = '', ...key] = rest;
@@ -94,7 +97,10 @@ export class Session {
   }
 }
 
-/** `link/..` is the parent of the link's destination, but joining paths would take it for the directory of the link. */
+/**
+ * Resolves the path up to its last `..`. For the operating system, `link/..` is the parent of the link's destination,
+ * but `path.join` would shorten it to the directory that contains the link.
+ */
 function withRealParents(text: string): string {
   const [, head, rest = ''] = /^(.+\/\.\.)(\/.*)?$/s.exec(text) ?? [];
   if (head === undefined || IS_WINDOWS) return text;

@@ -102,7 +102,7 @@ function localUser(host: string): string {
   try {
     return userInfo().username;
   } catch {
-    // In containers the user often has no name.
+    // `userInfo` throws for a user ID without an entry in /etc/passwd, which is common in containers.
     throw new UsageError('the current user has no name to log in with', `specify one, as in USER@${host}`);
   }
 }

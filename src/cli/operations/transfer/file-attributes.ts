@@ -11,11 +11,14 @@ export const ATTRIBUTES_HEADER = 'x-amz-meta-mc-attrs';
  * an object, so without this header a replacement would lose that time.
  */
 export const FIRST_WRITE_HEADER = 'x-amz-meta-mts-first-write';
-/** Where rclone keeps the modification time, and `--update` does too. */
+/** The header in which rclone stores a file's modification time. Copies with `--update` store it there too. */
 export const TIME_HEADER = 'x-amz-meta-mtime';
 
 const SECOND_NS = 1_000_000_000n;
-/** The errors of a user or a file system that cannot set an attribute. EINVAL is for an ID that a container lacks. */
+/**
+ * The errors that mean that this user or file system cannot set an attribute. chown gives EINVAL for a user or group ID
+ * that is not mapped in the container.
+ */
 const NOT_SETTABLE = ['EPERM', 'EINVAL', 'ENOTSUP', 'ENOSYS'];
 
 export interface FileAttributes {
@@ -27,7 +30,7 @@ export interface FileAttributes {
   readonly mtimeMs?: number | undefined;
 }
 
-/** Whole microseconds, because more digits could round up to the next second. */
+/** Truncates to whole microseconds: with more digits, a time just before a full second could round up to it. */
 const toMs = (ns: bigint): number => Number(ns / 1000n) / 1000;
 
 /** Undefined for a symbolic link, whose mode 777 must not be given to a file that is created from it. */
@@ -116,7 +119,11 @@ export function hasAttributes(found: FileAttributes, wanted: FileAttributes): bo
   return isSameTime && (['uid', 'gid', 'mode'] as const).every((name) => (wanted[name] ?? found[name]) === found[name]);
 }
 
-/** The mode to set. If the owner or group could not be set, the bits that were meant for them are removed. */
+/**
+ * The mode to set on a file whose actual owner and group are `uid` and `gid`. If the owner is not the wanted one,
+ * setuid is cleared. If the group is not, setgid is cleared, and the group keeps only the permissions that others have
+ * too: 0664 becomes 0644. Otherwise the wrong user or group would get privileges.
+ */
 function modeFor({ uid, gid }: FileAttributes, wanted: FileAttributes): number | undefined {
   let { mode } = wanted;
   if (mode === undefined) return undefined;
@@ -141,7 +148,8 @@ export function needsAttributes(stats: BigIntStats, wanted: FileAttributes): boo
 }
 
 /**
- * Sets what this user can set, without following a link, and resolves to the names of the other attributes.
+ * Sets the attributes that this user can set, without following a symbolic link. Resolves to the names of those that
+ * could not be set.
  * @param file a descriptor or a path
  */
 export async function applyAttributes(
@@ -166,7 +174,7 @@ export async function applyAttributes(
   if (wanted.uid !== undefined && wanted.uid !== uid && (await attempt('owner', chown(file, wanted.uid, -1))))
     ({ uid } = wanted);
   const mode = stats.isSymbolicLink() ? undefined : modeFor({ uid, gid }, wanted);
-  // The set-ID bits are always set again, because a new owner clears them.
+  // Set a mode with setuid or setgid even if `stats` shows it already, because the chown above may have cleared them.
   if (mode !== undefined && (mode >= 0o2000 || mode !== (Number(stats.mode) & 0o7777)))
     await attempt('mode', chmod(file, mode));
   const { mtimeMs, atimeMs = mtimeMs } = wanted;
@@ -180,6 +188,7 @@ function fileTime(ms: number): number | Date {
   // Pass a time before 1970 as a Date, because Node.js takes a negative number for the current time.
   if (ms < 0) return new Date(Math.floor(ms));
   const seconds = ms / 1000;
-  // Node.js 20 truncates to microseconds, so a quotient that was rounded down would lose one.
+  // Node.js 20 truncates to microseconds. If the division has rounded down, add 0.4 microseconds, so that the time does
+  // not end up one microsecond early.
   return (seconds % 1) * 1e6 < Math.round((ms % 1000) * 1000) ? seconds + 4e-7 : seconds;
 }

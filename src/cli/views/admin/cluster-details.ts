@@ -1,4 +1,4 @@
-/** What `cluster status --all` adds: every node, set and drive, with whole names. */
+/** What `cluster status --all` adds: every node, erasure set and drive, with names that are never shortened. */
 import { plural, sanitize } from '../../../shared/base/index.js';
 import { diskName } from '../../../shared/health/status/checks/subjects.js';
 import { storedData } from '../../../shared/health/status/stored-data.js';

@@ -62,7 +62,7 @@ function nodeRows(sets: readonly SetView[], style: StatusStyle): string[] {
   });
 }
 
-/** Sets that look alike share a row, and the worst are first. */
+/** A row for each group of sets with the same health and drive symbols, the worst first. */
 function setRows(sets: readonly SetView[], height: number, style: StatusStyle): string[] {
   const look = ({ drives, health }: SetView): string =>
     health + drives.map((drive) => driveMark(drive).symbol).join('');

@@ -15,9 +15,9 @@ import { maintenanceSentences } from './maintenance.js';
 import { HEALTH_TONES } from './marks.js';
 import { paintOf, paragraph, problemLines, type StatusStyle } from './status-style.js';
 
-/** A terminal of 24 lines also shows the next prompt. */
+/** The height to aim for, so that a terminal of 24 lines also shows the next prompt. */
 const SCREEN_LINES = 23;
-/** If the problems fill the screen anyway, the map may take this many lines. */
+/** The height of the map (the overview of pools and drives) if the problems overflow the screen anyway. */
 const MAP_LINES = 8;
 const PROBLEMS_ON_SCREEN = 3;
 const NODES_SHOWN = 2;
@@ -42,7 +42,8 @@ export function clusterText(state: ClusterState, options: StatusOptions): string
   const isLong = problems.length > PROBLEMS_ON_SCREEN;
   const body = listed(!isLong && spare(listed(false)) < 0);
   const map = mapLines(state, Math.max(isLong ? MAP_LINES : 0, spare(body) - 1), options);
-  // Long problems displace the map first, and then the notes.
+  // If a few problems are too long for the screen, the map has already shrunk to nothing. Shorten the closing notes
+  // too, to only the caveats.
   const isCrowded = !isLong && spare(body) < 0;
   const end = isCrowded ? paragraph(sentencesText(caveatsOf(state)), width) : foot;
   return joined([head, body, map, end]).join('\n');
@@ -87,7 +88,7 @@ function noteSentences(state: ClusterState, { alias, nowMs }: StatusOptions): st
   return [ended, stored, forecastNotes(state), caveatsOf(state).map((one) => phraseText(one)), jobs];
 }
 
-/** About the pool that will be full first, unless that is so soon that it is one of the problems. */
+/** The forecast for the pool that will be full first. Omitted if that is so soon that it is listed as a problem. */
 function forecastNotes({ forecast }: ClusterState): string[] {
   const first = forecast?.pools[0];
   if (forecast === undefined || first?.daysLeft === undefined || isFullSoon(first)) return [];

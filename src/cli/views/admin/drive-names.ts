@@ -10,14 +10,15 @@ export function endOf(text: string, width: number): string {
 export const withoutDomain = (host: string): string => (/^[\d.:]+$|^\[/.test(host) ? host : host.replace(/[.:].*/, ''));
 
 /**
- * Returns `shorten` if it keeps the names distinct. Otherwise the result omits the parts of host names and paths that
- * all names share: `…/mts-0.…/export-1`.
+ * Returns a function that labels these names: `shorten`, if it keeps them distinct. Otherwise the function omits the
+ * parts of host names and paths that the names share, as in `…/mts-0.…/export-1`, or as a last resort nothing.
  */
 export function distinctNames(all: readonly string[], shorten: (name: string) => string): (name: string) => string {
   const names = [...new Set(all)];
   const isDistinct = (label: (name: string) => string): boolean => new Set(names.map(label)).size === names.length;
   if (isDistinct(shorten)) return shorten;
-  // Words and separators alternate. Pools can have names of different forms, which are compared separately.
+  // The parts are words at even indexes and separators at odd ones. Only names with the same number of parts are
+  // compared, because pools can have names of different forms.
   const partsOf = (name: string): string[] => name.split(/([/.:]+)/);
   const split = names.map(partsOf);
   const differences = (name: string): string => {

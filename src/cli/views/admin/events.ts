@@ -44,7 +44,10 @@ function toneOf(event: HistoryEvent): EventRow['tone'] {
   return event.kind === 'job' && event.state === 'failed' ? 'bad' : 'plain';
 }
 
-/** @param wanted the prefix that the user searches for; a sum under a shorter prefix need not include any of its keys */
+/**
+ * @param wanted the prefix that the user searches for. Deletions that the server has summed up under a shorter prefix
+ * may not include any key under it, and the line says so.
+ */
 export function eventLine(event: HistoryEvent, paint: Palette, wanted = ''): string {
   const { time, kind, text, tone } = eventRow(event);
   const painted = tone === 'plain' ? kind : (tone === 'bad' ? paint.bad : paint.size)(kind);
@@ -56,7 +59,7 @@ export const crashesText = (count: number): string =>
   `A node ended without a clean stop ${plural(count, 'time')} in this period, so the events of its last seconds ` +
   'may be missing. `--kind node` shows when.';
 
-/** Has the exact names, and the sentence as `message`. */
+/** The event's fields with unshortened names, and the text of its line as `message`. */
 export function eventObject(event: HistoryEvent): object {
   const { startMs, endMs, ...facts } = event;
   return {

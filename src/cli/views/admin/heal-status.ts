@@ -45,7 +45,7 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
     : 'Nothing is known to need healing.';
   const start = `${known} To check every object and heal what is damaged, run \`mts admin heal -r --scan deep ${alias}\`.`;
   return [
-    // Scripts read the first sentence, which is mc's.
+    // This sentence is mc's, and scripts search for it, so its wording must not change.
     ...(pending.length > 0 ? pending : ['No active healing is detected for new drives.']),
     ...(healed.itemsHealed === 0 ? [] : [done]),
     ...(pending.length > 0 || state.parity === 0 ? [] : paragraph(start, width)),

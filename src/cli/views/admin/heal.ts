@@ -165,11 +165,12 @@ export class HealTally {
     if (hasFailed(item)) this.failed++;
     if (item.mts?.isLost === true) this.lost++;
     if (item.mts?.outcome === 'quarantined') {
-      // A quarantined item is no longer an object, so it is not missing from any drive.
+      // The item was unrecoverable and was moved to the server's quarantine, so it is not counted as missing on any
+      // drive.
       this.quarantined++;
       return;
     }
-    // It was written or deleted during the heal, so the drives may differ for a moment.
+    // A skipped item was written or deleted during the heal. Its drives may differ for a moment, so do not count them.
     if (item.mts?.outcome === 'skipped') return;
     // An item that no drive has after the heal is not incomplete: it was the remains of a deletion, and was removed.
     if (goodOf(after(item)) > 0 && goodOf(after(item)) < after(item).length) this.incomplete++;
@@ -186,7 +187,7 @@ export class HealTally {
     });
   }
 
-  /** A dry run is not expected to heal anything. */
+  /** In a dry run, items that a drive still lacks are no failure, because nothing was meant to be healed. */
   isSuccess(isDryRun: boolean): boolean {
     return this.failed === 0 && this.lost === 0 && (isDryRun || this.incomplete === 0);
   }
@@ -220,7 +221,10 @@ export function healProgressLine(tally: HealTally, info: ProgressFacts): string 
   return characters.length < info.width ? line : `${characters.slice(0, info.width - 2).join('')}…`;
 }
 
-/** One block per drive: green if nothing was missing, yellow if all was healed, red if something is still missing. */
+/**
+ * One symbol per drive: green if nothing was missing, yellow if all was healed, and red if something is still missing
+ * or the drive was offline.
+ */
 export function healDrivesLine(tally: HealTally, paint: Palette): string {
   const blocks = [...tally.drives.values()].map(({ bad, left, skipped }) =>
     skipped > 0 ? paint.bad('✖') : bad === 0 ? paint.good('●') : left === 0 ? paint.size('◐') : paint.bad('✖'),
@@ -235,8 +239,8 @@ interface SummaryOptions {
   readonly detail: string;
   readonly paint: Palette;
   /**
-   * Without a terminal, mc's line is kept for scripts, although its `Healed: 0/12 objects` for intact data misleads
-   * people.
+   * On a terminal, the summary is a plain sentence. Otherwise it is mc's line, which scripts parse, although its
+   * `Healed: 0/12 objects` for intact data misleads people.
    */
   readonly isTty?: boolean;
 }

@@ -1,4 +1,4 @@
-/** The words of `drive offline|online` and `node cordon|uncordon`. The dashboard shows the same ones. */
+/** The messages of `drive offline|online` and `node cordon|uncordon`. The dashboard shows the same ones. */
 import { plural, shell } from '../../../shared/base/index.js';
 import type { MaintenanceRequest, MaintenanceResult, SetAfterChange } from '../../../shared/client/index.js';
 import { DEFAULT_CORDON_MS } from '../../../shared/health/index.js';
@@ -75,7 +75,7 @@ export function planSentences({ request, name, disk, sets, isUnchanged }: Planne
   }
 }
 
-/** Of the worst set. */
+/** How many more drive failures the weakest erasure set tolerates after the change. */
 function toleranceSentence(condition: string, sets: readonly SetAfterChange[]): string[] {
   if (sets.length === 0) return [];
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));

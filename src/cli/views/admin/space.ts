@@ -99,7 +99,7 @@ function bucketLines({ buckets }: Counted): string[] {
   ];
 }
 
-/** No command names a bucket, so that pasting one deletes no version by accident. */
+/** The commands have the placeholder BUCKET instead of a name, so that pasting one deletes no version by accident. */
 function adviceLines({ categories }: Counted, alias: string): string[] {
   const bucket = `${alias}/BUCKET`;
   const reclaim = shell`mts cluster space --reclaim ${alias}`;

@@ -19,7 +19,9 @@ export function traceText(line: TraceLine, paint: Palette): string {
   return `${time} ${status} ${paint.strong(line.funcname)} ${line.nodename}${line.path}${query} ${http.request.client ?? ''}  ${duration(line.dur)}  ⇣  ${duration(timetofirstbyte)}  ↑ ${formatSize(inputbytes)} ↓ ${formatSize(outputbytes)}${isDenial(line) ? failure : ''}`;
 }
 
-/** A multi-object delete reports its denials with the status 200. */
+/**
+ * True if the trace's error explains a denial. Status 200 counts too, because DeleteObjects denies single keys with it.
+ */
 const isDenial = ({ http, error = '' }: TraceLine): boolean =>
   error !== '' && [200, 403].includes(http?.response.statuscode ?? 0);
 

@@ -10,7 +10,7 @@ import type {
 } from '../../../shared/client/index.js';
 import { formatFromNow } from '../output/short-time.js';
 
-/** The time that stands for "never": the beginning of Unix time, or of Go's. */
+/** True if a key never expires. Servers express that by omitting the time, or as 1970-01-01 or Go's zero time. */
 const isNever = (expiration: string | undefined): boolean => expiration === undefined || Date.parse(expiration) <= 0;
 
 const whenOr = (never: string, expiration: string | undefined): string =>

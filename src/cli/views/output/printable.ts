@@ -4,7 +4,7 @@ import { escapeControls } from '../../../shared/base/index.js';
 /** A name as standard output shows it. */
 export const printable = (name: string): string => (process.stdout.isTTY === true ? escapeControls(name) : name);
 
-/** The palette's colors are the only escape sequences in output. Line breaks and tabs are layout. */
+/** The control sequences that may reach the terminal: line breaks, tabs and the colors of the palette. */
 // eslint-disable-next-line no-control-regex
 const LAYOUT_AND_COLORS = /([\n\t]|\u001b\[(?:[13]|2[23]|3[1-69])m)/;
 const LAYOUT = /([\n\t])/;

@@ -5,7 +5,7 @@ import type { Palette } from '../output/terminal.js';
 import type { Pace, Status } from './status.js';
 import { byteFields, countFields, etaText, percentText, rateText, stallText } from './text.js';
 
-// A static import would add its tables to the bundle of every small copy.
+// Imported dynamically: a static import would add its Unicode tables to the bundle that even a small copy loads.
 const { default: stringWidth } = await import('string-width');
 
 const GAP = '  ';

@@ -36,7 +36,7 @@ export interface Status extends Pace {
   readonly files: readonly (ActiveFile & Pace)[];
 }
 
-/** The recent growth of a count per second. The count falls when bytes must be sent again. */
+/** Measures the recent growth of a count per second. A drop, as when bytes must be sent again, counts as no growth. */
 class RateMeter {
   readonly #samples: { readonly atMs: number; readonly sum: number }[];
   #sum = 0;

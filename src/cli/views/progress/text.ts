@@ -6,7 +6,7 @@ import type { Pace, Run, Status } from './status.js';
 
 const DONE = { copy: 'copied', move: 'moved', remove: 'removed' } as const;
 
-/** `20,000`. Intl takes longer to load than a small copy takes. */
+/** `20,000`. This avoids Intl, which takes longer to load than a small copy takes. */
 const grouped = (count: number): string => String(count).replace(/\B(?=(\d{3})+$)/g, ',');
 const counted = (count: number, one: string, many = `${one}s`): string =>
   `${grouped(count)} ${count === 1 ? one : many}`;

@@ -71,7 +71,7 @@ export function statusText(
     ]);
   });
   const { count, bytes } = currStats?.queued?.curr ?? {};
-  // Only MinIO gets a separate line for its queue, which is in memory and omits the changes that have failed.
+  // Only MinIO gets a `Queued` line, because it reports no backlog for each target. Its queue omits failed changes.
   return [...blocks, ...(mts === undefined ? [`Queued: ${amountText(count, bytes)}`] : [])].join('\n\n');
 }
 

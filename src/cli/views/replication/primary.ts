@@ -1,4 +1,7 @@
-/** The primary site and its followers as text. */
+/**
+ * The primary site and its followers as text. In a site replication, the followers copy identities and bucket settings
+ * from the primary. A promotion makes another site the primary, and starts a new numbered term.
+ */
 import { plural, sanitize, shell } from '../../../shared/base/index.js';
 import type { FollowerStatus, PrimaryStatus, PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
 import { formatRoughDuration } from '../output/short-time.js';

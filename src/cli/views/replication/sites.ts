@@ -31,7 +31,10 @@ export function sitesTable(sites: readonly Site[]): Promise<string> {
   );
 }
 
-/** By the query parameter that selects each. */
+/**
+ * The sections of the site status. `flag` and `entity` are the query values that request a section; `max`, `stats` and
+ * `has` name its fields in the response.
+ */
 export const SITE_SECTIONS = [
   { flag: 'buckets', entity: 'bucket', title: 'Buckets', max: 'MaxBuckets', stats: 'BucketStats', has: 'HasBucket' },
   { flag: 'policies', entity: 'policy', title: 'Policies', max: 'MaxPolicies', stats: 'PolicyStats', has: 'HasPolicy' },

@@ -1,4 +1,4 @@
-/** The replication that a removal of sites would cut short. */
+/** Finds the changes that would never be replicated if these sites were removed now. */
 import { plural } from '../../../shared/base/index.js';
 import type { SitesStatus } from '../../../shared/client/index.js';
 import { uncomparedSites } from './sites.js';
