@@ -84,9 +84,9 @@ export default class AdminReplicateAdd extends AdminCommand<typeof AdminReplicat
       ),
       recheck: { read: () => join.plan({ isComplete: true }), shown: (one) => (yes ? one.limits(yes) : one.removals) },
     });
-    // Before the sites are joined, the new sites must take over the settings and identities of the existing members.
-    // If `adder`, the site that receives the join request, runs mts, it sees to that itself. MinIO does not, so the
-    // command does it here. Only MinIO reports no `history`.
+    // Before the sites are joined, the new sites must take over the settings and identities of the existing members. If
+    // `adder`, the site that receives the join request, runs mts, it sees to that itself. MinIO does not, so the
+    // command does it here. `history` is undefined for a MinIO site.
     if (adder.history === undefined) await join.align(confirmed.limits(yes));
     const options = {
       replicateILMExpiry,

@@ -3,7 +3,10 @@ import type { Tone } from './line.js';
 
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
 
-/** The rows of a graph of the last `width` values (>= 0), scaled to the largest, or to `least` if that is larger. Zero is a line, a missing value a gap. */
+/**
+ * The rows of a graph of the last `width` values, which must not be negative. It is scaled to the largest value, or to
+ * `least` if that is larger. Zero is drawn as a thin line, and a missing value as a gap.
+ */
 export function graph(values: readonly (number | undefined)[], width: number, height: number, least = 0): string[] {
   const shown = values.slice(Math.max(0, values.length - width));
   const top = Math.max(least, ...shown.map((value) => value ?? 0)) || 1;

@@ -38,7 +38,7 @@ export function withFolder(state: State, folder: Folder): State {
   return { ...state, folder: { ...folder, entries } };
 }
 
-/** Undefined for the keys that work as in any list. */
+/** Handles a key press in the browser. Undefined for the keys that the reducer handles as in any other list. */
 export function onBrowserKey(state: State, folder: Folder, key: string): Step | undefined {
   const unchanged: Step = { state, effects: [] };
   switch (key) {

@@ -1,4 +1,7 @@
-/** Plans and makes the changes that the dashboard offers, with the steps and the words of their commands. */
+/**
+ * Plans and makes the changes that the dashboard offers: taking a drive or node out of service or back, and canceling a
+ * job. They use the same steps and messages as the corresponding commands.
+ */
 import { shell } from '../../shared/base/index.js';
 import { loadAdmin, type Admin } from '../../shared/client/index.js';
 import { confirmedByKey, Failure, failureSentence } from '../framework/index.js';

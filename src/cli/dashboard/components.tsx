@@ -44,7 +44,7 @@ function Panel({ pane, looks }: { readonly pane: Pane; readonly looks: Looks }) 
   );
 }
 
-/** Ink does not parse control characters that arrive together with other input. */
+/** Names for control characters, which Ink passes on unparsed if they arrive together with other input. */
 const CONTROL_NAMES: Readonly<Record<string, string>> = {
   '\r': 'enter',
   '\n': 'enter',

@@ -21,7 +21,7 @@ const STOP_HEALS_LIMIT_MS = 5000;
 export interface DashboardOptions {
   readonly admin: Admin;
   readonly alias: string;
-  /** The node that stands in for that of the alias, if any. */
+  /** The host of the node that is used because the alias's own node is down; undefined otherwise. */
   readonly node: string | undefined;
   /** `BUCKET/PREFIX/` to open in the browser; empty for none. */
   readonly path: string;
@@ -138,7 +138,7 @@ class DashboardRun {
         onKey: (key: string) => this.dispatch({ kind: 'key', key }),
       });
     this.#screen.open();
-    // `debug` makes Ink emit whole frames, of which the screen writes the changed lines.
+    // With `debug`, Ink emits every frame in full. `Screen` then writes only the changed lines to the terminal.
     const app = render(element(), {
       stdout: frameStream(this.#screen),
       stdin: process.stdin,

@@ -1,9 +1,15 @@
-/** The part of the reducer that opens and closes pages, and the dialogs of changes. */
+/**
+ * The part of the reducer that opens and closes pages (the full-screen details of one drive, node, job, bucket or
+ * client) and the dialogs that confirm a change.
+ */
 import { chosenId } from './lists.js';
 import { offersOf, PAGES } from './pages/table.js';
 import type { Dialog, State, Step, Subject } from './state.js';
 
-/** A list is sorted by health or load. Without this, a change of the order would move a selection that was never moved. */
+/**
+ * Stores the ID of the selected item. Until the user moves it, the selection is simply the first row, which becomes
+ * another item when the list is sorted again by health or load.
+ */
 const withPinnedChoice = (state: State, { kind }: Subject): State => ({
   ...state,
   chosen: { ...state.chosen, [kind]: chosenId(kind, state) ?? '' },

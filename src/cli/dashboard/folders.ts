@@ -23,7 +23,8 @@ export class Folders {
     this.#counting.abort();
     const { signal } = (this.#counting = new AbortController());
     const known = this.#known;
-    // Reuse the scanner's counts, except for a bucket that was empty: listing it costs one request if it still is.
+    // Reuse the server's counts from its last scan, unless a bucket was empty then. Such a bucket is listed instead,
+    // which costs only one request if it is still empty.
     for (const { name, bytes, objects = 0 } of isRecount ? [] : scanned)
       if (bytes !== undefined && objects > 0 && known.get(`${name}/`)?.accuracy !== 'exact')
         known.set(`${name}/`, { bytes, objects, accuracy: 'scanner' });

@@ -1,4 +1,6 @@
-/** What `h` heals. The admin API heals buckets and sets: a drive is healed with its set. */
+/**
+ * The target of the heal that the `h` key starts. The admin API cannot heal one drive, so its erasure set is healed.
+ */
 import type { DriveView, SetView } from '../operations/index.js';
 import { bucketItems, chosenId, driveGroups } from './lists.js';
 import type { HealTarget, State } from './state.js';
@@ -36,7 +38,7 @@ function setTarget({ pool, set }: SetView, { value }: State, drive?: DriveView):
     path: '',
     pool,
     set,
-    // Object counts per set are not available.
+    // The server counts objects only for the whole cluster, so the total is known only if there is one set.
     objectsTotal: isWhole ? value.cluster.objects : undefined,
   };
 }

@@ -61,7 +61,10 @@ const JOBS_SHOWN = 4;
 const CURVE_COUNT = 6;
 /** With this many lines to spare, the left column takes more panels, which leaves the right one to the graphs. */
 const SPARE_LINES = 12;
-/** Drives become a map if their list would leave the other panels neither this many lines nor a third of the column. */
+/**
+ * Drives are shown as a map (one symbol each) instead of a list if the list would leave the other panels neither this
+ * many lines nor a third of the column.
+ */
 const BELOW_DRIVES_LINES = 18;
 /** The panel of problems grows only as far as the two columns below it keep this many lines. */
 const COLUMN_LINES_MIN = 8;
@@ -149,7 +152,7 @@ function share(height: number, width: number, requests: readonly PaneRequest[]):
   for (const box of ranked) grow(box, box.least - 1);
   while (left > 0 && boxes.some((box) => box.height < box.wanted))
     for (const box of ranked) grow(box, Math.min(1, box.wanted - box.height));
-  // All curves of the traffic have the same height.
+  // The traffic panel takes the spare lines in multiples of its number of graphs, so that all have the same height.
   for (const box of boxes) if (box.panel === 'traffic') grow(box, left - (left % CURVE_COUNT));
   for (const box of boxes.slice(-1)) grow(box, left);
   return boxes.map(({ panel, height: lines }) => ({ panel, width, height: lines }));
@@ -160,7 +163,7 @@ export function panelBoxOf(panel: Panel, state: State): PanelBox {
   return columns.flat().find((box) => box.panel === panel) ?? top;
 }
 
-/** Ids by line, as the drives' panel shows them now. */
+/** For each line of the drives panel, the IDs of its sets and drives. The arrow keys move the selection along these. */
 export function driveIdLines(state: State): string[][] {
   const { width, height } = panelBoxOf('drives', state);
   return arrangeDrives(driveGroups(state), width, height - 1).map(idsOfLine);

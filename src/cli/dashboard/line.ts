@@ -77,7 +77,7 @@ function cutText(text: string, width: number): string {
   return cut;
 }
 
-/** The left part, and the right part at the end of the line if both fit. */
+/** The left part, truncated if necessary, and the right part at the end of the line unless it needs the whole width. */
 export function spread(left: Line, right: Line, width: number): Line {
   const room = width - lineWidth(right);
   return room <= 0 ? fit(left, width) : [...fit(left, room), ...right];

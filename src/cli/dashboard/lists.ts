@@ -15,7 +15,7 @@ import type { ListName, State } from './state.js';
 
 export interface DriveGroup {
   readonly id: string;
-  /** In the map: the number of the set, after that of its pool if there are several. */
+  /** The set's short label, such as `3`, or `2.3` for set 3 of pool 2 if there are several pools. */
   readonly label: string;
   /** undefined for drives that have no slot in a set. */
   readonly set: SetView | undefined;

@@ -1,4 +1,4 @@
-/** Reads the history again and again while its view is open. */
+/** Polls the cluster's event history while a view that shows it is open. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { errorMessage } from '../../shared/base/index.js';
 import { isUnknownAdminCall, type Admin } from '../../shared/client/index.js';

@@ -12,7 +12,7 @@ export interface TerminalStream {
   write(text: string): unknown;
 }
 
-// Alternate screen, no cursor, no line wrapping; the same in reverse.
+// ENTER switches to the alternate screen, hides the cursor and turns line wrapping off. LEAVE undoes that.
 const ENTER = '\u001b[?1049h\u001b[?25l\u001b[?7l\u001b[2J';
 const LEAVE = '\u001b[0m\u001b[?7h\u001b[?25h\u001b[?1049l';
 

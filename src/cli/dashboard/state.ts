@@ -30,7 +30,7 @@ export type Order = 'size' | 'objects' | 'name';
 /** Panels that are lists, and the lists that take the whole screen. */
 export type ListName = PageKind | 'requests' | 'trace' | 'history' | 'browser';
 
-/** The lists whose items have a page. */
+/** The lists whose items have a page, which is a full-screen view of one item. */
 export type PageKind = 'drives' | 'nodes' | 'jobs' | 'buckets' | 'clients';
 
 export interface Subject {
@@ -38,7 +38,10 @@ export interface Subject {
   readonly id: string;
 }
 
-/** For each item, the recent values of each figure of its page. NaN is a gap, which keeps the arrays compact. */
+/**
+ * For each item, the recent values of each graph on its page. NaN marks a missing value; unlike undefined, it lets V8
+ * store the array as plain numbers.
+ */
 export type Trends = ReadonlyMap<string, readonly (readonly number[])[]>;
 
 export interface Change {
@@ -47,7 +50,7 @@ export interface Change {
   readonly name: string;
 }
 
-/** A change on its way from the plan to the result. */
+/** The dialog for a Change. It shows the plan, asks for confirmation, and then shows the result. */
 export interface Dialog {
   readonly stage: 'planning' | 'asking' | 'working' | 'ended';
   /** The command line that does the same. */
@@ -95,7 +98,7 @@ export type Prompt = { readonly kind: 'heal'; readonly target: HealTarget } | { 
 
 export interface State {
   readonly alias: string;
-  /** The node that stands in for that of the alias, if any. */
+  /** The host of the node that is used because the alias's own node is down; undefined otherwise. */
   readonly node?: string | undefined;
   readonly columns: number;
   readonly rows: number;

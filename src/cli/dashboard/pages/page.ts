@@ -1,4 +1,7 @@
-/** What a page says about a drive, node, job, bucket or client. Each kind has a file that fills in `PageParts`. */
+/**
+ * A page is the full-screen view of one drive, node, job, bucket or client. It shows facts, graphs of figures, the
+ * item's history, and offers: changes that a key starts. Each kind of item has a file that fills in `PageParts`.
+ */
 import type { HistoryQuery } from '../../../shared/history/index.js';
 import type { DashboardValue } from '../../operations/index.js';
 import type { Fact } from '../../views/index.js';
@@ -18,7 +21,7 @@ interface PageParts<Item> {
   /** For drives and nodes, this is their name in `Problem.subjects`. */
   readonly idOf: (item: Item) => string;
   readonly title: (id: string) => string;
-  /** Stands in for the facts if the last poll did not list the item. */
+  /** The text that is shown instead of the facts if the last poll did not list the item. */
   readonly whenMissing: string;
   readonly facts: (item: Item) => Fact[];
   readonly figures: readonly (FigureLooks & { readonly of: (item: Item) => number | undefined })[];

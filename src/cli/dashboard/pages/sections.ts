@@ -11,11 +11,13 @@ import { pollMs, type State, type Subject } from '../state.js';
 import { PAGES } from './table.js';
 import { trendOf } from './trends.js';
 
-/** With its title. */
+/** The lines that the graphs must leave for the history, including its title. */
 const HISTORY_LINES_MIN = 4;
 const CURVE_LINES_MAX = 4;
 
-/** The sections with their titles have at most `height` lines. The last ones are left out of a low terminal. */
+/**
+ * The sections with their titles have at most `height` lines. The graphs or the history are omitted if they do not fit.
+ */
 export function pageSections(state: State, subject: Subject, width: number, height: number): PanelContent[] {
   const page = PAGES[subject.kind];
   const facts = page.facts(state.value, subject.id);

@@ -1,4 +1,4 @@
-/** The lists whose items have a page, and the item that the keys apply to. */
+/** The page (full-screen view) of each kind of item, and the item that a key press currently applies to. */
 import { chosenId, driveGroups } from '../lists.js';
 import { listOf, type PageKind, type State, type Subject } from '../state.js';
 import { bucketPage } from './bucket.js';

@@ -63,7 +63,7 @@ function forecastLine(forecast: Forecast | undefined): Line {
   return line(`${subject} in ${left}`, isFullSoon(first) ? 'warn' : 'plain');
 }
 
-/** The change since the first sample, which would be invisible on the scale of the drives. */
+/** A graph of the change in used space since the first sample. On the scale of the total capacity it would be flat. */
 function changeGraph({ history }: Capacity, width: number, height: number): Line[] {
   const [first, second] = history;
   if (first === undefined || second === undefined) return [];

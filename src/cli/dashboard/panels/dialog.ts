@@ -1,4 +1,4 @@
-/** A change: its command line, and its plan or its result. */
+/** The dialog for a change, such as taking a drive offline: the equivalent command, and the plan or the result. */
 import { line, type Line } from '../line.js';
 import { wrapped } from '../problem-lines.js';
 import type { Dialog } from '../state.js';

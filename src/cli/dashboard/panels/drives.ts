@@ -1,4 +1,4 @@
-/** Pools, sets and drives: a line, or a symbol in the map, for each drive. */
+/** Pools, erasure sets and drives: a line for each drive or, if those do not fit, a map with a symbol for each. */
 import { plural } from '../../../shared/base/index.js';
 import { lowestParity } from '../../../shared/health/index.js';
 import {

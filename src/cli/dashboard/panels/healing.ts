@@ -49,7 +49,7 @@ function driveRow({ endpoint, healing }: DriveView, state: State, width: number)
   ].join(' ');
   const meter = width < WIDE_COLUMNS ? '' : `${bar((percent ?? 0) / 100, BAR_COLUMNS)} `;
   const columns = Math.max(12, width - meter.length - rest.length - 3);
-  // The time left matters more than the end of a name, which the problems have in full.
+  // Truncate the name rather than the time left. The problems panel shows the name in full.
   const name = line(driveNames(state, columns)(endpoint));
   return [
     span(`${DRIVE_MARKS.healing.symbol} `, 'warn'),

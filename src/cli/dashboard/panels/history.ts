@@ -30,7 +30,7 @@ export function historyPanel(state: State, { width, height }: Pick<PanelBox, 'wi
   return { title, lines: [...head, ...before.slice(Math.max(0, before.length - above)), ...after] };
 }
 
-/** A long sentence continues below itself, because its end often has the cause. */
+/** The lines of one event. A long sentence is wrapped rather than truncated, because its end often has the cause. */
 function rowLines({ time, kind, text, tone }: EventRow, isChosen: boolean, width: number): Line[] {
   const start = [span(`${time} `, 'dim'), span(`${kind} `, tone === 'plain' ? 'strong' : tone)];
   const indent = lineWidth(start);

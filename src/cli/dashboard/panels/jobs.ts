@@ -26,7 +26,8 @@ export function jobsPanel(state: State, { width, height }: PanelBox): PanelConte
 }
 
 function jobRow({ kind, state, percent, done, failed, rate, etaSeconds, description }: JobSummary): Line {
-  // A rebuild's estimates are left to the healing panel. They come from another request, and could differ here.
+  // Show no percentage or time left for the rebuild of a drive. The healing panel shows them from another request, and
+  // the two could disagree.
   const isRebuild = kind === 'heal' && description.startsWith('drive ');
   const info = [
     ...(percent === undefined || isRebuild || state === 'completed' ? [] : [`${percent}%`]),

@@ -18,7 +18,7 @@ import { rowsAround } from './rows.js';
 const CLOCK_WARNING_MS = 1000;
 /** The columns of a row beside the name, up to the end of the uptime. */
 const STATE_COLUMNS = 22;
-/** The same up to the end of the network load. */
+/** The columns of a row beside the name, up to the end of the network load, if the nodes report their load. */
 const LOAD_COLUMNS = 25;
 /** The uptime and the version follow the load only if this many columns are left. */
 const DETAIL_COLUMNS = 20;
