@@ -29,8 +29,8 @@ const HEAL_MS = 30_000;
 const CATCH_UP_MS = 3000;
 const PRUNE_MS = 3_600_000;
 /**
- * How long after a join this site leaves the replication rules to MinIO, which ends its first synchronization if this
- * site asks for a rule while it sets one itself.
+ * How long after a join this site leaves the replication rules to MinIO. MinIO aborts its first synchronization
+ * if this site requests a rule while MinIO is setting one.
  */
 const MINIO_JOIN_MS = 5 * 60_000;
 
@@ -170,8 +170,9 @@ export class SiteService {
     this.exchange.run(state);
     if (state === undefined) return this.delivery.reset();
     this.primary.tick();
-    // Called for its side effect: it records that the site can reach its own endpoint. Without that record, a server
-    // that is later started on a copy of these drives would not insist on a response from that endpoint.
+    // Called for its side effect: it records that the site can reach its own endpoint. From then on, a server with
+    // these drives replicates only if it is the one that responds at that endpoint. Otherwise a server that was started
+    // on a copy of the drives, as in a restore drill, could send its changes to the other sites.
     this.senders.refuseCopy().catch(() => undefined);
     if (this.delivery.hasFailures) await this.delivery.run(state);
   }

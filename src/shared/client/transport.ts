@@ -1,6 +1,6 @@
 /**
  * HTTP for the S3 client: kept-alive connections, fixed name resolution, proxies, extra headers, and the debug trace.
- * It knows nothing of S3 and retries nothing.
+ * It neither signs nor retries requests.
  */
 import * as http from 'node:http';
 import { connect, isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';

@@ -74,7 +74,7 @@ it('a process that was unreachable applies every missed change within 5 s of its
   }
 });
 
-it('a process holds the first request after an outage until the missed changes are loaded, without a full reload', async () => {
+it('a process that was cut off from the drives holds its next request until it has loaded the IAM changes that it missed, without a full reload', async () => {
   const drives = new Drives();
   const [writer, reader] = [await startProcess(drives), await startProcess(drives)];
   await vi.advanceTimersByTimeAsync(60_000);

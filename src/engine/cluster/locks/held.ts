@@ -1,6 +1,7 @@
 /**
  * Every write requires a `Guard`, which shows that the caller holds a lock or needs none. The classes have private
- * fields and are exported only as types, so a guard can come only from a locker or from `unshared`.
+ * fields, and this module's index.ts exports them only as types. So other modules cannot construct a guard: they get one
+ * from a locker or from `unshared`.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';

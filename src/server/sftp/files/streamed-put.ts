@@ -35,7 +35,10 @@ export class StreamedPut {
     return put;
   }
 
-  /** Throws if it is known that an object of this size cannot be stored. */
+  /**
+   * Throws if an object of this size cannot be stored, for example because of a quota. A refused transfer fails its PUT
+   * when the body ends, so `end` stores nothing then, and rejects with the reason.
+   */
   async admit(size: number): Promise<void> {
     if (!(await this.transfer.admits(size))) await this.end();
   }

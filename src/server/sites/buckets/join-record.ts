@@ -1,6 +1,6 @@
 /**
- * When MinIO adds a site, it resets the default retention and the versioning exceptions of all its buckets. They are
- * read while it waits for the response to its join request, and restored afterwards.
+ * When MinIO adds a site, it resets the default retention of its buckets and their prefixes that are excluded from
+ * versioning. mts reads both while MinIO waits for the response to its join request, and restores them afterwards.
  */
 import { forEachParallel } from '../../../shared/base/index.js';
 import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../../shared/bucket/index.js';

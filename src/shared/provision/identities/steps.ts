@@ -281,7 +281,8 @@ async function createKey(
         status: 'on',
       });
   } catch (error) {
-    // Another run, or an attempt whose response was lost, may have created it. The final comparison checks the rest.
+    // Another run, or an attempt whose response was lost, may have created the key. Only its owner is checked here:
+    // after all steps, `mts apply` compares the server with the file again, which finds any other difference.
     if ((await iam.accessKeys.serviceAccount(accessKey).catch(() => undefined))?.parentUser !== user) throw error;
   }
   if (secretKey !== key.secretKey) await editKey(iam, accessKey, { ...key, secretKey }, key);

@@ -157,7 +157,7 @@ it('mirror keeps a target entry that the source lacks if its backup fails', asyn
   expect(scene.state).toBe('k s/a t/a t/e');
 });
 
-it('mirror counts a conflict as a failure, and removes more objects than fit in one delete request', async () => {
+it('mirror fails for a target object that differs and may not be overwritten, and removes more objects than fit in one delete request', async () => {
   const extras = Array.from({ length: 1001 }, (_, index) => `y/b/${index}=3`).join(' ');
   const [scene, totals] = [new Scene(`x/b/a y/b/a=22 ${extras}`), new TransferTotals()];
   const deleteMany = vi.spyOn(scene.y, 'deleteMany');

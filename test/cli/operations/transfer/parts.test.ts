@@ -28,7 +28,7 @@ describe('planning parts', () => {
     );
   });
 
-  it('cuts 20,000,000 bytes into two parts of 16 MiB, as mc does', () => {
+  it('cuts 20,000,000 bytes into a part of 16 MiB and the rest, as mc does', () => {
     expect(planParts(20_000_000, choosePartSize(20_000_000)).map(partSize)).toEqual([16 * MIB, 20_000_000 - 16 * MIB]);
   });
 

@@ -1,6 +1,6 @@
 /**
- * A snapshot of an object: its version or ETag. Every request is conditional, and every response is compared with the
- * snapshot, because not every server honors the condition.
+ * A snapshot of an object: its version or ETag. Requests have `If-Match` where possible, and every response is
+ * compared with the snapshot, because not every server honors the condition.
  */
 import { assert } from '../../../../shared/base/index.js';
 import {
@@ -22,7 +22,10 @@ import { isSameEtag, listedInstead, stateOfEntry, type ObjectLocation, type Obje
 import { collect, type Source } from './source.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
 
-/** A smaller object saves less time than a new connection can take. */
+/**
+ * From this size, a download uses a way of reading that saves CPU time but may need a connection of its own. For a
+ * smaller object, opening that connection would cost more than it saves.
+ */
 const LARGE_BYTES_MIN = 8 * 1024 * 1024;
 
 /** The request that fetches the headers. The body of a GET is kept for the first read of the whole object. */
