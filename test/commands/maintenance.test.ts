@@ -150,6 +150,12 @@ it.each([
   },
 );
 
+it('the plan of drive offline says that writes fail already if the set has no write quorum', async () => {
+  const sets = [{ pool: 0, set: 0, writeFailuresLeft: -1, readFailuresLeft: 0 }];
+  const { stdout } = await against(serviceInfo(), `drive offline --dry-run a ${DRIVE}`, { ...ALLOWED, sets });
+  expect(stdout).toContain('Writes fail already.');
+});
+
 it.each(['0s', '31d', 'soon'])('node cordon refuses --for %s', async (time) => {
   const { stderr } = await against(serviceInfo(), `node cordon -y --for ${time} a store-01`, ALLOWED);
   expect(stderr).toContain('is not a duration from 1s to 30d');

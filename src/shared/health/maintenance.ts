@@ -197,7 +197,7 @@ const isReliable = ({ isOnline, isCordoned }: NodeFacts): boolean => isOnline &&
 
 const absent = ({ name, isCordoned }: NodeFacts): Obstacle =>
   isCordoned === true
-    ? { kind: 'maintenance', reason: `${name} is cordoned` }
+    ? { kind: 'maintenance', reason: `${name} is cordoned, until \`mts node uncordon\`` }
     : { kind: 'node', reason: `${name} is not online` };
 
 const link = ({ name }: NodeFacts, what: string): Obstacle => ({
@@ -216,7 +216,8 @@ const REFUSALS = { 'read-only': 'is read-only', denied: 'denies write access', f
 function unfit(drive: DriveFacts): Obstacle {
   const { endpoint, refusesWrites, missedWrites = 0, remainingMs } = drive;
   const fault = (what: string): Obstacle => ({ kind: 'drive', reason: `drive ${endpoint || '(none)'} ${what}` });
-  if (drive.isTakenOffline === true) return { kind: 'maintenance', reason: `drive ${endpoint} was taken offline` };
+  if (drive.isTakenOffline === true)
+    return { kind: 'maintenance', reason: `drive ${endpoint} was taken offline, until \`mts drive online\`` };
   if (!drive.isOnline) return fault('is offline');
   if (refusesWrites !== undefined) return fault(REFUSALS[refusesWrites]);
   if (isRebuilding(drive)) return rebuild(drive);

@@ -119,6 +119,22 @@ describe('doctor, for a server on four file systems,', () => {
     await server.mts('rm', 'srv/files/broken/object');
   });
 
+  it('names a frozen drive at once, although uploads need it for their quorum and still wait for it', async () => {
+    await server.mts('drive', 'offline', '--yes', 'srv', drive(1));
+    loop.freeze();
+    let hasEnded = false;
+    const upload = mtsOn(server, ['cp', file, 'srv/files/waiting']).finally(() => (hasEnded = true));
+    try {
+      await expect.poll(() => statusOf(server), WAIT).toMatch(/data is (slow|not responding)/);
+      expect(hasEnded).toBe(false);
+    } finally {
+      loop.thaw();
+      await upload;
+      await server.mts('drive', 'online', 'srv', drive(1));
+    }
+    await becomes();
+  });
+
   it('reports a frozen drive with its device, and with a command that thaws it', async () => {
     loop.freeze();
     try {

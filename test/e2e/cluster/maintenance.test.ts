@@ -7,6 +7,7 @@ import { existsSync, renameSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
+import { restartPlan } from '../../../src/cli/operations/cluster/index.js';
 import type { MaintenanceRequest } from '../../../src/shared/client/admin/index.js';
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { Load, Operator } from '../../support/cluster/maintenance.js';
@@ -164,6 +165,8 @@ it('a cordoned node fails its readiness probe but no other probe, and no other n
   const refusal = { message: expect.stringContaining(`${nameOf(second)} is cordoned`) as string };
   await expect(at(first).admin.restartNode(nameOf(first))).rejects.toMatchObject(refusal);
   await expect(at(first).calls.apply({ action: 'cordon', node: nameOf(first) })).rejects.toMatchObject(refusal);
+  const info = await at(first).admin.info();
+  expect(() => restartPlan(info)).toThrow('is cordoned, until `mts node uncordon`');
 
   await second.kill();
   const { servers = [] } = await at(first).admin.info();

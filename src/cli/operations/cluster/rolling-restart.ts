@@ -35,9 +35,14 @@ export function restartPlan(info: ServerInfo): StopDecision[] {
       'The server cannot restart single nodes: it is MinIO.',
       `Its maintenance probe ignores missed writes, so a restart node by node can undo changes. ${together}`,
     );
-  for (const { node, obstacles } of maintenance)
+  for (const { node, obstacles } of maintenance) {
     if (obstacles[0]?.kind === 'layout')
       throw new UsageError(`The cluster cannot serve without ${node}: ${obstacles[0].reason}.`, together);
+    // Only an operator ends a cordon or brings a drive back, so waiting for this node's turn would not help.
+    const announced = obstacles.find(({ kind }) => kind === 'maintenance');
+    if (announced !== undefined)
+      throw new UsageError(`${node} cannot be stopped: ${announced.reason}.`, 'End that maintenance first.');
+  }
   return nodes.map(
     ({ endpoint: node }) =>
       maintenance.find((decision) => decision.node === node) ?? {

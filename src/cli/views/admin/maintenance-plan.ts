@@ -80,9 +80,12 @@ function toleranceSentence(condition: string, sets: readonly SetAfterChange[]): 
   if (sets.length === 0) return [];
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
-  return [
-    `${condition}, writes tolerate ${plural(Math.max(0, writes), 'more drive failure')}, reads ${Math.max(0, reads)}.`,
-  ];
+  // The server allows this only for a drive or node that has failed already, so the change itself costs nothing.
+  if (writes < 0)
+    return [
+      `${reads < 0 ? 'Reads and writes' : 'Writes'} fail already. \`mts cluster status\` names the drives to bring back.`,
+    ];
+  return [`${condition}, writes tolerate ${plural(writes, 'more drive failure')}, reads ${reads}.`];
 }
 
 const FILES: Readonly<Record<NonNullable<MaintenanceResult['files']>, string>> = {
@@ -126,7 +129,7 @@ function foundSentence(name: string, found: MaintenanceResult['found'], alias: s
     case 'empty':
       return `${name} is online. The disk is empty, and is rebuilt. ${follow}`;
     case 'unusable':
-      return `${name} is no longer kept offline, but cannot be used: ${found.remark}.`;
+      return `${name} is no longer kept offline, but cannot be used: ${found.remark}. Check first that its disk is mounted.`;
     default:
       return `${name} is no longer kept offline, but its node did not confirm that the disk works.`;
   }

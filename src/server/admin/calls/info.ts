@@ -1,6 +1,6 @@
 /** `info`, `storageinfo`, `datausageinfo`: the cluster's status, drives and usage. */
 import { percentOf } from '../../../engine/jobs/index.js';
-import { sum } from '../../../shared/base/index.js';
+import { sum, withLimit } from '../../../shared/base/index.js';
 import { arnOf } from '../../../shared/bucket/index.js';
 import { allSets, isResizing, type ErasureSet } from '../../../engine/cluster/index.js';
 import type { DataUsage } from '../../../engine/store/index.js';
@@ -12,6 +12,8 @@ import { countedDrives, type DriveReport, type NodeReport } from '../node-report
 import { replicationLags } from '../replication-lag.js';
 import { wireCordon, wireDrive, wireTime } from '../drive-json.js';
 import { kmsServers } from './kms.js';
+
+const READ_MS = 3000;
 
 interface InfoView {
   readonly withMetrics: boolean;
@@ -30,17 +32,16 @@ export async function describeCluster(
   nodes: Promise<readonly NodeReport[]>,
   view: InfoView,
 ): Promise<object> {
-  const [reports, buckets, kmsStatus, warnings, replication, { first, ...losses }, moves, primarySite] =
+  const [reports, buckets, kmsStatus, warnings = [], replication, { first, ...losses }, moves, primarySite] =
     await Promise.all([
       nodes,
-      context.store.listBuckets({ skipsSettings: true }).catch(() => undefined),
+      ifReadable(context.store.listBuckets({ skipsSettings: true })),
       kmsServers(context),
-      // Ignore failures, because the state of the drives must be reported even without a quorum.
-      context.sites.warnings().catch(() => []),
+      ifReadable(context.sites.warnings()),
       context.replication.status().then(({ targets }) => replicationLags(targets)),
       context.healing.losses.summary(),
       runningMoves(context),
-      context.sites.primaryStatus().catch(() => undefined),
+      ifReadable(context.sites.primaryStatus()),
     ]);
   const counted = context.healing.usage();
   const usage = totalUsage(counted);
@@ -99,6 +100,16 @@ export async function describeCluster(
     pools: pools(context, drives, usage),
     mts: extensions,
   };
+}
+
+/**
+ * Undefined if a read of stored data fails or is late. The state of the drives must be reported even without a quorum,
+ * and a read that needs a frozen drive would wait for half a minute.
+ */
+async function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
+  let value: T | undefined;
+  await withLimit(Promise.allSettled([read.then((found) => (value = found))]), READ_MS);
+  return value;
 }
 
 const MOVING_JOBS = ['decommission', 'rebalance', 'upgrade-parity'];
