@@ -596,7 +596,7 @@ onEachStore((backend) => {
         'MalformedXML',
       ],
     ])(
-      'are refused with 400 if the digest or the XML body is missing or invalid: requests %s',
+      'get 400 for a bad digest or XML body: requests %s',
       async (_, body, headers, code) => {
         expect(await send(body, headers)).toMatchObject({ status: 400, code });
       },
@@ -640,7 +640,7 @@ onEachStore((backend) => {
       ['a long value', [{ Key: 'a', Value: '1'.repeat(257) }], 'InvalidTag'],
       ['letters that MinIO does not read', [{ Key: 'a', Value: '50%' }], 'InvalidTag'],
     ])(
-      'are refused if there are too many, or one is repeated, too long or has a forbidden character: %s',
+      'are refused if they break one of S3's rules: %s',
       async (_, TagSet, code) => {
         expect(
           (await failureOf(s3.send(new PutObjectTaggingCommand({ Bucket, Key: 'tags', Tagging: { TagSet } })))).code,
