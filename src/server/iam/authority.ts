@@ -137,7 +137,10 @@ export class Authority {
     if (this.#ownSecrets.has(accessKey)) return { ...this.#owner, accessKey };
     const account = accessKey === this.root.accessKey ? undefined : this.identities.directory().account(accessKey);
     if (this.root.isDisabled?.() === true && (account === undefined || account.parent === this.root.accessKey))
-      throw new StorageError('account-disabled', 'Root access is disabled by MINIO_API_ROOT_ACCESS');
+      throw new StorageError(
+        'account-disabled',
+        'Root access is disabled by MINIO_API_ROOT_ACCESS or the stored setting api root_access',
+      );
     if (accessKey !== this.root.accessKey) {
       // The account may have been deleted since its signature was checked.
       if (account === undefined)

@@ -77,4 +77,22 @@ it('a rule sends the events of new objects to its target, and targets are edited
   await confirm(page);
   await dialog.waitFor({ state: 'detached' });
   expect(await targets()).not.toContain(':second');
+
+  // A target that fails is marked, and its removal names the rules that use it.
+  // Only a target with stored settings can be selected, and only one from the server's start receives events.
+  await root.call('admin/set-config-kv', {
+    method: 'PUT',
+    body: `notify_webhook:PRIMARY endpoint=${endpoint} auth_token=${token}`,
+  });
+  await web.end();
+  await root.call('s3/papers/in/a.txt', { method: 'DELETE' });
+  const info = async (): Promise<string> => (await root.call('admin/info')).text();
+  await expect.poll(info, { timeout: 20_000 }).toContain('"PRIMARY":{"status":"offline"');
+  await page.goto(`${server.url}${ROOT}settings/papers`);
+  await events.getByText('The target is offline.').waitFor();
+  await page.goto(`${server.url}${ROOT}cluster/configuration`);
+  await edit('PRIMARY');
+  await dialog.getByText('The target is offline.').waitFor();
+  await dialog.getByRole('button', { name: 'Remove target' }).click();
+  await page.getByText('The bucket papers has a rule that sends s3:ObjectRemoved:*').waitFor();
 });

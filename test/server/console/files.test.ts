@@ -73,6 +73,7 @@ async function walk(page: Page, input: InputMethod, bucket: string): Promise<voi
   await press(button('Close').last());
   await choose('Upload files', 'note.txt');
   await press(button('Overwrite'));
+  await press(page.getByRole('dialog').getByRole('button', { name: 'Overwrite' }));
   await page.getByText('1 of 1 file uploaded').waitFor();
   await press(row(page, 'note.txt'));
   await panel.getByText('second words').waitFor();

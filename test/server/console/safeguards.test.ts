@@ -112,7 +112,7 @@ describe('deleting an object', () => {
     await dialogSays('can be restored');
     await setVersioning('changing', 'Suspended');
     await confirm(page);
-    await dialogSays('Nothing was deleted');
+    await dialogSays('nothing was applied');
     expect(await get('s3/changing/a')).toBe('only copy');
   });
 
@@ -127,7 +127,7 @@ describe('deleting an object', () => {
       .waitFor();
     await put('s3/growing/dir/b', 'data');
     await confirm(page);
-    await dialogSays('The objects have changed since they were counted');
+    await dialogSays('This has changed since it was shown');
     await dialogSays('This deletes 2 objects');
     expect(await get('s3/growing/dir/b')).toBe('data');
     await confirm(page);
@@ -250,7 +250,6 @@ describe('changes by other clients after the page loaded are kept', () => {
     await click('Save', section('Quota'));
     await section('Quota').getByText(CONFLICT).waitFor();
     await click('Save', section('Anonymous access'));
-    await confirm(page);
     await dialogSays(CONFLICT);
     expect(await get('s3/shared?policy')).toContain('shared/public/*');
   });
@@ -267,7 +266,6 @@ describe('changes by other clients after the page loaded are kept', () => {
     await confirm(page);
     await dialogCloses();
     await click('Save', section('Anonymous access'));
-    await confirm(page);
     await dialogSays(CONFLICT);
     expect(await get('s3/drafted?policy')).not.toContain('revoked');
   });
@@ -429,6 +427,7 @@ describe('an upload', () => {
     await page.getByText('Already exists').waitFor();
     rmSync(file);
     await click('Overwrite');
+    await confirm(page);
     await page.getByText('The file cannot be read').waitFor();
   });
 

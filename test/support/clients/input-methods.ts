@@ -46,7 +46,8 @@ async function reachRow(row: Locator): Promise<void> {
 
 export const keys: InputMethod = {
   press: async (control) => {
-    await control.waitFor();
+    // Tab skips a disabled control, such as the button of a confirmation whose plan is still being read.
+    await control.and(control.page().locator(':not(:disabled)')).waitFor();
     const isRow = (await control.getAttribute('role')) === 'row';
     await (isRow ? reachRow(control) : reach(control));
     const isBox = (await control.getAttribute('type')) === 'checkbox';

@@ -46,7 +46,7 @@ export async function readArchiveForm(body: Buffer): Promise<ArchiveOptions> {
   function* keys(): Generator<string, void> {
     for (const field of wanted) yield decoded(field)[1];
   }
-  return { bucket: named.get('bucket') ?? '', prefix, keys: keys() };
+  return { bucket: named.get('bucket') ?? '', prefix, name: named.get('name'), keys: keys() };
 }
 
 const decoded = (field: Buffer): readonly [string, string] => parseQuery(field.toString('latin1')).pairs[0] ?? ['', ''];

@@ -2,6 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { Readable } from 'node:stream';
 import { setImmediate } from 'node:timers/promises';
+import { create as contentDisposition } from 'content-disposition';
 import { backoffMs, pause } from '../../../shared/base/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import { encodePath } from '../../s3/index.js';
@@ -15,6 +16,8 @@ export interface ArchiveOptions {
   readonly bucket: string;
   /** Every key begins with this prefix, which is removed from the file names in the archive. */
   readonly prefix: string;
+  /** The name of the zip file, without `.zip`. By default that of the bucket. */
+  readonly name?: string | undefined;
   readonly keys: Iterable<string>;
 }
 
@@ -25,14 +28,14 @@ export interface ArchiveOptions {
  * @param s3 the S3 handler, which treats requests as those of the logged-in user
  */
 export async function sendArchive(
-  { bucket, prefix, keys }: ArchiveOptions,
+  { bucket, prefix, name = bucket, keys }: ArchiveOptions,
   s3: RequestHandler,
   message: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   response.writeHead(200, {
     'Content-Type': 'application/zip',
-    'Content-Disposition': `attachment; filename*=UTF-8''${encodeURIComponent(prefix.split('/').at(-2) ?? bucket)}.zip`,
+    'Content-Disposition': contentDisposition(`${name}.zip`),
     'Cache-Control': 'no-store',
   });
   const gone = new AbortController();

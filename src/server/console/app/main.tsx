@@ -10,6 +10,7 @@ import { UploadList } from './files/upload-list.js';
 import { LogIn } from './login.js';
 import { Navigation } from './navigation.js';
 import { Confirmations } from './ui/confirm.js';
+import { guardDoubleClicks } from './ui/double-click.js';
 import { Icon } from './ui/icon.js';
 import { DataAge, Toasts, Waiting } from './ui/notes.js';
 import { View } from './views.js';
@@ -67,4 +68,5 @@ function App(): JSX.Element {
 
 applyTheme();
 document.addEventListener('click', guardDownload);
+guardDoubleClicks();
 render(<App />, document.body);

@@ -1,7 +1,8 @@
 /**
  * Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed.
  */
-import { adminPath, adminGet, adminRequest } from '../base/admin.js';
+import { adminDelete, adminPath, adminGet, adminRequest } from '../base/admin.js';
+import type { Consent } from '../base/consent.js';
 import { conflict, expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';
 import { may, session } from '../base/session.js';
@@ -47,7 +48,8 @@ export const listUserNames = async (signal: AbortSignal): Promise<Names> =>
 
 export const listGroupNames = (signal?: AbortSignal): Promise<Names> => adminGet<Names>('groups', {}, signal);
 
-const readGroup = (group: string, signal?: AbortSignal): Promise<Group> => adminGet<Group>('group', { group }, signal);
+export const readGroup = (group: string, signal?: AbortSignal): Promise<Group> =>
+  adminGet<Group>('group', { group }, signal);
 
 export const listGroups = async (signal?: AbortSignal): Promise<readonly Group[]> =>
   Promise.all((await listGroupNames(signal)).map((group) => readGroup(group, signal)));
@@ -104,8 +106,8 @@ export async function createUser(name: string, secretKey: string): Promise<User>
   return { name, status: 'enabled' };
 }
 
-export async function readUser(name: string): Promise<User> {
-  const user = (await listUsers()).find((one) => one.name === name);
+export async function readUser(name: string, signal?: AbortSignal): Promise<User> {
+  const user = (await listUsers(signal)).find((one) => one.name === name);
   if (user === undefined) throw conflict();
   return user;
 }
@@ -142,13 +144,14 @@ export async function saveGroup(seen: Group, members: Names, policies: Names): P
   await changePolicies({ group: name }, difference(listed(seen.policy), policies, listed(current.policy)));
 }
 
-export async function deleteGroup({ name, members, policy }: Group): Promise<void> {
-  const current = await readGroup(name);
-  expectUnchanged([members, policy], [current.members, current.policy]);
+export async function deleteGroup(_: Consent, { name, members }: Group): Promise<void> {
   if (members.length > 0) await updateGroup(name, members, true);
   // The admin API deletes an empty group when it is asked to remove an empty list of members.
   await updateGroup(name, [], true);
 }
+
+export const readKey = (accessKey: string, signal: AbortSignal): Promise<object> =>
+  adminGet('info-service-account', { accessKey }, signal);
 
 /** The server keeps the attributes that the change omits. */
 export const updateKey = (accessKey: string, change: object): Promise<string> =>
@@ -157,9 +160,14 @@ export const updateKey = (accessKey: string, change: object): Promise<string> =>
 export const createPolicy = (name: string, document: unknown): Promise<void> =>
   create('add-canned-policy', { name }, document);
 
-/** Replaces a policy, or deletes it if `document` is undefined, unless it changed after it was loaded. */
-export async function replacePolicy(name: string, seen: unknown, document: object | undefined): Promise<void> {
-  expectUnchanged(seen, (await listPolicies())[name]);
-  if (document === undefined) await adminRequest('DELETE', 'remove-canned-policy', { name });
-  else await adminRequest('PUT', 'add-canned-policy', { name }, document);
+/** Rejects if the policy has changed after it was loaded. */
+export const expectPolicy = async (name: string, seen: unknown, signal?: AbortSignal): Promise<void> =>
+  expectUnchanged(seen, (await listPolicies(signal))[name]);
+
+export async function replacePolicy(name: string, seen: unknown, document: object): Promise<void> {
+  await expectPolicy(name, seen);
+  await adminRequest('PUT', 'add-canned-policy', { name }, document);
 }
+
+export const deletePolicy = (consent: Consent, name: string): Promise<void> =>
+  adminDelete(consent, 'remove-canned-policy', { name });

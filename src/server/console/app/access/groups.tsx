@@ -23,6 +23,7 @@ import {
   listUserNames,
   mayAttach,
   mayChangeMembers,
+  readGroup,
   saveGroup,
   type Group,
 } from './calls.js';
@@ -39,13 +40,13 @@ export function Groups(): JSX.Element {
     confirmAction({
       title: t('Disable group {name}?', { name: group.name }),
       action: t('Disable'),
-      consequences: [
+      read: (signal) => readGroup(group.name, signal),
+      consequences: ({ members }) => [
         t(
           'All requests of its {count|member|members} are denied until you enable the group again, even those that other policies allow.',
-          { count: group.members.length },
+          { count: members.length },
         ),
-        group.members.includes(session.value?.user ?? '') &&
-          t('You are a member, so you cannot enable it again yourself.'),
+        members.includes(session.value?.user ?? '') && t('You are a member, so you cannot enable it again yourself.'),
       ],
       run: () => setStatus(group, 'disabled'),
     });
@@ -126,17 +127,18 @@ function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
       await saveGroup(seen, members, policies);
       onClose();
     });
-  const remove = (seen: Group): void =>
+  const remove = (): void =>
     confirmAction({
       title: t('Delete group {name}?', { name }),
       action: t('Delete'),
-      consequences: [
+      read: (signal) => readGroup(name, signal),
+      consequences: (seen) => [
         t('The policies of this group no longer apply to its {count|member|members}. The users are kept.', {
           count: seen.members.length,
         }),
         seen.status === 'disabled' && t('The group is disabled. Deleting it restores the access of its members.'),
       ],
-      run: () => deleteGroup(seen).then(onClose),
+      run: (consent, seen) => deleteGroup(consent, seen).then(onClose),
     });
   return (
     <Dialog
@@ -156,7 +158,7 @@ function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
         <Picks label={t('Policies')} list={listPolicyNames} chosen={policies} onChange={setPolicies} />
       </Editable>
       {group !== undefined && may('admin:RemoveUserFromGroup') && (
-        <button type="button" class="danger" disabled={isBusy} onClick={() => remove(group)}>
+        <button type="button" class="danger" disabled={isBusy} onClick={remove}>
           {t('Delete group')}
         </button>
       )}

@@ -70,19 +70,20 @@ export function EditKeyPolicy({ accessKey, onClose }: EditKeyPolicyProps): JSX.E
   const mayChange = may('admin:UpdateServiceAccount');
   const seen = loaded.value;
   const policy = draft === undefined ? seen : draft;
+  const read = async (signal: AbortSignal): Promise<void> => expectUnchanged(seen, await readPolicy(accessKey, signal));
   const save = async (next: KeyPolicy): Promise<void> => {
-    expectUnchanged(seen, await readPolicy(accessKey));
     // An empty document removes the policy.
     await updateKey(accessKey, { newPolicy: JSON.parse(next ?? '{}') as unknown });
     showToast(t('Saved.'));
     onClose();
   };
   const submit = (): void => {
-    if (typeof policy === 'string') return run(() => save(policy));
+    if (typeof policy === 'string') return run((closed) => read(closed).then(() => save(policy)));
     confirmAction({
       title: t('Remove the policy of {name}?', { name: accessKey }),
       action: t('Remove'),
-      consequences: [t('The key then has all permissions of its user.')],
+      read,
+      consequences: () => [t('The key then has all permissions of its user.')],
       run: () => save(null),
     });
   };

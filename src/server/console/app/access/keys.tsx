@@ -1,18 +1,19 @@
 /** Access keys (service accounts). Every user can create and delete their own. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { adminGet, adminRequest } from '../base/admin.js';
+import { adminDelete, adminGet, adminRequest } from '../base/admin.js';
 import { holderName, time } from '../base/format.js';
 import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may, session } from '../base/session.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { CreateButton, IconButton, Select, StatusButton } from '../ui/controls.js';
+import { CopyField } from '../ui/copy-field.js';
 import { Dialog } from '../ui/dialog.js';
-import { Field, TextField } from '../ui/field.js';
+import { TextField } from '../ui/field.js';
 import { Empty, Problem, Waiting } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
-import { isLdap, listUserNames, updateKey } from './calls.js';
+import { isLdap, listUserNames, readKey, updateKey } from './calls.js';
 import { EditKeyExpiry } from './key-expiry.js';
 import { EditKeyPolicy, isInvalid, KeyPolicyField, type KeyPolicy } from './key-policy.js';
 
@@ -49,15 +50,17 @@ export function Keys(): JSX.Element {
     confirmAction({
       title: t('Disable access key {name}?', { name: accessKey }),
       action: t('Disable'),
-      consequences: [t('Applications that use this access key lose access until you enable it again.')],
+      read: (signal) => readKey(accessKey, signal),
+      consequences: () => [t('Applications that use this access key lose access until you enable it again.')],
       run: () => updateKey(accessKey, { newStatus: 'off' }).then(reload),
     });
   const remove = ({ accessKey }: Key): void =>
     confirmAction({
       title: t('Delete access key {name}?', { name: accessKey }),
       action: t('Delete'),
-      consequences: [t('Applications that use this access key lose access immediately. This cannot be undone.')],
-      run: () => adminRequest('DELETE', 'delete-service-account', { accessKey }).then(reload),
+      read: (signal) => readKey(accessKey, signal),
+      consequences: () => [t('Applications that use this access key lose access immediately. This cannot be undone.')],
+      run: (consent) => adminDelete(consent, 'delete-service-account', { accessKey }).then(reload),
     });
   return (
     <>
@@ -179,24 +182,8 @@ function NewKey({ user, onClose }: NewKeyProps): JSX.Element {
     return (
       <Dialog title={t('Access key created')} onClose={onClose}>
         <p>{t('Copy the secret key now. It cannot be shown again.')}</p>
-        {(
-          [
-            ['accessKey', t('Access key')],
-            ['secretKey', t('Secret key')],
-          ] as const
-        ).map(([member, label]) => (
-          <Field key={member} label={label}>
-            {(props) => (
-              <input
-                {...props}
-                class="code"
-                readOnly
-                value={made[member]}
-                onFocus={(event) => event.currentTarget.select()}
-              />
-            )}
-          </Field>
-        ))}
+        <CopyField label={t('Access key')} value={made.accessKey} />
+        <CopyField label={t('Secret key')} value={made.secretKey} />
       </Dialog>
     );
   return (

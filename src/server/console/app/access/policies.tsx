@@ -11,7 +11,7 @@ import { TextField } from '../ui/field.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
 import { Table } from '../ui/table.js';
-import { createPolicy, listPolicies, replacePolicy } from './calls.js';
+import { createPolicy, deletePolicy, expectPolicy, listPolicies, replacePolicy } from './calls.js';
 
 /** The policies that every server has. */
 const BUILT_IN = new Set(['consoleAdmin', 'diagnostics', 'readonly', 'readwrite', 'writeonly']);
@@ -98,7 +98,7 @@ function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
   const { isBusy, error, run } = useAction();
   const isNew = policy.name === '';
   const mayChange = may('admin:CreatePolicy');
-  const replace = (document?: object): Promise<void> =>
+  const replace = (document: object): Promise<void> =>
     replacePolicy(name, JSON.parse(policy.text), document).then(onClose);
   const save = (): void =>
     run(() => (isNew ? createPolicy(name, JSON.parse(text)).then(onClose) : replace(JSON.parse(text) as object)));
@@ -106,10 +106,11 @@ function EditPolicy({ policy, onClose }: EditPolicyProps): JSX.Element {
     confirmAction({
       title: t('Delete policy {name}?', { name }),
       action: t('Delete'),
-      consequences: [
+      read: (signal) => expectPolicy(name, JSON.parse(policy.text), signal),
+      consequences: () => [
         t('The policy is permanently deleted. OpenID users whose claims or role name it lose its permissions.'),
       ],
-      run: replace,
+      run: (consent) => deletePolicy(consent, name).then(onClose),
     });
   return (
     <Dialog

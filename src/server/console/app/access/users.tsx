@@ -1,7 +1,7 @@
 /** Built-in users, and LDAP users who have a policy. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { adminRequest } from '../base/admin.js';
+import { adminDelete, adminRequest } from '../base/admin.js';
 import { holderName } from '../base/format.js';
 import { useAction, useEditor, useLoad } from '../base/load.js';
 import { may } from '../base/session.js';
@@ -41,7 +41,8 @@ export function Users(): JSX.Element {
     confirmAction({
       title: t('Disable user {name}?', { name: user.name }),
       action: t('Disable'),
-      consequences: [
+      read: (signal) => readUser(user.name, signal),
+      consequences: () => [
         t('Requests from this user and their service accounts are denied until you enable the user again.'),
       ],
       run: () => setStatus(user, 'disabled'),
@@ -50,10 +51,11 @@ export function Users(): JSX.Element {
     confirmAction({
       title: t('Delete user {name}?', { name }),
       action: t('Delete'),
-      consequences: [
+      read: (signal) => readUser(name, signal),
+      consequences: () => [
         t('The user, their service accounts and their sessions are permanently deleted. Their objects are kept.'),
       ],
-      run: () => adminRequest('DELETE', 'remove-user', { accessKey: name }).then(reload),
+      run: (consent) => adminDelete(consent, 'remove-user', { accessKey: name }).then(reload),
     });
   const problem = error ?? action.error;
   return (

@@ -1,4 +1,5 @@
 /** The admin calls of the console. */
+import type { Consent } from './consent.js';
 import { call, json } from './http.js';
 import type { Query } from './route.js';
 
@@ -11,7 +12,7 @@ export const adminGet = <T>(name: string, query?: Query, signal?: AbortSignal): 
   json<T>(adminPath(name, query), { signal });
 
 export async function adminRequest(
-  method: 'PUT' | 'POST' | 'DELETE',
+  method: 'PUT' | 'POST',
   name: string,
   query?: Query,
   body?: object,
@@ -21,6 +22,10 @@ export async function adminRequest(
     ...(body !== undefined && { body: JSON.stringify(body) }),
   });
   return answer.text();
+}
+
+export async function adminDelete(consent: Consent, name: string, query: Query): Promise<void> {
+  await call(adminPath(name, query), { method: 'DELETE', consent });
 }
 
 export interface Bucket {

@@ -2,6 +2,7 @@
  * Configuration documents of buckets and objects: lifecycle, policy, tags and others. S3 replaces each as a whole, so
  * every change starts from the current document, never from the copy that a view loaded. `''` means there is none.
  */
+import type { Consent } from './consent.js';
 import { call, CallError } from './http.js';
 import { useLoad, type Loaded } from './load.js';
 import { put } from './s3.js';
@@ -34,14 +35,18 @@ export async function readDocument(path: string, signal?: AbortSignal): Promise<
 export const useDocument = (path: string): Loaded<string> => useLoad((signal) => readDocument(path, signal), path);
 
 /** Applies a change to the current document. */
-export async function updateDocument(path: string, change: (current: string) => string): Promise<void> {
+export async function updateDocument(
+  consent: Consent,
+  path: string,
+  change: (current: string) => string,
+): Promise<void> {
   const next = change(await readDocument(path));
-  await (next === '' ? call(path, { method: 'DELETE' }) : put(path, next));
+  await (next === '' ? call(path, { method: 'DELETE', consent }) : put(path, next));
 }
 
 /** Replaces a document, unless it differs from the one that the user saw. */
-export const replaceDocument = (path: string, seen: string, next: string): Promise<void> =>
-  updateDocument(path, (current) => {
+export const replaceDocument = (consent: Consent, path: string, seen: string, next: string): Promise<void> =>
+  updateDocument(consent, path, (current) => {
     expectUnchanged(seen, current);
     return next;
   });
@@ -49,7 +54,9 @@ export const replaceDocument = (path: string, seen: string, next: string): Promi
 export const conflict = (): Error =>
   new Error(t('This was changed after the page loaded, so nothing was applied. Reload the page and try again.'));
 
+export const isSame = (seen: unknown, current: unknown): boolean => JSON.stringify(seen) === JSON.stringify(current);
+
 /** Throws a conflict unless both JSON values are equal. */
 export function expectUnchanged(seen: unknown, current: unknown): void {
-  if (JSON.stringify(seen) !== JSON.stringify(current)) throw conflict();
+  if (!isSame(seen, current)) throw conflict();
 }

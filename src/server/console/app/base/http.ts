@@ -1,5 +1,6 @@
 /** Requests to the server. Reads are retried when an unreachable server returns; writes are not. */
 import { Cell } from './cell.js';
+import type { Consent } from './consent.js';
 import { errorText } from './errors.js';
 import { ROOT } from './route.js';
 import { t } from './text.js';
@@ -21,10 +22,15 @@ export class CallError extends Error {
 export const isDenied = (error: unknown): boolean => error instanceof CallError && error.code === 'AccessDenied';
 
 export interface Call {
-  readonly method?: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+  readonly method?: 'GET' | 'HEAD' | 'PUT' | 'POST';
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string | Blob | undefined;
   readonly signal?: AbortSignal | undefined;
+}
+
+interface Deletion extends Omit<Call, 'method'> {
+  readonly method: 'DELETE';
+  readonly consent: Consent;
 }
 
 /** False while the server is unreachable. */
@@ -53,7 +59,10 @@ export function serverBack(): Promise<void> {
 }
 
 /** @param path relative to the console's API: `s3/photos?list-type=2`. Throws CallErrors */
-export async function call(path: string, { method = 'GET', headers = {}, body, signal }: Call = {}): Promise<Response> {
+export async function call(
+  path: string,
+  { method = 'GET', headers = {}, body, signal }: Call | Deletion = {},
+): Promise<Response> {
   for (;;) {
     const answer = await fetch(API + path, {
       method,

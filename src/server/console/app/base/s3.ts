@@ -1,12 +1,15 @@
 /** The console's S3 calls. Keys are percent-encoded in responses, because XML cannot represent every key. */
+import type { Consent } from './consent.js';
 import { errorText } from './errors.js';
-import { API, call, xml, type Call } from './http.js';
+import { API, call, CallError, xml, type Call } from './http.js';
 import type { Query } from './route.js';
 
 export interface StoredObject {
   readonly key: string;
   readonly size: number;
   readonly modifiedMs: number;
+  /** Empty for a delete marker. */
+  readonly etag: string;
 }
 
 export interface Version extends StoredObject {
@@ -55,6 +58,7 @@ export async function listObjects(bucket: string, query: Query, signal?: AbortSi
       key: decodeKey(textIn(node, 'Key')),
       size: Number(textIn(node, 'Size')),
       modifiedMs: Date.parse(textIn(node, 'LastModified')),
+      etag: textIn(node, 'ETag'),
     })),
     next: token === '' ? undefined : { 'continuation-token': token },
   };
@@ -71,6 +75,7 @@ export async function listVersions(bucket: string, query: Query, signal?: AbortS
       id: textIn(node, 'VersionId'),
       size: Number(textIn(node, 'Size')),
       modifiedMs: Date.parse(textIn(node, 'LastModified')),
+      etag: textIn(node, 'ETag'),
       isLatest: textIn(node, 'IsLatest') === 'true',
       isDeleteMarker: node.tagName === 'DeleteMarker',
     })),
@@ -81,6 +86,45 @@ export async function listVersions(bucket: string, query: Query, signal?: AbortS
         }
       : undefined,
   };
+}
+
+/** The current object of that key; undefined if there is none. */
+async function findObject(bucket: string, key: string, signal?: AbortSignal): Promise<StoredObject | undefined> {
+  try {
+    const { headers } = await call(pathOf(bucket, key), { method: 'HEAD', signal });
+    const modifiedMs = Date.parse(headers.get('last-modified') ?? '');
+    return { key, size: Number(headers.get('content-length')), modifiedMs, etag: headers.get('etag') ?? '' };
+  } catch (error) {
+    if (hasStatus(error, 404)) return undefined;
+    // HeadObject fails for an object with SSE-C (400), and for a user who may list objects but not read them (403).
+    if (!hasStatus(error, 400, 403)) throw error;
+    const { items } = await listObjects(bucket, { prefix: key, delimiter: '/', 'max-keys': '1' }, signal);
+    return items.find((item) => item.key === key);
+  }
+}
+
+const hasStatus = (error: unknown, ...statuses: readonly number[]): boolean =>
+  error instanceof CallError && statuses.includes(error.status);
+
+/** The ETag of an object that the user may neither read nor list. As a condition, it matches any object. */
+export const ANY_ETAG = '*';
+const FOUND_AT_ONCE = 100;
+
+/** The current objects of those keys, without the keys that have none. */
+export async function findObjects(
+  bucket: string,
+  keys: readonly string[],
+  signal?: AbortSignal,
+): Promise<StoredObject[]> {
+  const find = (key: string): Promise<StoredObject | undefined> =>
+    findObject(bucket, key, signal).catch((error: unknown) => {
+      if (hasStatus(error, 403)) return { key, size: 0, modifiedMs: 0, etag: ANY_ETAG };
+      throw error;
+    });
+  const found: (StoredObject | undefined)[] = [];
+  for (let at = 0; at < keys.length; at += FOUND_AT_ONCE)
+    found.push(...(await Promise.all(keys.slice(at, at + FOUND_AT_ONCE).map(find))));
+  return found.filter((object) => object !== undefined);
 }
 
 /** All keys below a prefix, page after page. */
@@ -118,6 +162,7 @@ export async function* versionsIn(
 
 export interface RemovalFailure {
   readonly key: string;
+  readonly code: string;
   readonly message: string;
 }
 
@@ -128,17 +173,33 @@ const XML_INVALID_CHARACTERS = /[\u0000-\u0008\u000b\u000c\u000e-\u001f]/;
 export interface Removal {
   readonly key: string;
   readonly id?: string;
+  readonly etag: string;
+}
+
+/** A write can replace the current object and the version `null`, but no other version. */
+const isReplaceable = ({ id = 'null', etag }: Removal): boolean => id === 'null' && etag !== '';
+
+/** Rejects if the item has been replaced. */
+export async function removeObject(consent: Consent, bucket: string, item: Removal): Promise<void> {
+  const headers = isReplaceable(item) ? { 'if-match': item.etag } : {};
+  await call(pathOf(bucket, item.key, { versionId: item.id }), { method: 'DELETE', consent, headers });
 }
 
 export const REMOVALS_MAX = 1000;
 
-/** Deletes at most `REMOVALS_MAX` items and returns the failures. */
-export async function removeObjects(bucket: string, items: readonly Removal[]): Promise<RemovalFailure[]> {
+/** Deletes at most `REMOVALS_MAX` items and returns the failures. An item that has been replaced is a failure. */
+export async function removeObjects(
+  consent: Consent,
+  bucket: string,
+  items: readonly Removal[],
+): Promise<RemovalFailure[]> {
   const rows: string[] = [];
-  for (const { key, id } of items) {
+  for (const item of items) {
+    const { key, id } = item;
     const version = id === undefined ? '' : `<VersionId>${escapeXml(id)}</VersionId>`;
-    if (XML_INVALID_CHARACTERS.test(key)) await call(pathOf(bucket, key, { versionId: id }), { method: 'DELETE' });
-    else rows.push(`<Object><Key>${escapeXml(key)}</Key>${version}</Object>`);
+    const condition = isReplaceable(item) ? `<ETag>${escapeXml(item.etag)}</ETag>` : '';
+    if (XML_INVALID_CHARACTERS.test(key)) await removeObject(consent, bucket, item);
+    else rows.push(`<Object><Key>${escapeXml(key)}</Key>${version}${condition}</Object>`);
   }
   if (rows.length === 0) return [];
   const body = `<Delete><Quiet>true</Quiet>${rows.join('')}</Delete>`;
@@ -147,6 +208,7 @@ export async function removeObjects(bucket: string, items: readonly Removal[]): 
   const document = await xml(pathOf(bucket, '', { delete: '' }), { method: 'POST', body, headers });
   return [...document.querySelectorAll('Error')].map((node) => ({
     key: textIn(node, 'Key'),
+    code: textIn(node, 'Code'),
     message: errorText(textIn(node, 'Code'), textIn(node, 'Message')),
   }));
 }

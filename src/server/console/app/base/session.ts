@@ -1,6 +1,7 @@
 /** The current session, login and logout. */
 import { toError } from '../../../../shared/base/error-text.js';
 import { Cell } from './cell.js';
+import { harmless } from './consent.js';
 import { CallError, call, json, loginHeaders, onSessionEnd } from './http.js';
 import { lateError } from './load.js';
 import { addressOf, go, route, ROOT } from './route.js';
@@ -98,7 +99,7 @@ export async function changePassword(current: string, secretKey: string): Promis
 /** Ends the session. Rejects if the server has not confirmed that, so that the user is not shown as logged out. */
 export async function logOut(): Promise<void> {
   if (!isStatusOnly())
-    await call('session', { method: 'DELETE' }).catch((error: unknown) => {
+    await call('session', { method: 'DELETE', consent: harmless('only logs out') }).catch((error: unknown) => {
       if (!(error instanceof CallError && error.status === 401)) throw error;
     });
   end();

@@ -7,7 +7,7 @@ import { confirmAction } from '../ui/confirm.js';
 import { Select } from '../ui/controls.js';
 import { Pending } from '../ui/notes.js';
 import { PolicyText, problemOf } from '../ui/policy-text.js';
-import { useSetting, type PartProps } from './parts.js';
+import { useSetting, type PartProps, type Setting } from './parts.js';
 import { Prefixes } from './prefixes.js';
 import { Section } from './section.js';
 
@@ -94,7 +94,7 @@ export function AnonymousAccess({
   mayChange,
   onChange,
 }: PartProps<string> & { readonly mayChange: boolean | undefined }): JSX.Element {
-  const [loaded, save] = useSetting(bucket, 'policy', onChange);
+  const { loaded, read, save } = useSetting(bucket, 'policy', onChange);
   const value = loaded.error === undefined ? loaded.value : undefined;
   return (
     <>
@@ -103,7 +103,11 @@ export function AnonymousAccess({
         title={t('Anonymous access')}
         about={t('The bucket policy controls what clients can do without credentials.')}
       >
-        {value === undefined ? <Pending of={loaded} /> : <Policy bucket={bucket} value={value} save={save} />}
+        {value === undefined ? (
+          <Pending of={loaded} />
+        ) : (
+          <Policy bucket={bucket} value={value} read={read} save={save} />
+        )}
       </Section>
       {value !== undefined && (
         <Section
@@ -118,13 +122,12 @@ export function AnonymousAccess({
   );
 }
 
-interface PolicyProps {
+interface PolicyProps extends Omit<Setting, 'loaded'> {
   readonly bucket: string;
   readonly value: string;
-  readonly save: (next: string) => Promise<void>;
 }
 
-function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
+function Policy({ bucket, value, read, save }: PolicyProps): JSX.Element {
   // `basis` is the policy as it was when the user began to edit `text`. It can differ from `value`, which is reloaded
   // when the section for prefixes changes the policy.
   const [draft, setDraft] = useState<{ readonly choice?: Choice; readonly text?: string; readonly basis?: string }>({});
@@ -137,17 +140,17 @@ function Policy({ bucket, value, save }: PolicyProps): JSX.Element {
     confirmAction({
       title: t('Change access to {bucket}?', { bucket }),
       action: t('Save'),
-      consequences: [
+      read: async (signal) => {
+        if (choice === 'custom') expectUnchanged(basis, value);
+        await read(signal);
+      },
+      consequences: () => [
         choices()[choice][1],
         current === 'custom' &&
           choice !== 'custom' &&
           t('The current custom policy is discarded, including its Deny statements.'),
       ],
-      run: async () => {
-        if (choice === 'custom') expectUnchanged(basis, value);
-        await save(next);
-        setDraft({});
-      },
+      run: (consent) => save(consent, next).then(() => setDraft({})),
     });
   };
   const isBlocked = choice === 'custom' ? text === stored || problemOf(text) !== undefined : choice === current;

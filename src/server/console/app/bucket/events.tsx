@@ -1,30 +1,16 @@
 /** A bucket's event notification rules. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { adminGet } from '../base/admin.js';
+import { harmless } from '../base/consent.js';
 import { useDocument } from '../base/documents.js';
-import { useAction, useLoad } from '../base/load.js';
+import { useAction, type Loaded } from '../base/load.js';
 import { escapeXml, pathOf } from '../base/s3.js';
 import { may } from '../base/session.js';
 import { t } from '../base/text.js';
 import { Select, TextInput } from '../ui/controls.js';
 import { Pending, Problem } from '../ui/notes.js';
 import { addRule, Filter, Rules, textIn, type Condition, type RuleDocument } from './rules.js';
-
-interface Info {
-  readonly region?: string;
-  readonly services?: { readonly notifications?: readonly Readonly<Record<string, readonly object[]>>[] };
-}
-
-/** The ARNs of the configured notification targets. */
-async function targets(signal: AbortSignal): Promise<readonly string[]> {
-  const { region = '', services } = await adminGet<Info>('info', {}, signal);
-  return (services?.notifications ?? []).flatMap((kinds) =>
-    Object.entries(kinds).flatMap(([kind, named]) =>
-      named.flatMap((target) => Object.keys(target).map((name) => `arn:minio:sqs:${region}:${name}:${kind}`)),
-    ),
-  );
-}
+import { eventsOf, nameOf, TargetFault, useTargets, type Target } from './targets.js';
 
 const WHAT = {
   changes: ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'],
@@ -35,9 +21,6 @@ type What = keyof typeof WHAT;
 
 const wordsFor = (what: What): string =>
   ({ changes: t('Object created or removed'), created: t('Object created'), removed: t('Object removed') })[what];
-
-const eventsOf = (rule: Element): string =>
-  [...rule.querySelectorAll('Event')].map((event) => event.textContent ?? '').join(', ');
 
 function Rule({ rule }: { readonly rule: Element }): JSX.Element {
   const conditions = [...rule.querySelectorAll('FilterRule')].map((filter): Condition => [
@@ -52,11 +35,10 @@ function Rule({ rule }: { readonly rule: Element }): JSX.Element {
   );
 }
 
-const nameOf = (arn: string): string => arn.split(':').slice(-2).join(':');
-
 export function Events({ bucket, onChange }: { readonly bucket: string; readonly onChange: () => void }): JSX.Element {
   const path = pathOf(bucket, '', { notification: '' });
   const loaded = useDocument(path);
+  const targets = useTargets();
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const document: RuleDocument = {
     path,
@@ -70,10 +52,15 @@ export function Events({ bucket, onChange }: { readonly bucket: string; readonly
         text={loaded.value}
         consequence={t('The target no longer receives these events, and they cannot be sent later.')}
       >
-        {(rule) => <Rule rule={rule} />}
+        {(rule) => (
+          <>
+            <Rule rule={rule} />
+            <TargetFault target={targets.value?.find(({ arn }) => nameOf(arn) === nameOf(textIn(rule, 'Queue')))} />
+          </>
+        )}
       </Rules>
       {may('admin:ServerInfo') ? (
-        <NewRule document={document} />
+        <NewRule document={document} targets={targets} />
       ) : (
         <p class="hint">{t('Adding a rule here requires the admin:ServerInfo permission, to list the targets.')}</p>
       )}
@@ -81,14 +68,18 @@ export function Events({ bucket, onChange }: { readonly bucket: string; readonly
   );
 }
 
-function NewRule({ document }: { readonly document: RuleDocument }): JSX.Element {
-  const loaded = useLoad(targets, 'targets');
+interface NewRuleProps {
+  readonly document: RuleDocument;
+  readonly targets: Loaded<readonly Target[]>;
+}
+
+function NewRule({ document, targets }: NewRuleProps): JSX.Element {
   const [what, setWhat] = useState<What>('changes');
   const [prefix, setPrefix] = useState('');
   const [arn, setArn] = useState('');
   const action = useAction();
-  const known = loaded.value;
-  if (known === undefined) return <Pending of={loaded} />;
+  const known = targets.value?.map((target) => target.arn);
+  if (known === undefined) return <Pending of={targets} />;
   if (known.length === 0)
     return <p class="hint">{t('No notification target is configured. Add one under Cluster, Configuration.')}</p>;
   const chosen = arn || (known[0] ?? '');
@@ -99,7 +90,11 @@ function NewRule({ document }: { readonly document: RuleDocument }): JSX.Element
     const events = WHAT[what].map((name) => `<Event>${name}</Event>`).join('');
     const queue = `<Queue>${escapeXml(chosen)}</Queue>`;
     action.run(async () => {
-      await addRule(document, `<QueueConfiguration>${filter}${events}${queue}</QueueConfiguration>`);
+      await addRule(
+        harmless('only sends more events'),
+        document,
+        `<QueueConfiguration>${filter}${events}${queue}</QueueConfiguration>`,
+      );
       setPrefix('');
     });
   };

@@ -3,13 +3,12 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useDocument } from '../base/documents.js';
 import { size } from '../base/format.js';
-import { useAction } from '../base/load.js';
 import { escapeXml, parse, pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { deletionConsequence, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Select, TextInput } from '../ui/controls.js';
-import { Pending, Problem } from '../ui/notes.js';
+import { Pending } from '../ui/notes.js';
 import type { PartProps } from './parts.js';
 import { addRule, Filter, Rules, tagCondition, textIn, type Condition, type RuleDocument } from './rules.js';
 
@@ -87,7 +86,6 @@ export function Lifecycle({ bucket, onChange }: PartProps<string>): JSX.Element 
   const path = pathOf(bucket, '', { lifecycle: '' });
   const loaded = useDocument(path);
   const [draft, setDraft] = useState<Draft>(EMPTY);
-  const action = useAction();
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const document: RuleDocument = {
     path,
@@ -96,22 +94,20 @@ export function Lifecycle({ bucket, onChange }: PartProps<string>): JSX.Element 
   };
   const add = (event: Event): void => {
     event.preventDefault();
-    action.run(async () => {
-      const rule = ruleFrom(draft);
-      const versioning = await readVersioning(bucket);
-      confirmAction({
-        title: t('Add this lifecycle rule?'),
-        action: t('Add rule'),
-        subject: <Rule rule={parse(rule).documentElement} />,
-        consequences: [
-          draft.prefix === '' && t('The rule has no prefix, so it applies to every object in {bucket}.', { bucket }),
-          t('It also applies to existing objects. Those that are already due are deleted during the next scan.'),
-          draft.isNoncurrent
-            ? t('Deleting a version is permanent and cannot be undone.')
-            : deletionConsequence(versioning, [{ key: draft.prefix, isFolder: true }]),
-        ],
-        run: () => addRule(document, rule).then(() => setDraft(EMPTY)),
-      });
+    const rule = ruleFrom(draft);
+    confirmAction({
+      title: t('Add this lifecycle rule?'),
+      action: t('Add rule'),
+      read: (signal) => readVersioning(bucket, signal),
+      subject: () => <Rule rule={parse(rule).documentElement} />,
+      consequences: (versioning) => [
+        draft.prefix === '' && t('The rule has no prefix, so it applies to every object in {bucket}.', { bucket }),
+        t('It also applies to existing objects. Those that are already due are deleted during the next scan.'),
+        draft.isNoncurrent
+          ? t('Deleting a version is permanent and cannot be undone.')
+          : deletionConsequence(versioning, [{ key: draft.prefix, isFolder: true }]),
+      ],
+      run: (consent) => addRule(consent, document, rule).then(() => setDraft(EMPTY)),
     });
   };
   return (
@@ -147,12 +143,11 @@ export function Lifecycle({ bucket, onChange }: PartProps<string>): JSX.Element 
           />
           <span class="unit">{t('days')}</span>
         </span>
-        <button type="submit" disabled={action.isBusy || !(Number(draft.days) >= 1)}>
+        <button type="submit" disabled={!(Number(draft.days) >= 1)}>
           {t('Add rule')}
         </button>
       </form>
       <p class="hint">{t('This form adds expiration rules. Add transitions with mts ilm rule add.')}</p>
-      {action.error !== undefined && <Problem error={action.error} />}
     </>
   );
 }

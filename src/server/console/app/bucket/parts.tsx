@@ -2,7 +2,8 @@
 import type { JSX } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import { findBucket, quotaOf, adminRequest, type Bucket } from '../base/admin.js';
-import { expectUnchanged, replaceDocument, useDocument } from '../base/documents.js';
+import { harmless, type Consent } from '../base/consent.js';
+import { expectUnchanged, readDocument, replaceDocument, useDocument } from '../base/documents.js';
 import { size } from '../base/format.js';
 import { useAction, type Loaded } from '../base/load.js';
 import { parse, pathOf } from '../base/s3.js';
@@ -18,20 +19,27 @@ export interface PartProps<T> {
   readonly onChange: () => void;
 }
 
-/** A document of the bucket, and a function that replaces it unless it changed after it was loaded. */
-export function useSetting(
-  bucket: string,
-  name: string,
-  onChange: () => void,
-): readonly [Loaded<string>, (next: string) => Promise<void>] {
+export interface Setting {
+  readonly loaded: Loaded<string>;
+  /** The plan of a confirmation: rejects if the document has changed since it was loaded. */
+  readonly read: (signal: AbortSignal) => Promise<void>;
+  /** Replaces the document, unless it has changed since it was loaded. */
+  readonly save: (consent: Consent, next: string) => Promise<void>;
+}
+
+/** A document of the bucket. */
+export function useSetting(bucket: string, name: string, onChange: () => void): Setting {
   const path = pathOf(bucket, '', { [name]: '' });
   const loaded = useDocument(path);
-  const save = async (next: string): Promise<void> => {
-    await replaceDocument(path, loaded.value ?? '', next);
-    await loaded.reload();
-    onChange();
+  return {
+    loaded,
+    read: async (signal) => expectUnchanged(loaded.value, await readDocument(path, signal)),
+    save: async (consent, next) => {
+      await replaceDocument(consent, path, loaded.value ?? '', next);
+      await loaded.reload();
+      onChange();
+    },
   };
-  return [loaded, save];
 }
 
 interface SwitchProps {
@@ -69,20 +77,21 @@ export function Switch({ label, isOn, onEnable, onDisable, isFixed }: SwitchProp
 }
 
 export function Versioning({ bucket: { name, details }, onChange }: PartProps<Bucket>): JSX.Element {
-  const [loaded, save] = useSetting(name, 'versioning', onChange);
+  const { loaded, read, save } = useSetting(name, 'versioning', onChange);
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const { status, excludedPrefixes } = parseVersioning(loaded.value);
-  const set = (next: string): Promise<void> =>
-    save(`<VersioningConfiguration><Status>${next}</Status></VersioningConfiguration>`);
+  const set = (consent: Consent, next: string): Promise<void> =>
+    save(consent, `<VersioningConfiguration><Status>${next}</Status></VersioningConfiguration>`);
   const suspend = (): void =>
     confirmAction({
       title: t('Suspend versioning?'),
       action: t('Suspend'),
-      consequences: [
+      read,
+      consequences: () => [
         t('Existing versions are kept. Objects written from now on are lost permanently when overwritten or deleted.'),
         excludedPrefixes.length > 0 && t('The list of excluded prefixes is discarded.'),
       ],
-      run: () => set('Suspended'),
+      run: (consent) => set(consent, 'Suspended'),
     });
   return (
     <>
@@ -90,7 +99,7 @@ export function Versioning({ bucket: { name, details }, onChange }: PartProps<Bu
         label={t('Enable versioning')}
         isOn={status === 'enabled'}
         isFixed={details.locking}
-        onEnable={() => set('Enabled')}
+        onEnable={() => set(harmless('keeps more versions'), 'Enabled')}
         onDisable={suspend}
       />
       {details.locking && <p class="hint">{t('Versioning cannot be suspended on a bucket with Object Lock.')}</p>}
@@ -116,19 +125,22 @@ export function Quota({ bucket, onChange }: PartProps<Bucket>): JSX.Element {
   useEffect(() => setText(shown), [shown]);
   const { isBusy, error, run } = useAction();
   const bytes = Math.ceil(Number(text) * GIB);
-  const apply = async (): Promise<void> => {
-    const current = await findBucket(name);
+  const read = async (signal: AbortSignal): Promise<void> => {
+    const current = await findBucket(name, signal);
     expectUnchanged(known, current && quotaOf(current));
+  };
+  const apply = async (): Promise<void> => {
     await adminRequest('PUT', 'set-bucket-quota', { bucket: name }, { quota: bytes, size: bytes, quotatype: 'hard' });
     onChange();
   };
   const save = (event: Event): void => {
     event.preventDefault();
-    if (bytes > bucket.size) return run(apply);
+    if (bytes > bucket.size) return run((closed) => read(closed).then(apply));
     confirmAction({
       title: bytes === 0 ? t('Remove the quota?') : t('Set the quota to {size}?', { size: size(bytes) }),
       action: t('Save'),
-      consequences: [
+      read,
+      consequences: () => [
         bytes === 0
           ? t('The bucket can then grow without limit.')
           : t('The bucket already holds {size}, so all uploads will be rejected.', { size: size(bucket.size) }),
@@ -162,7 +174,7 @@ export function Quota({ bucket, onChange }: PartProps<Bucket>): JSX.Element {
 const SSE = `<ServerSideEncryptionConfiguration><Rule><ApplyServerSideEncryptionByDefault><SSEAlgorithm>AES256</SSEAlgorithm></ApplyServerSideEncryptionByDefault></Rule></ServerSideEncryptionConfiguration>`;
 
 export function Encryption({ bucket, onChange }: PartProps<string>): JSX.Element {
-  const [loaded, save] = useSetting(bucket, 'encryption', onChange);
+  const { loaded, read, save } = useSetting(bucket, 'encryption', onChange);
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const root = parse(loaded.value).documentElement;
   const key = textIn(root, 'KMSMasterKeyID');
@@ -172,16 +184,17 @@ export function Encryption({ bucket, onChange }: PartProps<string>): JSX.Element
     confirmAction({
       title: t('Disable default encryption?'),
       action: t('Disable'),
-      subject: current,
-      consequences: [t('New objects are no longer encrypted by default. Existing objects stay encrypted.')],
-      run: () => save(''),
+      read,
+      subject: () => current,
+      consequences: () => [t('New objects are no longer encrypted by default. Existing objects stay encrypted.')],
+      run: (consent) => save(consent, ''),
     });
   return (
     <>
       <Switch
         label={t('Encrypt new objects')}
         isOn={loaded.value !== ''}
-        onEnable={() => save(SSE)}
+        onEnable={() => save(harmless('adds a setting'), SSE)}
         onDisable={disable}
       />
       {loaded.value !== '' && <p class="hint">{current}</p>}
@@ -221,7 +234,7 @@ function explain({ mode, period, unit }: DefaultRetention): string {
 }
 
 export function Retention({ bucket, onChange }: PartProps<string>): JSX.Element {
-  const [loaded, save] = useSetting(bucket, 'object-lock', onChange);
+  const { loaded, read, save } = useSetting(bucket, 'object-lock', onChange);
   const [edited, setDraft] = useState<DefaultRetention>();
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const current = retentionIn(loaded.value);
@@ -237,8 +250,9 @@ export function Retention({ bucket, onChange }: PartProps<string>): JSX.Element 
     confirmAction({
       title: t('Change the default retention?'),
       action: t('Save'),
-      consequences: [explain(draft), t('Existing object versions keep their retention.')],
-      run: () => save(document).then(() => setDraft(undefined)),
+      read,
+      consequences: () => [explain(draft), t('Existing object versions keep their retention.')],
+      run: (consent) => save(consent, document).then(() => setDraft(undefined)),
     });
   };
   return (

@@ -7,7 +7,8 @@ import {
   type BucketPolicy,
   type SettableAccess,
 } from '../../../../shared/bucket/anonymous.js';
-import { updateDocument } from '../base/documents.js';
+import type { Consent } from '../base/consent.js';
+import { readDocument, replaceDocument } from '../base/documents.js';
 import { pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
@@ -46,6 +47,14 @@ const describe = ({ prefix, access }: Rule): JSX.Element => (
   </>
 );
 
+function problemOf(prefix: string): string | undefined {
+  // A policy reads `*` and `?` as wildcards and `${` as a variable, and would grant access beyond the prefix.
+  if (/[*?]|\$\{/.test(prefix)) return t('A prefix cannot contain wildcards or variables. Use a custom policy.');
+  // `/album/` and `album/ ` look like `album/`, but match none of its objects.
+  if (/^[/\s]|\s$/.test(prefix)) return t('A prefix cannot start with a slash, or start or end with a space.');
+  return undefined;
+}
+
 interface PrefixesProps {
   readonly bucket: string;
   readonly policy: string;
@@ -55,11 +64,11 @@ interface PrefixesProps {
 export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Element {
   const [draft, setDraft] = useState<Rule>({ prefix: '', access: 'download' });
   const rules = rulesIn(bucket, policy);
-  const apply = async (prefix: string, access: SettableAccess): Promise<void> => {
-    await updateDocument(pathOf(bucket, '', { policy: '' }), (current) => {
-      const next = withAccess(parsePolicy(current), bucket, prefix, access);
-      return next === undefined ? '' : JSON.stringify(next);
-    });
+  const path = pathOf(bucket, '', { policy: '' });
+  const read = (signal: AbortSignal): Promise<string> => readDocument(path, signal);
+  const apply = async (consent: Consent, seen: string, prefix: string, access: SettableAccess): Promise<void> => {
+    const next = withAccess(parsePolicy(seen), bucket, prefix, access);
+    await replaceDocument(consent, path, seen, next === undefined ? '' : JSON.stringify(next));
     await onChange();
   };
   const others = t('The other statements of the bucket policy still apply.');
@@ -68,21 +77,26 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
     confirmAction({
       title: t('Change access to {bucket}?', { bucket }),
       action: t('Add prefix'),
-      subject: describe(draft),
-      consequences: [t('This applies to every key that starts with the prefix. No credentials are needed.'), others],
-      run: () => apply(draft.prefix, draft.access).then(() => setDraft({ ...draft, prefix: '' })),
+      read,
+      subject: () => describe(draft),
+      consequences: () => [
+        t('This applies to every key that starts with the prefix. No credentials are needed.'),
+        others,
+      ],
+      run: (consent, seen) =>
+        apply(consent, seen, draft.prefix, draft.access).then(() => setDraft({ ...draft, prefix: '' })),
     });
   };
   const remove = (rule: Rule): void =>
     confirmAction({
       title: t('Remove this rule?'),
       action: t('Remove'),
-      subject: describe(rule),
-      consequences: [others],
-      run: () => apply(rule.prefix, 'private'),
+      read,
+      subject: () => describe(rule),
+      consequences: () => [others],
+      run: (consent, seen) => apply(consent, seen, rule.prefix, 'private'),
     });
-  // A policy reads `*` and `?` as wildcards and `${` as a variable, and would grant access beyond the prefix.
-  const isPattern = /[*?]|\$\{/.test(draft.prefix);
+  const problem = problemOf(draft.prefix);
   return (
     <>
       {rules.length === 0 && (
@@ -108,7 +122,7 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
         <input
           aria-label={t('Prefix')}
           placeholder={t('Prefix, such as logs/')}
-          aria-invalid={isPattern}
+          aria-invalid={problem !== undefined}
           value={draft.prefix}
           onInput={(event) => setDraft({ ...draft, prefix: event.currentTarget.value })}
         />
@@ -118,13 +132,11 @@ export function Prefixes({ bucket, policy, onChange }: PrefixesProps): JSX.Eleme
           options={Object.entries(grants()).map(([name, [label]]) => [name, label])}
           onChange={(access) => setDraft({ ...draft, access })}
         />
-        <button type="submit" disabled={draft.prefix === '' || isPattern}>
+        <button type="submit" disabled={draft.prefix === '' || problem !== undefined}>
           {t('Add prefix')}
         </button>
       </form>
-      {isPattern && (
-        <Problem error={new Error(t('A prefix cannot contain wildcards or variables. Use a custom policy.'))} />
-      )}
+      {problem !== undefined && <Problem error={new Error(problem)} />}
     </>
   );
 }

@@ -1,6 +1,7 @@
 /** The rules of a lifecycle or notification configuration. Rules that other clients wrote are preserved as they are. */
 import type { ComponentChildren, JSX } from 'preact';
-import { conflict, updateDocument } from '../base/documents.js';
+import type { Consent } from '../base/consent.js';
+import { conflict, readDocument, updateDocument } from '../base/documents.js';
 import { parse } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
@@ -24,15 +25,23 @@ const rulesIn = (text: string): readonly Element[] =>
   [...parse(text).documentElement.children].filter(({ tagName }) => tagName !== 'ExpiryUpdatedAt');
 
 async function updateRules(
+  consent: Consent,
   { path, wrap, onChange }: RuleDocument,
   change: (current: readonly string[]) => readonly string[],
 ): Promise<void> {
-  await updateDocument(path, (current) => wrap(change(rulesIn(current).map(serialize)).join('')));
+  await updateDocument(consent, path, (current) => wrap(change(rulesIn(current).map(serialize)).join('')));
   await onChange();
 }
 
-export const addRule = (document: RuleDocument, rule: string): Promise<void> =>
-  updateRules(document, (current) => [...current, rule]);
+export const addRule = (consent: Consent, document: RuleDocument, rule: string): Promise<void> =>
+  updateRules(consent, document, (current) => [...current, rule]);
+
+/** Throws a conflict if another client has changed or removed the rule. */
+function positionOf(rule: Element, current: readonly string[]): number {
+  const index = current.indexOf(serialize(rule));
+  if (index < 0) throw conflict();
+  return index;
+}
 
 interface RulesProps {
   readonly document: RuleDocument;
@@ -50,14 +59,10 @@ export function Rules({ document, text, consequence, children }: RulesProps): JS
     confirmAction({
       title: t('Remove this rule?'),
       action: t('Remove'),
-      subject: children(rule),
-      consequences: [consequence],
-      run: () =>
-        updateRules(document, (current) => {
-          const index = current.indexOf(serialize(rule));
-          if (index < 0) throw conflict();
-          return current.toSpliced(index, 1);
-        }),
+      read: async (signal) => void positionOf(rule, rulesIn(await readDocument(document.path, signal)).map(serialize)),
+      subject: () => children(rule),
+      consequences: () => [consequence],
+      run: (consent) => updateRules(consent, document, (current) => current.toSpliced(positionOf(rule, current), 1)),
     });
   return (
     <ul class="rules">

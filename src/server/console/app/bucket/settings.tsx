@@ -1,15 +1,11 @@
 /** The bucket settings page. Each section is saved separately. */
 import type { JSX } from 'preact';
-import { useState } from 'preact/hooks';
-import { findBucket, type Bucket } from '../base/admin.js';
-import { call } from '../base/http.js';
-import { useAction, useLoad } from '../base/load.js';
-import { onBucket, usePermissions } from '../base/permissions.js';
-import { addressOf, go } from '../base/route.js';
+import { findBucket } from '../base/admin.js';
+import { useLoad } from '../base/load.js';
+import { listing, onBucket, usePermissions } from '../base/permissions.js';
+import { addressOf } from '../base/route.js';
 import { pathOf } from '../base/s3.js';
 import { t } from '../base/text.js';
-import { Dialog } from '../ui/dialog.js';
-import { TextField } from '../ui/field.js';
 import { Problem, showToast, Waiting } from '../ui/notes.js';
 import { Page } from '../ui/page.js';
 import { Tags } from '../ui/tags.js';
@@ -18,6 +14,7 @@ import { AnonymousAccess } from './access.js';
 import { Events } from './events.js';
 import { WhoHasAccess } from './holders.js';
 import { Lifecycle } from './lifecycle.js';
+import { RemoveBucket } from './remove-bucket.js';
 import { Replication } from './replication.js';
 import { Section } from './section.js';
 import { Website } from './website.js';
@@ -40,7 +37,7 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
     retention: needs('s3:PutBucketObjectLockConfiguration'),
     tags: needs('s3:PutBucketTagging'),
     remove: needs('s3:DeleteBucket'),
-    force: needs('s3:ForceDeleteBucket'),
+    force: [...needs('s3:ForceDeleteBucket'), listing('s3:ListBucketVersions', bucket, '', true)],
   });
   const changed = (): void => {
     showToast(t('Saved.'));
@@ -133,54 +130,5 @@ export function BucketSettings({ bucket }: { readonly bucket: string }): JSX.Ele
         </div>
       )}
     </Page>
-  );
-}
-
-interface RemoveBucketProps {
-  readonly bucket: Bucket;
-  readonly mayForce: boolean;
-}
-
-function RemoveBucket({ bucket: { name: bucket, objects, details }, mayForce }: RemoveBucketProps): JSX.Element {
-  const [isAsking, setAsking] = useState(false);
-  const [typed, setTyped] = useState('');
-  const { isBusy, error, run } = useAction();
-  const remove = (): void =>
-    run(async () => {
-      await call(pathOf(bucket), {
-        method: 'DELETE',
-        headers: details.locking || !mayForce ? {} : { 'x-minio-force-delete': 'true' },
-      });
-      showToast(t('Deleted bucket {name}.', { name: bucket }));
-      go(addressOf([]));
-    });
-  return (
-    <>
-      <button type="button" class="danger" onClick={() => setAsking(true)}>
-        {t('Delete bucket')}
-      </button>
-      {isAsking && (
-        <Dialog
-          title={t('Delete bucket {name}?', { name: bucket })}
-          action={t('Delete')}
-          isDangerous
-          isBlocked={typed !== bucket}
-          isBusy={isBusy}
-          error={error}
-          onSubmit={remove}
-          onClose={() => setAsking(false)}
-        >
-          <p>
-            {details.locking
-              ? t('This bucket has Object Lock, so it can only be deleted when it is empty.')
-              : mayForce
-                ? t('All objects, all versions and the bucket settings are permanently deleted. This cannot be undone.')
-                : t('Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.')}
-          </p>
-          {objects > 0 && <p>{t('The last scan counted {count|object|objects}.', { count: objects })}</p>}
-          <TextField label={t('Type the bucket name to confirm')} value={typed} onChange={setTyped} isFirst />
-        </Dialog>
-      )}
-    </>
   );
 }

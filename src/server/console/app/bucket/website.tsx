@@ -1,6 +1,7 @@
 /** The static website setting. Routing rules and redirects that other clients wrote are shown and preserved. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { harmless } from '../base/consent.js';
 import { useAction } from '../base/load.js';
 import { escapeXml, parse } from '../base/s3.js';
 import { session } from '../base/session.js';
@@ -8,7 +9,7 @@ import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
 import { TextField } from '../ui/field.js';
 import { Pending, Problem } from '../ui/notes.js';
-import { Switch, useSetting, type PartProps } from './parts.js';
+import { Switch, useSetting, type PartProps, type Setting } from './parts.js';
 import { serialize, textIn } from './rules.js';
 
 const documentOf = (index: string, error = '', rules = ''): string =>
@@ -16,7 +17,7 @@ const documentOf = (index: string, error = '', rules = ''): string =>
   `${error && `<ErrorDocument><Key>${escapeXml(error)}</Key></ErrorDocument>`}${rules}</WebsiteConfiguration>`;
 
 export function Website({ bucket, onChange }: PartProps<string>): JSX.Element {
-  const [loaded, save] = useSetting(bucket, 'website', onChange);
+  const { loaded, read, save } = useSetting(bucket, 'website', onChange);
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const isOn = loaded.value !== '';
   const root = parse(loaded.value).documentElement;
@@ -25,15 +26,18 @@ export function Website({ bucket, onChange }: PartProps<string>): JSX.Element {
     confirmAction({
       title: t('Disable the website?'),
       action: t('Disable'),
-      consequences: [t('The website configuration and its routing rules are deleted. Public objects stay public.')],
-      run: () => save(''),
+      read,
+      consequences: () => [
+        t('The website configuration and its routing rules are deleted. Public objects stay public.'),
+      ],
+      run: (consent) => save(consent, ''),
     });
   return (
     <>
       <Switch
         label={t('Serve as a website')}
         isOn={isOn}
-        onEnable={() => save(documentOf('index.html'))}
+        onEnable={() => save(harmless('adds a setting'), documentOf('index.html'))}
         onDisable={disable}
       />
       {isOn && <Addresses bucket={bucket} />}
@@ -68,7 +72,7 @@ function Addresses({ bucket }: { readonly bucket: string }): JSX.Element {
 
 interface DocumentsProps {
   readonly root: Element;
-  readonly save: (next: string) => Promise<void>;
+  readonly save: Setting['save'];
 }
 
 function Documents({ root, save }: DocumentsProps): JSX.Element {
@@ -79,7 +83,12 @@ function Documents({ root, save }: DocumentsProps): JSX.Element {
   const rules = root.querySelector('RoutingRules');
   const submit = (event: Event): void => {
     event.preventDefault();
-    run(() => save(documentOf(index.trim(), errorKey.trim(), rules === null ? '' : serialize(rules))));
+    run(() =>
+      save(
+        harmless('stores the form as it is shown'),
+        documentOf(index.trim(), errorKey.trim(), rules === null ? '' : serialize(rules)),
+      ),
+    );
   };
   return (
     <form onSubmit={submit}>

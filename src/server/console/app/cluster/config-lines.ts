@@ -1,5 +1,6 @@
 /** The server configuration in the text form of `mts admin config`, and the calls that apply an edit to it. */
 import { adminPath } from '../base/admin.js';
+import type { Consent } from '../base/consent.js';
 import { expectUnchanged } from '../base/documents.js';
 import { call } from '../base/http.js';
 import { t } from '../base/text.js';
@@ -15,6 +16,17 @@ export async function readConfig(subsystem: string, signal?: AbortSignal): Promi
   const text = await (await call(adminPath('get-config-kv', { key: subsystem }), { signal })).text();
   const variables = text.split('\n').flatMap((line) => (line.startsWith('#') ? [line.slice(2)] : []));
   return { targets: targetsIn(subsystem, text), variables };
+}
+
+/** Rejects if one of those targets has changed after it was loaded. */
+export async function expectTargets(
+  subsystem: string,
+  seen: Config,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { targets } = await readConfig(subsystem, signal);
+  for (const name of names) expectUnchanged(seen.targets.get(name), targets.get(name));
 }
 
 /** Throws for a line of another subsystem and for a target that appears twice. */
@@ -53,6 +65,7 @@ const set = async (lines: readonly string[]): Promise<string> =>
 
 /** Sets some keys of `subsystem` or `subsystem:target`. Returns the outcome. */
 export async function saveValues(
+  _: Consent,
   name: string,
   seen: Config,
   changes: Readonly<Record<string, string>>,
@@ -76,7 +89,12 @@ export const removedTargets = (seen: Config, wanted: Config['targets']): readonl
   [...seen.targets.keys()].filter((name) => !wanted.has(name));
 
 /** Writes the targets that were edited, removes those that were deleted and leaves the rest. Returns the outcome. */
-export async function saveTargets(subsystem: string, seen: Config, wanted: Config['targets']): Promise<string> {
+export async function saveTargets(
+  consent: Consent,
+  subsystem: string,
+  seen: Config,
+  wanted: Config['targets'],
+): Promise<string> {
   const edited = [...wanted].filter(([name, line]) => seen.targets.get(name) !== line);
   const removed = removedTargets(seen, wanted);
   const current = await readConfig(subsystem);
@@ -90,7 +108,7 @@ export async function saveTargets(subsystem: string, seen: Config, wanted: Confi
   });
   const outcome = lines.length === 0 ? t('No changes.') : await set(lines);
   if (removed.length === 0) return outcome;
-  const answer = await call(adminPath('del-config-kv'), { method: 'DELETE', body: removed.join('\n') });
+  const answer = await call(adminPath('del-config-kv'), { method: 'DELETE', consent, body: removed.join('\n') });
   const { targets } = await readConfig(subsystem);
   const name = removed.find((one) => one !== subsystem && targets.has(one));
   if (name !== undefined)

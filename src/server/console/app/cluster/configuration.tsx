@@ -1,6 +1,7 @@
 /** The editor of the server configuration. Environment variables override it and are shown read-only. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { harmless, type Consent } from '../base/consent.js';
 import { useAction, useLoad } from '../base/load.js';
 import { t } from '../base/text.js';
 import { confirmAction } from '../ui/confirm.js';
@@ -8,7 +9,16 @@ import { Dialog } from '../ui/dialog.js';
 import { Pending, showToast } from '../ui/notes.js';
 import { Table } from '../ui/table.js';
 import { helpFor, Overrides, useSubsystem, Values, type Help, type SubsystemProps } from './config-fields.js';
-import { removedTargets, saveTargets, saveValues, targetsIn, valuesIn, type Config } from './config-lines.js';
+import {
+  expectTargets,
+  removedTargets,
+  saveTargets,
+  saveValues,
+  targetsIn,
+  valuesIn,
+  type Config,
+} from './config-lines.js';
+import { risksOf } from './config-risks.js';
 import { NotificationTargets } from './notification-targets.js';
 
 export function Configuration(): JSX.Element {
@@ -48,18 +58,32 @@ function Edit({ subsystem: { key, description, multipleTargets }, onClose }: Sub
     onClose();
   };
   const submit = async (seen: Config): Promise<void> => {
-    if (!multipleTargets) return done(await saveValues(key, seen, changes));
-    const wanted = targetsIn(key, text);
-    const save = (): Promise<void> => saveTargets(key, seen, wanted).then(done);
+    const wanted = multipleTargets ? targetsIn(key, text) : seen.targets;
+    const save = (consent: Consent): Promise<void> =>
+      (multipleTargets ? saveTargets(consent, key, seen, wanted) : saveValues(consent, key, seen, changes)).then(done);
     const removed = removedTargets(seen, wanted);
-    if (removed.length === 0) return save();
-    confirmAction({
-      title: t('Remove {count|target|targets}?', { count: removed.length }),
-      action: t('Remove'),
-      subject: removed.join(', '),
-      consequences: [t('The settings of each target, including its secrets, are permanently deleted.')],
-      run: save,
-    });
+    const risks = risksOf(key, changes);
+    if (removed.length > 0)
+      confirmAction({
+        title: t('Remove {count|target|targets}?', { count: removed.length }),
+        action: t('Remove'),
+        read: (signal) => expectTargets(key, seen, removed, signal),
+        subject: () => removed.join(', '),
+        consequences: () => [
+          t('The settings of each target, including its secrets, are permanently deleted.'),
+          ...risks,
+        ],
+        run: save,
+      });
+    else if (risks.length > 0)
+      confirmAction({
+        title: t('Change the settings for {name}?', { name: key }),
+        action: t('Save'),
+        read: (signal) => expectTargets(key, seen, [...seen.targets.keys()], signal),
+        consequences: () => risks,
+        run: save,
+      });
+    else await save(harmless('removes no target and has no risk'));
   };
   return (
     <Dialog

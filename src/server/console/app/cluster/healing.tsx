@@ -179,13 +179,16 @@ function Quarantine(): JSX.Element {
       showToast(t('Restored.'));
       await reload();
     });
-  const empty = (seen: readonly QuarantinedItem[]): void =>
+  const empty = (): void =>
     confirmAction({
       title: t('Empty the quarantine?'),
       action: t('Delete'),
-      consequences: [t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length })],
-      run: async () => {
-        const ids = seen.map(({ id }) => id);
+      read: async (signal) => (await listQuarantine(signal)).map(({ id }) => id).sort(),
+      consequences: (seen) => [
+        t('This permanently deletes {count|entry|entries} and cannot be undone.', { count: seen.length }),
+      ],
+      run: async (_, seen) => {
+        const ids = [...seen];
         while (ids.length > 0) await adminRequest('POST', 'mts/quarantine/delete', {}, { ids: ids.splice(0, IDS_MAX) });
         await reload();
       },
@@ -225,7 +228,7 @@ function Quarantine(): JSX.Element {
               </tr>
             ))}
           </Table>
-          <button type="button" class="danger" onClick={() => empty(value)}>
+          <button type="button" class="danger" onClick={empty}>
             {t('Empty quarantine')}
           </button>
         </>

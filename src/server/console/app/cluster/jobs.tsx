@@ -58,8 +58,13 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
     confirmAction({
       title: t('Cancel this job?'),
       action: t('Cancel job'),
-      subject: `${id} ${job.description}`,
-      consequences: [t('Finished work is not undone. The job can be resumed later.')],
+      read: async (signal) => {
+        // The plan leaves out the progress, which changes all the time.
+        const current = await adminGet<JobDetails>('mts/jobs/status', { id }, signal);
+        return [current.started, current.state];
+      },
+      subject: () => `${id} ${job.description}`,
+      consequences: () => [t('Finished work is not undone. The job can be resumed later.')],
       run: () => change('cancel'),
     });
   return (

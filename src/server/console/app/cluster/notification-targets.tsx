@@ -1,19 +1,23 @@
 /** The form that adds, edits and removes the notification targets of one type. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
+import { harmless } from '../base/consent.js';
 import { useAction } from '../base/load.js';
+import { session } from '../base/session.js';
 import { t } from '../base/text.js';
+import { kindOf, rulesSendingTo, TargetFault, useTargets } from '../bucket/targets.js';
 import { confirmAction } from '../ui/confirm.js';
 import { Dialog } from '../ui/dialog.js';
 import { Field, TextField } from '../ui/field.js';
 import { Pending, showToast } from '../ui/notes.js';
 import { Overrides, useSubsystem, Values, type SubsystemProps } from './config-fields.js';
-import { saveTargets, saveValues, valuesIn, type Config } from './config-lines.js';
+import { expectTargets, saveTargets, saveValues, valuesIn, type Config } from './config-lines.js';
 
 const NEW = '';
 
 export function NotificationTargets({ subsystem: { key, description }, onClose }: SubsystemProps): JSX.Element {
   const loaded = useSubsystem(key);
+  const running = useTargets().value?.filter(({ arn }) => arn.endsWith(`:${kindOf(key)}`));
   const [selected, setSelected] = useState<string>();
   const [name, setName] = useState('');
   const [changes, setChanges] = useState<Readonly<Record<string, string>>>({});
@@ -31,15 +35,33 @@ export function NotificationTargets({ subsystem: { key, description }, onClose }
   const save = async (seen: Config): Promise<void> => {
     if (target === NEW && seen.targets.has(`${key}:${name}`))
       throw new Error(t('The target {name} already exists.', { name }));
-    done(await saveValues(target === NEW ? `${key}:${name}` : target, seen, changes));
+    done(
+      await saveValues(
+        harmless('stores the form as it is shown'),
+        target === NEW ? `${key}:${name}` : target,
+        seen,
+        changes,
+      ),
+    );
   };
   const remove = (seen: Config): void =>
     confirmAction({
       title: t('Remove {count|target|targets}?', { count: 1 }),
       action: t('Remove'),
-      subject: target,
-      consequences: [t('The settings of each target, including its secrets, are permanently deleted.')],
-      run: () => saveTargets(key, seen, new Map([...seen.targets].filter(([one]) => one !== target))).then(done),
+      read: async (signal) => {
+        await expectTargets(key, seen, [target], signal);
+        return rulesSendingTo(target, signal);
+      },
+      subject: () => target,
+      consequences: (rules) => [
+        t('The settings of each target, including its secrets, are permanently deleted.'),
+        ...rules.map((rule) =>
+          t('The bucket {bucket} has a rule that sends {events} to this target. These events will be lost.', rule),
+        ),
+        session.value?.isRoot !== true && t('Rules that you are not allowed to read may also use this target.'),
+      ],
+      run: (consent) =>
+        saveTargets(consent, key, seen, new Map([...seen.targets].filter(([one]) => one !== target))).then(done),
     });
   return (
     <Dialog
@@ -53,6 +75,9 @@ export function NotificationTargets({ subsystem: { key, description }, onClose }
       onClose={onClose}
     >
       <p class="hint">{description}</p>
+      {running?.map((one) => (
+        <TargetFault key={one.arn} target={one} />
+      ))}
       {config === undefined ? (
         <Pending of={loaded} />
       ) : (

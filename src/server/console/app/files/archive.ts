@@ -3,8 +3,8 @@ import { API } from '../base/http.js';
 import { addressOfObject, keysBelow } from '../base/s3.js';
 import { requireSession } from '../base/session.js';
 import { t } from '../base/text.js';
+import { attachment } from './attachment.js';
 import type { Entry } from './listing.js';
-import { attachment } from './versions.js';
 
 /** The most objects in one zip file. The server enforces the same limit. */
 const FILES_MAX = 10_000;
@@ -34,14 +34,17 @@ export async function download(bucket: string, prefix: string, entries: readonly
       t('A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.', { count: FILES_MAX }),
     );
   if (keys.length === 0) throw new Error(t('The selection contains no objects.'));
+  const folder = entries.length === 1 && only !== undefined ? only.key : prefix;
   // With a form, the browser streams the response to disk, whatever its size.
   const form = document.createElement('form');
   form.method = 'post';
   form.action = `${API}archive`;
-  for (const [name, value] of [['bucket', bucket], ['prefix', prefix], ...keys.map((key) => ['key', key])] as [
-    string,
-    string,
-  ][]) {
+  for (const [name, value] of [
+    ['bucket', bucket],
+    ['prefix', prefix],
+    ['name', folder.split('/').at(-2) || bucket],
+    ...keys.map((key) => ['key', key]),
+  ] as [string, string][]) {
     const input = document.createElement('input');
     input.type = 'hidden';
     input.name = name;

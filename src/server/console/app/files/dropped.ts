@@ -13,7 +13,8 @@ export async function filesIn(transfer: DataTransfer, prefix: string): Promise<N
 
 async function filesOf(entry: FileSystemEntry, prefix: string): Promise<NewFile[]> {
   const key = prefix + entry.name;
-  if (entry instanceof FileSystemFileEntry || entry.isFile)
+  // Chromium has no global `FileSystemFileEntry`, so `instanceof` would throw.
+  if (entry.isFile)
     return [
       { key, file: await new Promise((resolve, reject) => (entry as FileSystemFileEntry).file(resolve, reject)) },
     ];

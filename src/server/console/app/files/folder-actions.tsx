@@ -61,7 +61,8 @@ function Chooser({ label, isMain, isFolder, onChange }: ChooserProps): JSX.Eleme
         aria-label={label}
         onClick={() => input.current?.click()}
       >
-        <Icon name="upload" /> <span class={isMain === true ? '' : 'wide-only'}>{label}</span>
+        <Icon name={isFolder === true ? 'uploadFolder' : 'upload'} />{' '}
+        <span class={isMain === true ? '' : 'wide-only'}>{label}</span>
       </button>
       <input
         ref={input}

@@ -15,7 +15,7 @@ import { download } from './archive.js';
 import { DropZone, FolderActions } from './folder-actions.js';
 import { useFolderPermissions, useSelectionPermissions } from './needs.js';
 import { UnlistedFolder } from './unlisted-folder.js';
-import { useListing, type Entry, type Listing } from './listing.js';
+import { outermost, useListing, type Entry, type Listing } from './listing.js';
 import { ObjectPanel } from './object-panel.js';
 import { ObjectRows } from './object-rows.js';
 import { Remove } from './remove.js';
@@ -67,7 +67,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
       {error !== undefined && <Problem error={error} onRetry={() => void reload()} />}
       <div class={`browser${opened === null ? '' : ' with-panel'}`}>
         <DropZone bucket={bucket} prefix={prefix} isOn={may.upload !== false}>
-          {selection.chosen.size === 0 ? (
+          {chosen.length === 0 ? (
             <Finder
               key={`${bucket}/${prefix}`}
               listing={listing}
@@ -102,9 +102,16 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
             isVersioned={isVersioned}
             hasObjectLock={bucketInfo?.details.locking === true}
             onShow={(version) => goWith({ version }, { isSame: true })}
-            onRemove={(known) =>
+            onRemove={() =>
               setDoomed([
-                { key: opened, name: opened.split('/').at(-1) ?? '', isFolder: false, isDeleted: false, ...known },
+                {
+                  key: opened,
+                  name: opened.split('/').at(-1) ?? '',
+                  isFolder: false,
+                  isDeleted: false,
+                  size: 0,
+                  modifiedMs: 0,
+                },
               ])
             }
             onChange={refresh}
@@ -118,7 +125,7 @@ export function Folder({ bucket }: { readonly bucket: string }): JSX.Element {
       {doomed.length > 0 && (
         <Remove
           bucket={bucket}
-          entries={doomed}
+          entries={outermost(doomed)}
           isVersioned={isVersioned}
           onClose={() => setDoomed([])}
           onChange={refresh}
@@ -217,11 +224,12 @@ interface SelectedProps {
 
 function Selected({ bucket, prefix, entries, may, onRemove, onClear }: SelectedProps): JSX.Element {
   const { isBusy, error, run } = useAction();
+  const readable = outermost(entries).filter(({ isFolder, isDeleted }) => isFolder || !isDeleted);
   return (
     <div class="finder selected" role="toolbar" aria-label={t('Selection')}>
       <b role="status">{t('{count} selected', { count: entries.length })}</b>
-      {may.download === true && (
-        <button type="button" disabled={isBusy} onClick={() => run(() => download(bucket, prefix, entries))}>
+      {may.download === true && readable.length > 0 && (
+        <button type="button" disabled={isBusy} onClick={() => run(() => download(bucket, prefix, readable))}>
           <Icon name="download" /> {t('Download')}
         </button>
       )}

@@ -17,6 +17,14 @@ export interface Entry {
   readonly isDeleted: boolean;
 }
 
+/** Leaves out the entries that are inside a folder among them, as search results can be. */
+export function outermost(entries: readonly Entry[]): readonly Entry[] {
+  const folders = new Set(entries.flatMap(({ key, isFolder }) => (isFolder ? [key] : [])));
+  const parentsOf = (key: string): string[] =>
+    [...key.matchAll(/\/(?!$)/g)].map(({ index }) => key.slice(0, index + 1));
+  return entries.filter(({ key }) => !parentsOf(key).some((parent) => folders.has(parent)));
+}
+
 export interface ListingQuery {
   readonly bucket: string;
   readonly prefix: string;

@@ -48,7 +48,8 @@ function LegalHold({ path }: { readonly path: string }): JSX.Element {
     confirmAction({
       title: t('Remove the legal hold?'),
       action: t('Remove'),
-      consequences: [t('Users and lifecycle rules can then delete this version, unless it is under retention.')],
+      read: async (signal) => expectUnchanged(loaded.value, await readDocument(path, signal)),
+      consequences: () => [t('Users and lifecycle rules can then delete this version, unless it is under retention.')],
       run: () => set('OFF'),
     });
   const isOn = textIn(parse(loaded.value).documentElement, 'Status') === 'ON';
@@ -97,7 +98,6 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
   const needsBypass = active === 'GOVERNANCE' && (mode !== active || isShorter);
   const isChanged = mode !== current.mode || (mode !== '' && Date.parse(until) !== Date.parse(current.until));
   const save = async (): Promise<void> => {
-    expectUnchanged(seen, await readDocument(path));
     const period =
       mode === '' ? '' : `<Mode>${mode}</Mode><RetainUntilDate>${new Date(until).toISOString()}</RetainUntilDate>`;
     const headers = needsBypass ? { 'x-amz-bypass-governance-retention': 'true' } : {};
@@ -111,7 +111,8 @@ function Retention({ path }: { readonly path: string }): JSX.Element {
     confirmAction({
       title: t('Change the retention of this version?'),
       action: t('Save'),
-      consequences: [
+      read: async (signal) => expectUnchanged(seen, await readDocument(path, signal)),
+      consequences: () => [
         mode === '' ? t('The version can then be deleted, unless it has a legal hold.') : explain({ mode, until }),
         needsBypass && t('This bypasses the current governance retention and requires s3:BypassGovernanceRetention.'),
       ],

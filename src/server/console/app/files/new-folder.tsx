@@ -1,10 +1,10 @@
 /** The dialog that creates a folder: an empty object whose key ends with a slash. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { CallError } from '../base/http.js';
+import { CallError, isDenied } from '../base/http.js';
 import { useAction } from '../base/load.js';
 import { addressOf, go } from '../base/route.js';
-import { pathOf, put } from '../base/s3.js';
+import { listObjects, pathOf, put } from '../base/s3.js';
 import { t } from '../base/text.js';
 import { Dialog } from '../ui/dialog.js';
 import { TextField } from '../ui/field.js';
@@ -16,6 +16,16 @@ interface NewFolderProps {
   readonly onClose: () => void;
 }
 
+/** Uploaded files form a folder that has no object of its own. A user who may not list it may still create it. */
+const hasObjects = (bucket: string, prefix: string): Promise<boolean> =>
+  listObjects(bucket, { prefix, delimiter: '/', 'max-keys': '1' }).then(
+    ({ items, folders }) => items.length + folders.length > 0,
+    (error: unknown) => {
+      if (isDenied(error)) return false;
+      throw error;
+    },
+  );
+
 export function NewFolder({ bucket, prefix, onCreated, onClose }: NewFolderProps): JSX.Element {
   const [name, setName] = useState('');
   const { isBusy, error, run } = useAction();
@@ -23,9 +33,10 @@ export function NewFolder({ bucket, prefix, onCreated, onClose }: NewFolderProps
   const key = `${prefix}${trimmed}/`;
   const make = (): void =>
     run(async () => {
+      const taken = new Error(t('The folder {name} already exists.', { name: trimmed }));
+      if (await hasObjects(bucket, key)) throw taken;
       await put(pathOf(bucket, key), '', { headers: { 'if-none-match': '*' } }).catch((failure: unknown) => {
-        const exists = failure instanceof CallError && failure.status === 412;
-        throw exists ? new Error(t('The folder {name} already exists.', { name: trimmed })) : failure;
+        throw failure instanceof CallError && failure.status === 412 ? taken : failure;
       });
       onCreated();
       onClose();

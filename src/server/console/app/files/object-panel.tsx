@@ -11,11 +11,12 @@ import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, Waiting } from '../ui/notes.js';
 import { Tags } from '../ui/tags.js';
+import { attachment } from './attachment.js';
 import { Lock } from './lock.js';
 import { decodeHeader } from './metadata.js';
 import { Preview } from './preview.js';
 import { Share } from './share.js';
-import { attachment, Versions } from './versions.js';
+import { Versions } from './versions.js';
 
 interface ObjectPanelProps {
   readonly bucket: string;
@@ -26,7 +27,7 @@ interface ObjectPanelProps {
   readonly isVersioned: boolean;
   readonly hasObjectLock: boolean;
   readonly onShow: (versionId: string | undefined) => void;
-  readonly onRemove: (facts: { readonly size: number; readonly modifiedMs: number }) => void;
+  readonly onRemove: () => void;
   readonly onChange: () => void;
   readonly onClose: () => void;
 }
@@ -50,9 +51,8 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
   });
   useLayoutEffect(() => title.current?.focus(), [objectKey]);
   const name = objectKey.split('/').filter(Boolean).at(-1) ?? '';
-  const facts = { size: Number(head?.get('content-length')), modifiedMs: Date.parse(head?.get('last-modified') ?? '') };
   const removal = may.remove === true && versionId === undefined && (
-    <button type="button" onClick={() => onRemove({ ...facts, size: facts.size || 0 })}>
+    <button type="button" onClick={onRemove}>
       <Icon name="trash" /> {t('Delete')}
     </button>
   );
@@ -102,7 +102,7 @@ export function ObjectPanel(props: ObjectPanelProps): JSX.Element {
             round={round}
             bucket={bucket}
             objectKey={objectKey}
-            size={facts.size}
+            size={Number(head.get('content-length'))}
             contentType={head.get('content-type') ?? ''}
             versionId={versionId}
           />
@@ -157,11 +157,17 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
 /** The standard headers to show. Cache-Control is left out, because the console adds its own to each response. */
 const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language'];
 
+/** The `expiry-date` in a header, as a local time. */
+function expiryIn(header: string | null): string | null {
+  const expiry = /expiry-date="([^"]+)"/.exec(header ?? '')?.[1];
+  return expiry === undefined ? null : fullTime(expiry);
+}
+
 /** Describes the `x-amz-restore` header of an object whose data is in a remote tier. */
 function restoreStatus(header: string | null): string | null {
   if (header === null) return null;
-  const expiry = /expiry-date="([^"]+)"/.exec(header)?.[1];
-  return expiry === undefined ? t('In progress') : t('Kept until {time}', { time: fullTime(expiry) });
+  const time = expiryIn(header);
+  return time === null ? t('In progress') : t('Kept until {time}', { time });
 }
 
 function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey: string }): JSX.Element {
@@ -182,7 +188,7 @@ function Facts({ head, objectKey }: { readonly head: Headers; readonly objectKey
     [t('Replication'), head.get('x-amz-replication-status')],
     [t('Encryption'), head.get('x-amz-server-side-encryption')],
     [t('KMS key'), head.get('x-amz-server-side-encryption-aws-kms-key-id')],
-    [t('Expires'), /expiry-date="([^"]+)"/.exec(head.get('x-amz-expiration') ?? '')?.[1] ?? null],
+    [t('Expires'), expiryIn(head.get('x-amz-expiration'))],
     ...meta,
   ];
   return (

@@ -107,7 +107,7 @@ function ObjectRow({ entry, isChosen, onPick }: ObjectRowProps): JSX.Element {
         <Icon name={isFolder ? 'folder' : 'file'} />
         <span class="text" title={name}>
           {slash > 0 && <span class="hint">{name.slice(0, slash + 1)}</span>}
-          {isFolder ? name.slice(0, -1) : name.slice(slash + 1)}
+          <span>{isFolder ? name.slice(0, -1) : name.slice(slash + 1)}</span>
         </span>
         {isDeleted && <span class="badge">{t('Deleted')}</span>}
       </span>

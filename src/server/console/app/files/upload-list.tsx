@@ -7,9 +7,19 @@ import { t } from '../base/text.js';
 import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Meter } from '../ui/meter.js';
+import { confirmOverwrite } from './overwrite.js';
 import { again, cancel, clearDone, uploads, type Upload } from './uploads.js';
 
 const SHOWN_MAX = 200;
+
+/**
+ * The first uploads keep their rows in every state, so that no button moves under the pointer. Of the later uploads,
+ * only those that are being sent or need the user's attention have a row.
+ */
+function shownOf(all: readonly Upload[]): readonly Upload[] {
+  const later = all.slice(SHOWN_MAX).filter(({ state }) => ['sending', 'exists', 'failed'].includes(state));
+  return [...all.slice(0, SHOWN_MAX), ...later.slice(0, SHOWN_MAX)];
+}
 
 export function UploadList(): JSX.Element | null {
   const all = useCell(uploads);
@@ -19,16 +29,6 @@ export function UploadList(): JSX.Element | null {
   const sent = all.reduce((sum, { sentBytes }) => sum + sentBytes, 0);
   const done = all.filter(({ state }) => state === 'done').length;
   const isBusy = all.some(({ state }) => state === 'waiting' || state === 'sending');
-  // Uploads that need the user's attention come first.
-  const order: Readonly<Record<Upload['state'], number>> = {
-    exists: 0,
-    failed: 0,
-    sending: 1,
-    waiting: 2,
-    done: 3,
-    canceled: 4,
-  };
-  const sorted = all.toSorted((a, b) => order[a.state] - order[b.state]);
   const existing = all.filter(({ state }) => state === 'exists');
   return (
     <section class="uploads" aria-label={t('Uploads')}>
@@ -42,13 +42,10 @@ export function UploadList(): JSX.Element | null {
       <Meter label={t('Uploads')} value={total === 0 ? done / all.length : sent / total} tone="good" />
       {isOpen && (
         <>
-          {existing.length > 0 && (
-            <p class="uploads-all">{t('Overwriting is permanent unless versioning is enabled for the object.')}</p>
-          )}
           {existing.length > 1 && (
             <p class="uploads-all">
               {t('{count|object already exists|objects already exist}.', { count: existing.length })}
-              <button type="button" class="quiet" onClick={() => existing.forEach(({ id }) => again(id, true))}>
+              <button type="button" class="quiet" onClick={() => confirmOverwrite(existing)}>
                 {t('Overwrite all')}
               </button>
               <button type="button" class="quiet" onClick={() => existing.forEach(({ id }) => cancel(id))}>
@@ -57,7 +54,7 @@ export function UploadList(): JSX.Element | null {
             </p>
           )}
           <ul>
-            {sorted.slice(0, SHOWN_MAX).map((one) => (
+            {shownOf(all).map((one) => (
               <UploadRow key={one.id} upload={one} />
             ))}
           </ul>
@@ -75,7 +72,7 @@ function UploadRow({ upload }: { readonly upload: Upload }): JSX.Element {
     done: t('Uploaded'),
     failed: message === '' ? t('Upload failed') : message,
     exists: t('Already exists'),
-    canceled: t('Canceled'),
+    canceled: message === '' ? t('Canceled') : message,
   }[state];
   return (
     <li class={state}>
@@ -84,7 +81,7 @@ function UploadRow({ upload }: { readonly upload: Upload }): JSX.Element {
       </span>
       <span class="state">{words}</span>
       {state === 'exists' && (
-        <button type="button" class="quiet" onClick={() => again(id, true)}>
+        <button type="button" class="quiet" onClick={() => confirmOverwrite([upload])}>
           {t('Overwrite')}
         </button>
       )}

@@ -1,10 +1,12 @@
 /** Concurrent uploads. Large files use multipart upload and resume after an interruption. */
 import { errorMessage } from '../../../../shared/base/error-text.js';
 import { Cell } from '../base/cell.js';
+import { harmless, type Consent } from '../base/consent.js';
 import { API, call, CallError, isThere, refusalOf, serverBack, xml } from '../base/http.js';
 import { escapeXml, pathOf } from '../base/s3.js';
 import { session } from '../base/session.js';
 import { t } from '../base/text.js';
+import { contentTypeOf } from './content-type.js';
 
 export type UploadState = 'waiting' | 'sending' | 'done' | 'failed' | 'exists' | 'canceled';
 
@@ -16,17 +18,22 @@ export interface Upload {
   readonly state: UploadState;
   readonly sentBytes: number;
   readonly message: string;
+  /** The ETag of the object that the user has agreed to overwrite. */
+  readonly replaces?: string | undefined;
 }
 
 /** Newest last. */
 export const uploads = new Cell<readonly Upload[]>([]);
-/** Incremented when an upload completes, so that listings reload. */
+/** Incremented after uploads have completed, so that listings reload. */
 export const stored = new Cell(0);
 
 const AT_ONCE = 3;
 const PART_SIZE = 16 * 1024 * 1024;
 const PARTS_MAX = 10_000;
 const FAILURES_MAX = 4;
+
+/** The reason with which `cancel` aborts. An upload that ends for another reason keeps its parts, so it can resume. */
+const CANCELED = new DOMException('canceled', 'AbortError');
 
 let lastId = 0;
 const running = new Map<number, AbortController>();
@@ -46,15 +53,21 @@ export function upload(bucket: string, files: readonly { readonly key: string; r
 }
 
 export function cancel(id: number): void {
-  running.get(id)?.abort();
-  change(id, { state: 'canceled' });
+  change(id, { state: 'canceled', message: '' });
+  const one = uploads.value.find((other) => other.id === id);
+  if (running.has(id)) running.get(id)?.abort(CANCELED);
+  else if (one !== undefined) discardParts(one);
 }
 
-/** Retries an upload; `isForced` overwrites an existing object. */
-export function again(id: number, isForced = false): void {
-  if (isForced) forced.add(id);
+export function again(id: number): void {
   change(id, { state: 'waiting', message: '' });
   start();
+}
+
+/** Retries an upload in place of the object with that ETag, or without one if the object has been deleted. */
+export function overwrite(_: Consent, id: number, etag: string | undefined): void {
+  change(id, { replaces: etag });
+  again(id);
 }
 
 export function clearDone(): void {
@@ -62,8 +75,6 @@ export function clearDone(): void {
 }
 
 export const isUploading = (): boolean => uploads.value.some(({ state }) => state === 'waiting' || state === 'sending');
-
-const forced = new Set<number>();
 
 // The queue outlives an expired session, but another user must neither see nor send its files.
 let owner = session.value?.user;
@@ -79,6 +90,15 @@ function change(id: number, changes: Partial<Upload>): void {
   uploads.set(uploads.value.map((one) => (one.id === id ? { ...one, ...changes } : one)));
 }
 
+let hasStored = false;
+
+/** Waits until no file is queued, so that a thousand files do not reload the listing a thousand times. */
+function announceStored(): void {
+  if (!hasStored || uploads.value.some(({ state }) => state === 'waiting')) return;
+  hasStored = false;
+  stored.set(stored.value + 1);
+}
+
 function start(): void {
   for (const one of uploads.value) {
     if (running.size >= AT_ONCE) return;
@@ -89,26 +109,36 @@ function start(): void {
     send(one, controller.signal)
       .then(() => {
         change(one.id, { state: 'done', sentBytes: one.file.size });
-        stored.set(stored.value + 1);
+        hasStored = true;
       })
       .catch((error: unknown) => {
         if (controller.signal.aborted) return;
         const exists = error instanceof CallError && error.status === 412;
         const message = errorMessage(error);
-        change(one.id, { state: exists ? 'exists' : 'failed', sentBytes: 0, message });
+        // If the object that was to be overwritten has been deleted, a retry creates it.
+        const isGone = error instanceof CallError && error.code === 'NoSuchKey';
+        change(one.id, {
+          state: exists ? 'exists' : 'failed',
+          sentBytes: 0,
+          message,
+          ...(isGone && { replaces: undefined }),
+        });
       })
       .finally(() => {
+        if (controller.signal.reason === CANCELED) discardParts(one);
         running.delete(one.id);
+        announceStored();
         start();
       });
   }
 }
 
 async function send(one: Upload, signal: AbortSignal): Promise<void> {
-  const { id, bucket, key, file } = one;
-  // Never overwrite an object without confirmation.
-  const condition: Record<string, string> = forced.has(id) ? {} : { 'if-none-match': '*' };
-  const type = file.type === '' ? 'application/octet-stream' : file.type;
+  const { id, bucket, key, file, replaces } = one;
+  // Overwrite only the object that the user has confirmed.
+  const condition: Record<string, string> =
+    replaces === undefined ? { 'if-none-match': '*' } : { 'if-match': replaces };
+  const type = await contentTypeOf(file);
   const report = (sentBytes: number): void => change(id, { sentBytes });
   if (file.size <= PART_SIZE) {
     await withRetries(signal, () =>
@@ -116,7 +146,7 @@ async function send(one: Upload, signal: AbortSignal): Promise<void> {
     );
     return;
   }
-  if (!forced.has(id)) await refuseExisting(bucket, key, signal);
+  if (replaces === undefined) await refuseExisting(bucket, key, signal);
   await sendParts(one, type, condition, report, signal);
 }
 
@@ -187,6 +217,17 @@ function sendBody(
 const keptName = ({ bucket, key, file }: Upload): string =>
   `mts-upload:${bucket}/${key}:${file.size}:${file.lastModified}`;
 
+/** Aborts the file's multipart upload, if it has one. */
+function discardParts(one: Upload): void {
+  const uploadId = localStorage.getItem(keptName(one));
+  if (uploadId === null) return;
+  localStorage.removeItem(keptName(one));
+  const consent = harmless('the user has canceled the upload');
+  call(pathOf(one.bucket, one.key, { uploadId }), { method: 'DELETE', consent }).catch((error: unknown) =>
+    change(one.id, { message: t('Canceled, but its parts remain: {reason}', { reason: errorMessage(error) }) }),
+  );
+}
+
 async function sendParts(
   one: Upload,
   type: string,
@@ -246,7 +287,8 @@ async function begin(
     if (etags !== undefined) return { uploadId: kept, etags };
   }
   const headers = { 'content-type': type };
-  const answer = await xml(pathOf(bucket, key, { uploads: '' }), { method: 'POST', headers, signal });
+  // This request is not canceled, because only its response names the upload that would have to be aborted.
+  const answer = await xml(pathOf(bucket, key, { uploads: '' }), { method: 'POST', headers });
   const uploadId = answer.querySelector('UploadId')?.textContent ?? '';
   localStorage.setItem(keptName(one), uploadId);
   return { uploadId, etags: new Map() };

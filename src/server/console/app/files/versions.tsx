@@ -1,17 +1,27 @@
 /** The versions of an object, which can be viewed, restored or permanently deleted. */
 import type { JSX } from 'preact';
+import { harmless, type Consent } from '../base/consent.js';
 import { expectUnchanged } from '../base/documents.js';
 import { size, time } from '../base/format.js';
 import { call } from '../base/http.js';
 import { useAction, useLoad } from '../base/load.js';
 import { onObject, usePermissions, type Question } from '../base/permissions.js';
-import { addressOfObject, pathOf, REMOVALS_MAX, removeObjects, versionsIn, type Version } from '../base/s3.js';
+import {
+  addressOfObject,
+  pathOf,
+  REMOVALS_MAX,
+  removeObject,
+  removeObjects,
+  versionsIn,
+  type Version,
+} from '../base/s3.js';
 import { t } from '../base/text.js';
 import { exclusionsOf, readVersioning } from '../base/versioning.js';
 import { confirmAction } from '../ui/confirm.js';
 import { IconButton } from '../ui/controls.js';
 import { Icon } from '../ui/icon.js';
 import { Problem, showToast, Waiting } from '../ui/notes.js';
+import { attachment } from './attachment.js';
 
 interface VersionsProps {
   readonly bucket: string;
@@ -29,6 +39,18 @@ async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Pr
 
 const describe = ({ key, id, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
   [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes), id].join(' · ');
+
+/** The version that restoring `version` would overwrite for good, if any. */
+async function overwrittenBy(bucket: string, version: Version, signal: AbortSignal): Promise<Version | undefined> {
+  const { key } = version;
+  const [versioning, current] = await Promise.all([readVersioning(bucket, signal), versionsOf(bucket, key, signal)]);
+  const isVersioned =
+    versioning.status === 'enabled' && exclusionsOf(versioning, [{ key, isFolder: false }]).length === 0;
+  // Without versioning, a write replaces the version whose ID is `null`.
+  return isVersioned || version.id === 'null'
+    ? undefined
+    : current.find(({ id, isDeleteMarker }) => id === 'null' && !isDeleteMarker);
+}
 
 /** The requests that each version's buttons would send, under the keys `read ID`, `restore ID` and `remove ID`. */
 function controlsOf(bucket: string, versions: readonly Version[]): Record<string, readonly Question[]> {
@@ -54,50 +76,64 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
     onChange();
   };
   /** Restores an old version by copying it, which makes the copy the current version. */
-  const copy = async ({ id }: Version): Promise<void> => {
+  const copy = async ({ id }: Version, overwritten?: Version): Promise<void> => {
     const source = `/${bucket}/${objectKey.split('/').map(encodeURIComponent).join('/')}?versionId=${encodeURIComponent(id)}`;
-    await call(pathOf(bucket, objectKey), { method: 'PUT', headers: { 'x-amz-copy-source': source } });
+    const headers = {
+      'x-amz-copy-source': source,
+      ...(overwritten?.isLatest === true && { 'if-match': overwritten.etag }),
+    };
+    await call(pathOf(bucket, objectKey), { method: 'PUT', headers });
     showToast(t('Restored.'));
     onShow(undefined);
     await changed();
   };
   const restore = (version: Version): void =>
-    action.run(async () => {
-      const [versioning, current] = await Promise.all([readVersioning(bucket), versionsOf(bucket, objectKey)]);
-      const isVersioned =
-        versioning.status === 'enabled' && exclusionsOf(versioning, [{ key: objectKey, isFolder: false }]).length === 0;
-      // Without versioning, a write replaces the version whose ID is `null`.
-      const replaced = current.find(({ id, isDeleteMarker }) => id === 'null' && !isDeleteMarker);
-      if (isVersioned || replaced === undefined || replaced.id === version.id) return copy(version);
+    action.run(async (closed) => {
+      if ((await overwrittenBy(bucket, version, closed)) === undefined) return copy(version);
       confirmAction({
         title: t('Overwrite the unversioned copy?'),
         action: t('Restore'),
-        subject: describe(replaced),
-        consequences: [t('Unless versioning is enabled for this object, restoring permanently overwrites this copy.')],
-        run: () => copy(version),
+        read: (signal) => overwrittenBy(bucket, version, signal),
+        subject: (overwritten) => (overwritten === undefined ? objectKey : describe(overwritten)),
+        consequences: () => [
+          t('Unless versioning is enabled for this object, restoring permanently overwrites this copy.'),
+        ],
+        run: (_, overwritten) => copy(version, overwritten),
       });
     });
-  const remove = async (version: Version): Promise<void> => {
-    // Check that the version is still the one shown. Each unversioned write reuses the ID `null`, and a delete marker
-    // may no longer be the latest version.
+  /**
+   * Returns the current versions, if `version` is still as it is shown. Each unversioned write reuses the ID `null`,
+   * and a delete marker may no longer be the latest version.
+   */
+  const readWith = async (version: Version, signal: AbortSignal): Promise<readonly Version[]> => {
+    const current = await versionsOf(bucket, objectKey, signal);
     expectUnchanged(
       version,
-      (await versionsOf(bucket, objectKey)).find(({ id }) => id === version.id),
+      current.find(({ id }) => id === version.id),
     );
-    await call(pathOf(bucket, objectKey, { versionId: version.id }), { method: 'DELETE' });
+    return current;
+  };
+  const remove = async (consent: Consent, version: Version): Promise<void> => {
+    await removeObject(consent, bucket, version);
     await changed();
     if (shownId === version.id) onShow(undefined);
   };
+  const undelete = (marker: Version): void =>
+    action.run(async (closed) => {
+      await readWith(marker, closed);
+      await remove(harmless('a delete marker has no data'), marker);
+    });
   const confirmRemoval = (version: Version): void =>
     confirmAction({
       title: t('Delete this version?'),
       action: t('Delete'),
-      subject: describe(version),
-      consequences: [
+      read: (signal) => readWith(version, signal),
+      subject: () => describe(version),
+      consequences: (current) => [
         t('Deleting a version is permanent and cannot be undone.'),
-        version.isLatest && value?.length !== 1 && t('The previous version becomes the current version.'),
+        version.isLatest && current.length > 1 && t('The previous version becomes the current version.'),
       ],
-      run: () => remove(version),
+      run: (consent) => remove(consent, version),
     });
   if (error !== undefined) return <Problem error={error} onRetry={() => void reload()} />;
   if (value === undefined) return <Waiting />;
@@ -126,12 +162,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
             {version.isDeleteMarker
               ? version.isLatest &&
                 may('remove', version) && (
-                  <button
-                    type="button"
-                    class="quiet"
-                    disabled={action.isBusy}
-                    onClick={() => action.run(() => remove(version))}
-                  >
+                  <button type="button" class="quiet" disabled={action.isBusy} onClick={() => undelete(version)}>
                     {t('Undelete')}
                   </button>
                 )
@@ -151,13 +182,7 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
         ))}
       </ol>
       {value.length > 1 && value.every((version) => may('remove', version)) && (
-        <DeleteAll
-          bucket={bucket}
-          objectKey={objectKey}
-          seen={value}
-          onChange={changed}
-          onDone={() => onShow(undefined)}
-        />
+        <DeleteAll bucket={bucket} objectKey={objectKey} onChange={changed} onDone={() => onShow(undefined)} />
       )}
     </>
   );
@@ -175,18 +200,16 @@ function Download({ bucket, version }: { readonly bucket: string; readonly versi
 interface DeleteAllProps {
   readonly bucket: string;
   readonly objectKey: string;
-  readonly seen: readonly Version[];
   /** Reloads the versions after an attempt to delete them, even one that deleted only some. */
   readonly onChange: () => Promise<void>;
   readonly onDone: () => void;
 }
 
-function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps): JSX.Element {
-  const removeAll = async (): Promise<void> => {
-    expectUnchanged(seen, await versionsOf(bucket, objectKey));
+function DeleteAll({ bucket, objectKey, onChange, onDone }: DeleteAllProps): JSX.Element {
+  const removeAll = async (consent: Consent, seen: readonly Version[]): Promise<void> => {
     try {
       for (let at = 0; at < seen.length; at += REMOVALS_MAX) {
-        const [failure] = await removeObjects(bucket, seen.slice(at, at + REMOVALS_MAX));
+        const [failure] = await removeObjects(consent, bucket, seen.slice(at, at + REMOVALS_MAX));
         if (failure !== undefined)
           throw new Error(t('Some versions were not deleted: {reason}', { reason: failure.message }));
       }
@@ -199,8 +222,9 @@ function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps
     confirmAction({
       title: t('Delete all versions?'),
       action: t('Delete'),
-      subject: objectKey,
-      consequences: [
+      read: (signal) => versionsOf(bucket, objectKey, signal),
+      subject: () => objectKey,
+      consequences: (seen) => [
         t('This deletes {count|version|versions} ({size}).', {
           count: seen.length,
           size: size(seen.reduce((sum, version) => sum + version.size, 0)),
@@ -216,9 +240,3 @@ function DeleteAll({ bucket, objectKey, seen, onChange, onDone }: DeleteAllProps
     </button>
   );
 }
-
-/** Makes the browser download an object of any type under its own name. */
-export const attachment = (key: string, versionId?: string): Readonly<Record<string, string | undefined>> => ({
-  versionId,
-  'response-content-disposition': `attachment; filename*=UTF-8''${encodeURIComponent(key.split('/').at(-1) ?? '')}`,
-});

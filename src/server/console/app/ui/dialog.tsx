@@ -1,4 +1,4 @@
-/** A modal prompt or form. Escape and the backdrop close it. */
+/** A modal prompt or form. Escape closes it. A click beside it does not, because its text would be lost. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../base/text.js';
@@ -36,14 +36,11 @@ export function Dialog(props: DialogProps): JSX.Element {
   return (
     <dialog
       ref={element}
-      class={isWide === true ? 'wide' : ''}
+      class={isWide === true ? 'wide' : isDangerous === true ? 'confirmation' : ''}
       aria-labelledby={id}
       onCancel={(event) => {
         event.preventDefault();
         onClose();
-      }}
-      onMouseDown={(event) => {
-        if (event.target === element.current) onClose();
       }}
     >
       <form onSubmit={submit}>

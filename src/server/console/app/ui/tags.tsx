@@ -1,7 +1,8 @@
 /** The tags of a bucket or an object. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import { expectUnchanged, updateDocument, useDocument } from '../base/documents.js';
+import { harmless, type Consent } from '../base/consent.js';
+import { expectUnchanged, readDocument, updateDocument, useDocument } from '../base/documents.js';
 import { useAction } from '../base/load.js';
 import { tagging, tagsIn } from '../base/s3.js';
 import { t } from '../base/text.js';
@@ -25,8 +26,8 @@ export function Tags({ path, mayPut = true, mayDelete = true }: TagsProps): JSX.
   const action = useAction();
   if (loaded.value === undefined || loaded.error !== undefined) return <Pending of={loaded} />;
   const tags = tagsIn(loaded.value);
-  const update = async (change: (current: readonly Tag[]) => readonly Tag[]): Promise<void> => {
-    await updateDocument(path, (current) => {
+  const update = async (consent: Consent, change: (current: readonly Tag[]) => readonly Tag[]): Promise<void> => {
+    await updateDocument(consent, path, (current) => {
       const next = change(tagsIn(current));
       return next.length === 0 ? '' : tagging(next);
     });
@@ -35,7 +36,7 @@ export function Tags({ path, mayPut = true, mayDelete = true }: TagsProps): JSX.
   const add = (event: Event): void => {
     event.preventDefault();
     action.run(async () => {
-      await update((current) => {
+      await update(harmless('adds a tag'), (current) => {
         if (current.some(([key]) => key === draft.key))
           throw new Error(
             t('The tag {name} already exists. Remove it first to change its value.', { name: draft.key }),
@@ -45,17 +46,21 @@ export function Tags({ path, mayPut = true, mayDelete = true }: TagsProps): JSX.
       setDraft({ key: '', value: '' });
     });
   };
-  const remove = (tag: Tag): void =>
+  const remove = (tag: Tag): void => {
+    const expectTag = (current: readonly Tag[]): void =>
+      expectUnchanged(tag, current.find(([key]) => key === tag[0]) ?? tag);
     confirmAction({
       title: t('Remove tag {name}?', { name: tag[0] }),
       action: t('Remove'),
-      consequences: [t('Lifecycle rules and policy conditions that refer to this tag will no longer match.')],
-      run: () =>
-        update((current) => {
-          expectUnchanged(tag, current.find(([key]) => key === tag[0]) ?? tag);
+      read: async (signal) => expectTag(tagsIn(await readDocument(path, signal))),
+      consequences: () => [t('Lifecycle rules and policy conditions that refer to this tag will no longer match.')],
+      run: (consent) =>
+        update(consent, (current) => {
+          expectTag(current);
           return current.filter(([key]) => key !== tag[0]);
         }),
     });
+  };
   return (
     <div class="tags">
       {action.error !== undefined && <Problem error={action.error} />}

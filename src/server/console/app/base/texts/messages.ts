@@ -6,6 +6,7 @@ export const MESSAGES = {
   '3 to 63 lowercase letters, digits, dots and hyphens.': '3 到 63 个小写字母、数字、点或连字符。',
   'A prefix cannot contain wildcards or variables. Use a custom policy.':
     '前缀不能包含通配符或变量。请使用自定义策略。',
+  'A prefix cannot start with a slash, or start or end with a space.': '前缀不能以斜杠开头，也不能以空格开头或结尾。',
   'A zip download is limited to {count|object|objects}. Use `mts cp -r` instead.':
     'ZIP 下载最多包含 {count} 个对象。请改用 `mts cp -r`。',
   'Add this lifecycle rule?': '添加此生命周期规则？',
@@ -47,10 +48,12 @@ export const MESSAGES = {
     '您无权读取其策略的存储桶不会被标记为公开。',
   'Can be stopped now.': '现在可以停止。',
   'Cancel this job?': '取消此任务？',
+  'Canceled, but its parts remain: {reason}': '已取消，但已上传的分段仍然保留：{reason}',
   'Cannot be stopped now.': '现在不能停止。',
   'Change access to {bucket}?': '更改 {bucket} 的访问权限？',
   'Change the default retention?': '更改默认保留设置？',
   'Change the retention of this version?': '更改该版本的保留设置？',
+  'Change the settings for {name}?': '更改 {name} 的设置？',
   'Changes apply immediately to every user and group that has this policy.':
     '更改将立即应用于附加了此策略的所有用户和用户组。',
   'Cluster status: {status}.': '集群状态：{status}。',
@@ -113,6 +116,10 @@ export const MESSAGES = {
   'Removed by the server.': '由服务器自动清除。',
   'The cluster could not store a session, so only the status and the history are available. Log in again when it accepts writes.':
     '集群无法保存会话，因此只能查看状态和历史记录。请在集群恢复写入后重新登录。',
+  'New objects have no parity in this storage class. The failure of one drive destroys them.':
+    '此存储类别的新对象将没有校验数据。任何一个磁盘故障都会使其丢失。',
+  'The bucket {bucket} has a rule that sends {events} to this target. These events will be lost.':
+    '存储桶 {bucket} 有一条规则将 {events} 发送到此目标。这些事件将会丢失。',
   'The disk space has not been counted.': '尚未统计磁盘空间。',
   'In your time zone, between 15 minutes and 365 days from now.': '使用您所在的时区，须在 15 分钟至 365 天之后。',
   'LDAP users and groups are listed only while a policy is attached to them.': '仅列出已附加策略的 LDAP 用户和用户组。',
@@ -124,10 +131,14 @@ export const MESSAGES = {
     '未显示：root 用户、访问密钥，以及由 OpenID 声明或证书指定的策略。LDAP 用户所在行不包含其用户组的策略。',
   'One for each line, such as aws:SourceIp=10.0.0.7.': '每行一个，例如 aws:SourceIp=10.0.0.7。',
   'The new passwords do not match.': '两次输入的新密码不一致。',
+  'The root user and its access keys are locked out, also from this console. Make sure that another user is an administrator.':
+    'root 用户及其访问密钥将无法访问，也无法登录此控制台。请确保另有用户具备管理员权限。',
   'The URL stops working earlier if you log out.': '如果您退出登录，此 URL 将提前失效。',
   'The users and groups whose policies apply to this bucket.': '其策略适用于此存储桶的用户和用户组。',
   'These may be the objects of another deployment. mts leaves them alone.': '可能是其他部署的对象，mts 不会改动。',
   'This data is {age} old.': '当前数据来自 {age} 前。',
+  'This has changed since it was shown, so nothing was applied. Review and confirm again.':
+    '该内容在显示之后已发生变化，因此未应用任何更改。请核对后再次确认。',
   'This server does not serve websites.': '此服务器未提供网站服务。',
   'While the hold is on, no user can delete this version, whatever its retention.':
     '依法保留期间，无论保留设置如何，任何用户都无法删除此版本。',
@@ -172,6 +183,7 @@ export const MESSAGES = {
   'Optional. For a single-page application, use the index document.': '可选。单页应用请使用索引文档。',
   'Optional. Identifies the application that uses the key.': '可选，用于标识使用该密钥的应用。',
   'Overwrite the unversioned copy?': '覆盖未受版本控制的副本？',
+  'Overwrite {count|object|objects}?': '覆盖 {count} 个对象？',
   'Overwriting is permanent unless versioning is enabled for the object.':
     '除非对象已启用版本控制，否则覆盖后无法恢复。',
   'Permanently delete all versions of deleted objects {when}': '{when}永久删除已删除对象的所有版本',
@@ -214,7 +226,6 @@ export const MESSAGES = {
   'Send object events to a webhook, message queue or database.': '将对象事件发送到 Webhook、消息队列或数据库。',
   'Session expires: {time}. Server version: {version}.': '会话过期时间：{time}。服务器版本：{version}。',
   'Set the quota to {size}?': '将配额设为 {size}？',
-  'Still counting…': '仍在统计…',
   'Stop only one server at a time.': '每次只能停止一台服务器。',
   'Stopped.': '已停止。',
   'Suspend versioning?': '暂停版本控制？',
@@ -239,7 +250,6 @@ export const MESSAGES = {
   'The group is disabled. Deleting it restores the access of its members.':
     '该用户组已禁用。删除后，其成员将恢复访问权限。',
   'The identity provider did not complete the login.': '身份提供商未完成登录。',
-  'The last scan counted {count|object|objects}.': '上次扫描统计到 {count} 个对象。',
   'The list of excluded prefixes is discarded.': '排除的前缀列表将被清除。',
   'The maximum size of the bucket. Uploads that would exceed it are rejected.':
     '存储桶的容量上限。超出上限的上传将被拒绝。',
@@ -272,8 +282,6 @@ export const MESSAGES = {
   'The version can then be deleted, unless it has a legal hold.': '此后，除非该版本处于依法保留状态，否则可以被删除。',
   'The objects have changed since they were counted ({deleted}). Review and confirm again.':
     '对象在统计之后已发生变化（{deleted}）。请检查后再次确认。',
-  'The versioning configuration has changed. Nothing was deleted. Review and confirm again.':
-    '版本控制配置已更改，未删除任何内容。请核对后再次确认。',
   'The website configuration and its routing rules are deleted. Public objects stay public.':
     '网站配置及其路由规则将被删除。公开的对象仍保持公开。',
   'These environment variables override the values below:': '以下环境变量会覆盖下方的值：',
@@ -312,14 +320,16 @@ export const MESSAGES = {
   'Versions that Object Lock protects are kept, and the newest of them becomes the current version.':
     '受对象锁定保护的版本会被保留，其中最新的版本将成为当前版本。',
   'Waiting for requests…': '正在等待请求…',
-  'Without s3:ForceDeleteBucket, you can delete this bucket only when it is empty.':
-    '没有 s3:ForceDeleteBucket 权限时，只能删除空存储桶。',
+  'Without s3:ForceDeleteBucket and s3:ListBucketVersions, you can delete this bucket only when it is empty.':
+    '没有 s3:ForceDeleteBucket 和 s3:ListBucketVersions 权限时，只能删除空存储桶。',
   'Write each condition value as KEY=VALUE.': '每个条件值的格式应为 KEY=VALUE。',
   'You are a member of a disabled group, so all your requests are denied. Contact an administrator.':
     '您所在的用户组已被禁用，因此您的所有请求都会被拒绝。请联系管理员。',
   'You are a member, so you cannot enable it again yourself.': '您是该用户组的成员，因此无法自行重新启用它。',
   'You are not allowed to change this.': '您无权更改此项。',
   'You are not allowed to list this folder.': '您无权列出此文件夹。',
+  'You are not allowed to read these objects, so their sizes and changes to them cannot be checked.':
+    '您无权读取这些对象，因此无法核对其大小以及是否已更改。',
   'You are not allowed to view this.': '您无权查看此项。',
   'You have access to these folders:': '您可以访问以下文件夹：',
   'You are not allowed to read the versioning configuration. Deletion may be permanent.':
@@ -330,6 +340,7 @@ export const MESSAGES = {
   '{count|object already exists|objects already exist}.': '已存在 {count} 个同名对象。',
   '{count|version|versions} ({size}) done, {failed} failed': '已完成 {count} 个版本（{size}），{failed} 个失败',
   '{count|version|versions} healed, {failed} failed': '已修复 {count} 个版本，{failed} 个失败',
+  '{count} counted…': '已统计 {count} 个…',
   '{count} found, {looked|object|objects} searched…': '已找到 {count} 项，已搜索 {looked} 个对象…',
   '{data} data + {parity} parity. Drive failures tolerated: {reads} for reads, {writes} for writes':
     '{data} 数据 + {parity} 校验。可容忍的磁盘故障数：读取 {reads}，写入 {writes}',
@@ -342,4 +353,6 @@ export const MESSAGES = {
   'Your password is your secret key. Clients that use it, your other sessions and your shared URLs stop working. Your access keys are not affected.':
     '密码即您的私有密钥。使用它的客户端、您的其他会话以及您分享的 URL 都将失效。您创建的访问密钥不受影响。',
   'Your password was changed.': '密码已修改。',
+  'Rules that you are not allowed to read may also use this target.': '您无权读取的规则也可能在使用此目标。',
+  'Users who log in through this provider can be locked out.': '通过此提供商登录的用户可能会无法访问。',
 } as const;
