@@ -25,7 +25,7 @@ export {
 } from './accounts/documents.js';
 export { newSecretKey } from './accounts/key-text.js';
 export { curveBits, parseKeyLine, readSshKey } from './accounts/ssh-keys.js';
-export { temporaryDocument } from './accounts/temporary.js';
+export { CONSOLE_SESSION, temporaryDocument } from './accounts/temporary.js';
 export {
   openToken,
   sessionPolicyIn,
@@ -38,7 +38,7 @@ export { Changes, type Draft } from './changes/draft.js';
 export * from './changes/access-keys.js';
 export * from './changes/archive.js';
 export { ARCHIVE_KINDS, readArchiveFile, type ArchiveKind, type IdentityArchive } from './changes/archive-schema.js';
-export { CONSOLE_SESSION, Grantor } from './changes/grantor.js';
+export { Grantor } from './changes/grantor.js';
 export * from './changes/groups.js';
 export { syncLdapNames, syncLdapUsers } from './changes/external-users.js';
 export { accessKeyNotFound, accessKeyOf, knownGroup, policyOf, userOf } from './changes/known.js';

@@ -1,13 +1,17 @@
 /** Temporary credentials: a user's permissions, or a subset, for a limited time. */
 import { StorageError } from '../../../shared/base/index.js';
 import { requireVersion, validatePolicy } from '../../../shared/policy/index.js';
+import type { Directory } from './directory.js';
 import type { Account, Document } from './documents.js';
 import { newAccessKey, newSecretKey } from './key-text.js';
-import { signToken, type Claims } from './session-token.js';
+import { signToken, tokenClaims, type Claims } from './session-token.js';
 
 const SECONDS = { min: 15 * 60, default: 60 * 60, max: 365 * 24 * 60 * 60 };
 /** Amazon's limit. */
 const POLICY_LENGTH_MAX = 2048;
+
+/** The `tokenRevokeType` of the console's sessions. */
+export const CONSOLE_SESSION = 'console';
 
 /** The request's parameters; empty if not specified. */
 export interface TemporaryCredentialOptions {
@@ -90,4 +94,12 @@ export function temporaryDocument(
     },
     updatedAt: new Date(nowMs).toISOString(),
   };
+}
+
+/** The access keys of a user's temporary credentials; a non-empty `kind` selects those with that `tokenRevokeType`. */
+export function temporaryKeysOf(directory: Directory, user: string, kind: string): readonly string[] {
+  return directory.derivedFrom(user).filter((accessKey) => {
+    const account = directory.temporary.get(accessKey);
+    return account !== undefined && (kind === '' || tokenClaims(account.sessionToken)['tokenRevokeType'] === kind);
+  });
 }

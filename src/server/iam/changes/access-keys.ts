@@ -11,6 +11,7 @@ import {
 import { newAccessKey, newSecretKey } from '../accounts/key-text.js';
 import { objectOf, pathOf, type Account, type Document } from '../accounts/documents.js';
 import { signToken, tokenClaims, type Claims } from '../accounts/session-token.js';
+import { temporaryKeysOf } from '../accounts/temporary.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf, refuseSiteKey } from './known.js';
 import { removeDerived, statusOf } from './users.js';
@@ -87,12 +88,7 @@ export async function removeAccessKey(draft: Draft, accessKey: string): Promise<
 
 /** Revokes a user's temporary credentials; a non-empty `kind` selects those with that `tokenRevokeType`. */
 export async function revokeTemporary(draft: Draft, user: string, kind: string): Promise<void> {
-  const { directory } = draft;
-  const isMeant = (accessKey: string): boolean => {
-    const account = directory.temporary.get(accessKey);
-    return account !== undefined && (kind === '' || tokenClaims(account.sessionToken)['tokenRevokeType'] === kind);
-  };
-  await removeDerived(draft, directory.derivedFrom(user).filter(isMeant));
+  await removeDerived(draft, temporaryKeysOf(draft.directory, user, kind));
 }
 
 /** Removes up to `limit` expired temporary credentials. Returns true if more may remain. */

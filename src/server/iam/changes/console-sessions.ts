@@ -3,10 +3,17 @@
  * are removed before the user is enabled. Removing them when the user is disabled would miss a concurrent login, and
  * the users that MinIO disabled.
  */
-import { accountOf, identityAt, type Document } from '../accounts/documents.js';
-import { revokeTemporary } from './access-keys.js';
-import type { Draft } from './draft.js';
-import { CONSOLE_SESSION } from './grantor.js';
+import type { Directory } from '../accounts/directory.js';
+import { accountOf, identityAt, pathOf, type Document } from '../accounts/documents.js';
+import { CONSOLE_SESSION, temporaryKeysOf } from '../accounts/temporary.js';
+
+/** The operations of a change that this file needs. */
+interface Draft {
+  readonly directory: Directory;
+  read(path: string): Promise<Document | undefined>;
+  remove(path: string): Promise<void>;
+  each<T>(items: Iterable<T>, step: (item: T) => Promise<void>): Promise<void>;
+}
 
 /**
  * Call before writing any document. Does nothing unless the document enables a disabled user.
@@ -24,5 +31,6 @@ export async function endSessionsBeforeEnabling(
   // Ask the drives, because this process may have missed the change that disabled the user.
   if (accountOf((await draft.read(path)) ?? {}, name)?.isEnabled === true) return;
   await loadTemporary();
-  await revokeTemporary(draft, name, CONSOLE_SESSION);
+  const sessions = temporaryKeysOf(draft.directory, name, CONSOLE_SESSION);
+  await draft.each(sessions, (accessKey) => draft.remove(pathOf.temporary(accessKey)));
 }

@@ -13,15 +13,13 @@ import {
 } from '../../../shared/policy/index.js';
 import type { Directory } from '../accounts/directory.js';
 import { sessionPolicyOf, tokenClaims } from '../accounts/session-token.js';
+import { CONSOLE_SESSION } from '../accounts/temporary.js';
 import { pathOf, type Account } from '../accounts/documents.js';
 import type { Authority, Requester } from '../authority.js';
 import type { AccessKeyInfo, NewAccessKey } from './access-keys.js';
 import type { Draft } from './draft.js';
 import { accessKeyOf } from './known.js';
 import type { PolicyHolder } from './policies.js';
-
-/** The `tokenRevokeType` of the console's sessions. */
-export const CONSOLE_SESSION = 'console';
 
 const ATTACHING = ['admin:AttachUserOrGroupPolicy', 'admin:UpdatePolicyAssociation'] as const;
 /**
