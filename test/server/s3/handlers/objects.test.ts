@@ -595,12 +595,9 @@ onEachStore((backend) => {
         undefined,
         'MalformedXML',
       ],
-    ])(
-      'get 400 for a bad digest or XML body: requests %s',
-      async (_, body, headers, code) => {
-        expect(await send(body, headers)).toMatchObject({ status: 400, code });
-      },
-    );
+    ])('get 400 for a bad digest or XML body: requests %s', async (_, body, headers, code) => {
+      expect(await send(body, headers)).toMatchObject({ status: 400, code });
+    });
   });
 
   describe('tags of objects', () => {
@@ -639,13 +636,10 @@ onEachStore((backend) => {
       ['a long key', [{ Key: 'a'.repeat(129), Value: '1' }], 'InvalidTag'],
       ['a long value', [{ Key: 'a', Value: '1'.repeat(257) }], 'InvalidTag'],
       ['letters that MinIO does not read', [{ Key: 'a', Value: '50%' }], 'InvalidTag'],
-    ])(
-      'are refused if they break one of S3's rules: %s',
-      async (_, TagSet, code) => {
-        expect(
-          (await failureOf(s3.send(new PutObjectTaggingCommand({ Bucket, Key: 'tags', Tagging: { TagSet } })))).code,
-        ).toBe(code);
-      },
-    );
+    ])('are refused if they break a rule of S3: %s', async (_, TagSet, code) => {
+      expect(
+        (await failureOf(s3.send(new PutObjectTaggingCommand({ Bucket, Key: 'tags', Tagging: { TagSet } })))).code,
+      ).toBe(code);
+    });
   });
 });
