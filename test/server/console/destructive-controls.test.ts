@@ -527,3 +527,17 @@ it('Delete is disabled while a folder is being counted', async () => {
   await counts[0]!.continue();
   await confirmation().getByText('This deletes 1 object').waitFor();
 });
+
+it.each([
+  ['list but not read it', /plain\/hidden$/, 'plain/hidden · 6 B'],
+  ['neither read nor list it', /plain\/hidden$|prefix=hidden/, 'changes to them cannot be checked'],
+])('a user can overwrite a file if they may %s', async (_, denied, shown) => {
+  await put('s3/plain/hidden', 'stored');
+  await open('files/plain');
+  await page.route(denied, (route) => (isRead(route.request()) ? route.fulfill({ status: 403 }) : route.continue()));
+  await upload({ hidden: 'uploaded' });
+  await button('Overwrite').click();
+  await confirmation().getByText(shown).waitFor();
+  await submit().click();
+  await expect.poll(() => get('s3/plain/hidden'), WAIT).toBe('uploaded');
+});
