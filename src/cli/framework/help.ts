@@ -7,7 +7,7 @@ const GROUPS: Readonly<Record<string, string>> = {
   'FIND AND INSPECT OBJECTS': 'find du tree stat diff head sql watch',
   'UPLOAD, SHARE AND RESTORE': 'put get pipe share undo',
   'CONFIGURE BUCKETS': 'version ilm retention legalhold encrypt quota tag anonymous cors website event replicate',
-  'ADMINISTER A SERVER': 'apply export admin idp batch',
+  'ADMINISTER A SERVER': 'apply export admin drive node idp batch',
   'MONITOR A CLUSTER': 'cluster dashboard doctor ready ping perf',
   'REPAIR AND MIGRATE': 'heal format verify rescue inspect convert config',
   'SET UP THE SHELL': 'autocomplete',

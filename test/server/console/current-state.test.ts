@@ -191,7 +191,7 @@ describe('sessions', () => {
     expect(downloads).toEqual([]);
   });
 
-  it('a member of a disabled group is told why everything is denied', async () => {
+  it('a member of a disabled group sees why everything is denied', async () => {
     const keys = await addUser('dan');
     await send('PUT', 'admin/update-group-members', { group: 'paused', members: ['dan'] });
     await send('PUT', 'admin/set-group-status?group=paused&status=disabled');

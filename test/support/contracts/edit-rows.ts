@@ -184,7 +184,7 @@ export const WITHOUT_ROW: Readonly<Record<string, string>> = {
   'reads, or acts on data, jobs or processes': `admin:decommission:* admin:heal admin:jobs:* admin:logs admin:policy:simulate
     admin:profile admin:prometheus:* admin:quarantine:* admin:rebalance:* admin:replicate:promote admin:replicate:resync:* admin:root:adopt
     admin:service:* admin:support-bundle admin:top:* admin:trace admin:user:policy anonymous:links autocomplete:* batch:*
-    cluster:* config:convert event:dead-letter:* format:* ilm:restore ilm:tier:recall replicate:backlog
+    cluster:* config:convert drive:* event:dead-letter:* format:* node:* ilm:restore ilm:tier:recall replicate:backlog
     replicate:resync:* rescue:* share:* autocomplete cat convert cp dashboard diff doctor du export find get head inspect ls mb
     mirror mv perf ping pipe put rb ready rm server sql stat tree undo verify watch`,
 };
