@@ -24,6 +24,7 @@ export * from './limits.js';
 export * from './log.js';
 export * from './memory-budget.js';
 export * from './most-frequent.js';
+export * from './in-slices.js';
 export * from './parallel.js';
 export * from './pause.js';
 export * from './process.js';

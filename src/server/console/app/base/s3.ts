@@ -1,4 +1,5 @@
 /** The console's S3 calls. Keys are percent-encoded in responses, because XML cannot represent every key. */
+import { mapParallel } from '../../../../shared/base/parallel.js';
 import type { Consent } from './consent.js';
 import { errorText } from './errors.js';
 import { API, call, CallError, xml, type Call } from './http.js';
@@ -121,10 +122,7 @@ export async function findObjects(
       if (hasStatus(error, 403)) return { key, size: 0, modifiedMs: 0, etag: ANY_ETAG };
       throw error;
     });
-  const found: (StoredObject | undefined)[] = [];
-  for (let at = 0; at < keys.length; at += FOUND_AT_ONCE)
-    found.push(...(await Promise.all(keys.slice(at, at + FOUND_AT_ONCE).map(find))));
-  return found.filter((object) => object !== undefined);
+  return (await mapParallel(keys, FOUND_AT_ONCE, find)).filter((object) => object !== undefined);
 }
 
 /** All keys below a prefix, page after page. */
