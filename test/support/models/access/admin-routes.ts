@@ -8,11 +8,11 @@ const TABLE = `
   DataUsageInfo: GET datausageinfo, GET mts/space
   Heal: POST mts/space/reclaim, POST mts/space/reclaim-shown
   ServiceRestart: POST service?action=restart&dry-run=true, POST mts/restart-node
-  ServiceStop: POST service?action=stop&dry-run=true
+  ServiceStop: POST service?action=stop&dry-run=true, POST mts/drive/offline, POST mts/drive/online, POST mts/node/cordon, POST mts/node/uncordon
   ServiceFreeze: POST service?action=unfreeze&dry-run=true
   Heal: POST heal/, POST mts/upgrade-parity, POST background-heal/status, GET mts/losses, POST mts/losses/acknowledge, GET mts/quarantine, POST mts/quarantine/restore, POST mts/quarantine/delete, POST mts/quarantine/empty
   ServerTrace: GET trace
-  ConsoleLog: GET log
+  ConsoleLog: GET log, GET mts/history
   TopLocksInfo: GET top/locks
   OBDInfo: POST speedtest/drive, POST speedtest/net
   Profiling: POST profile
