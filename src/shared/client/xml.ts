@@ -1,6 +1,7 @@
 /** Reads the XML responses of S3 servers. Unlike a request, a response may repeat or omit elements. */
 import { isStorageError } from '../base/index.js';
 import { parseXmlText, type XmlElement, type XmlLimits } from '../encoding/index.js';
+import { parsePlainXml } from './plain-xml.js';
 
 export type { XmlElement };
 
@@ -27,7 +28,7 @@ const STANDARD_ROOTS: ReadonlyMap<string, string> = new Map([
 export function parseResponse(source: string): XmlElement | undefined {
   if (source === '') return undefined;
   try {
-    const root = parseXmlText(source, RESPONSE_LIMITS);
+    const root = parsePlainXml(source, RESPONSE_LIMITS.depth) ?? parseXmlText(source, RESPONSE_LIMITS);
     const name = STANDARD_ROOTS.get(root.name);
     return name === undefined ? root : { ...root, name };
   } catch (error) {
