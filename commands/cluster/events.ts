@@ -105,8 +105,8 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     if (user === '' || bucket === '')
       throw new UsageError(`--${user === '' ? 'user' : 'bucket'} names nothing.`, 'Check for an unset shell variable.');
     const untilMs = until === undefined ? undefined : parseCutoff(until, '--until', nowMs).getTime();
-    // The default period is one day, but unlimited with --user or --bucket: whoever searches for one rarely knows the
-    // day.
+    // The default period is one day, but unlimited with --user or --bucket, because an operator who searches for a
+    // user or bucket rarely knows the day.
     const defaultMs = user === undefined && bucket === undefined ? (untilMs ?? nowMs) - DAY_MS : undefined;
     const sinceMs = since === undefined ? defaultMs : parseCutoff(since, '--since', nowMs).getTime();
     if (sinceMs !== undefined && sinceMs > (untilMs ?? nowMs))

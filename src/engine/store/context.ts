@@ -329,7 +329,7 @@ export function nextModTime(context: StoreContext, key: string, versionId: strin
 
 /**
  * An offset of up to 66 microseconds, derived from the version ID, that keeps mod times distinct. Two sites can each
- * write a version just after the same one. With equal times, each site could pick a different latest version for good.
+ * write a version just after the same one. With equal times, the sites could permanently disagree on the latest.
  */
 export const versionSpreadNs = (versionId: string): bigint => BigInt(parseInt(versionId.slice(-4), 16) || 0);
 

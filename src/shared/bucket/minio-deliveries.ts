@@ -1,6 +1,6 @@
 /**
  * Keeps the tags of a version consistent with MinIO replication targets. MinIO records no time for a removal of tags,
- * or for tags that mts sets there. So its report of a removal cannot be told from a delayed old request, and an older
+ * or for tags that mts sets there. So its report of a removal looks the same as a delayed old request, and an older
  * change from another site can overwrite a newer one there.
  *
  * Each site therefore records which tags it has delivered to which MinIO target. In both cases it then reads the

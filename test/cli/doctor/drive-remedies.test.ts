@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { S3 } from '../../../src/shared/client/index.js';
+import { encodeEntry, HISTORY_DIRECTORY, segmentName } from '../../../src/shared/history/index.js';
 import { expectHealthy, expectProblem } from '../../support/clients/health-checks.js';
 import { findingsOf, KEYS, mtsOn, runFix, WAIT } from '../../support/clients/run-doctor.js';
 import { clientOf } from '../../support/clients/tiers.js';
@@ -169,4 +170,31 @@ it('the remedies of the file-system and drives checks work when a drive on merge
   await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
   await replaceDisk(drive(4));
   await expectRebuilt();
+});
+
+it('doctor warns that growth will fill the storage within 30 days, until objects are deleted', async () => {
+  const [mib, dayMs] = [1024 * 1024, 86_400_000];
+  const path = join(root, 'growing');
+  mountEmpty(path);
+  await using growing = await ServerProcess.start([path]);
+  const client = clientOf({ url: growing.url, ...KEYS });
+  onTestFinished(() => client.transport.close());
+  await client.createBucket('logs');
+  await client.put('logs', 'large', Buffer.alloc(40 * mib));
+  await growing.end();
+  // At 1.5 MiB a day, the drive of 64 MiB has room for 16 days with the object, and for 42 days without it.
+  const samples = Array.from({ length: 8 }, (_, index) => {
+    const startMs = Date.now() - (7 - index) * dayMs;
+    const pools = [{ pool: 0, usedBytes: (29.5 + 1.5 * index) * mib, totalBytes: 64 * mib }];
+    const facts = { kind: 'sample', timeMs: startMs, pools, buckets: [] } as const;
+    const day = Math.floor(startMs / dayMs);
+    return encodeEntry({ id: `past.${index}`, writer: '', day, startMs, count: 1, revision: 0, facts });
+  });
+  writeFileSync(join(path, '.minio.sys', HISTORY_DIRECTORY, segmentName('sample', 1)), samples.join(''));
+  await growing.start();
+
+  const status = /^0 WARNING .* will be full in about 1\d days.* Delete objects or add a pool/;
+  await runFix(growing, await expectProblem(growing, 'warning forecast', status));
+  await growing.mts('rm', 'srv/logs/large');
+  await expectHealthy(growing);
 });

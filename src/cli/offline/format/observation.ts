@@ -72,7 +72,7 @@ async function isBeingHealed(path: string): Promise<boolean> {
 }
 
 /**
- * A key that all drives of one deployment share. Formats without a deployment ID are told apart by their drive tables.
+ * A key that all drives of one deployment share. Formats without a deployment ID are identified by their drive tables.
  */
 export function deploymentKey(format: FormatJson): string {
   return format.deploymentId === '' ? `no id ${tableKey(format)}` : format.deploymentId;

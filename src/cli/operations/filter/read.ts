@@ -78,7 +78,7 @@ async function readLines(
     new UsageError(`Invalid ${kind} in ${sourceName(file)}: ${reason}.`, hint);
   let text: string;
   try {
-    // Accept UTF-16 only with a byte-order mark. Without one, it cannot be told from NUL-separated names.
+    // Accept UTF-16 only with a byte-order mark. Without one, it looks like a list of NUL-separated names.
     const isMarked = (bytes[0] === 0xff && bytes[1] === 0xfe) || (bytes[0] === 0xfe && bytes[1] === 0xff);
     text = isMarked ? decodeText(bytes, { fatal: true }) : new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {

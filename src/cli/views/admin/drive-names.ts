@@ -1,4 +1,4 @@
-/** Shortens the names of drives so that they can still be told apart. */
+/** Shortens the names of drives so that they stay distinct. */
 
 /** Truncates the start of a text whose end is the distinctive part, as that of a drive's path: `…/export1`. */
 export function endOf(text: string, width: number): string {

@@ -202,7 +202,7 @@ export class ThreadLink {
     else await isEnded;
   }
 
-  /** Closes the drive's files after `cut`. A terminated thread closes them itself, but a shared one must be told to. */
+  /** Closes the drive's files after `cut`. A terminated thread closes them itself, but a shared one needs a `close` call. */
   async #release(): Promise<void> {
     if (!this.#hasSent || this.#hasExited) return void (await this.#terminate());
     const reclaim = abandonThread(this.worker);

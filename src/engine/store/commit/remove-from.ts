@@ -26,7 +26,7 @@ export async function removeFrom(
   try {
     return await changeEach(context, ref, set, lock, removals, options);
   } catch (error) {
-    // Ignore a failure in a decommissioned pool, whose drives may be offline for good.
+    // Ignore a failure in a decommissioned pool, whose drives may be permanently offline.
     if (!isStorageError(error) || !isEmptiedPool(context, set.poolIndex)) throw error;
     return UNCHANGED;
   }

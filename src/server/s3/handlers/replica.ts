@@ -154,7 +154,7 @@ export async function isSuperseded(
 ): Promise<boolean> {
   if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
   const settings = await store.bucketSettings(bucket);
-  // Keep the later version only if it will reach the sender, or the two servers would differ for good. A client's write
+  // Keep the later version only if it will reach the sender, or the two servers would never agree. A client's write
   // does if the bucket has replication rules. A replica does only in site replication, where the third site that wrote
   // it sends it to all sites.
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;

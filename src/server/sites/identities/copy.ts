@@ -35,7 +35,7 @@ export interface IdentityCopy {
    * True if both sites got each user's `createdAt` from the same primary. A different time then means a recreated user.
    */
   readonly hasSameOrigin: boolean;
-  /** The peers that must be told of each revoked temporary credential, because MinIO keeps those of a removed user. */
+  /** The peers that must be sent each revoked temporary credential, because MinIO keeps those of a removed user. */
   readonly unaware: readonly Site[];
 }
 

@@ -19,7 +19,7 @@ const CONTENT = Buffer.alloc(16 * 1024, 'spare ');
 
 /**
  * How many spare files each kind of change must leave for more important kinds. Delete markers and new system objects
- * use up space for good, so they must never take the files that removals need to free space.
+ * keep their space, so they must never take the files that removals need to free space.
  */
 const KEPT_FILES = { removal: 0, 'system-update': 6, 'delete-marker': 12, 'system-creation': 20 } as const;
 

@@ -40,7 +40,7 @@ async function versionsOf(bucket: string, key: string, signal?: AbortSignal): Pr
 const describe = ({ key, id, modifiedMs, isDeleteMarker, size: bytes }: Version): string =>
   [key, time(modifiedMs), isDeleteMarker ? t('Delete marker') : size(bytes), id].join(' · ');
 
-/** The version that restoring `version` would overwrite for good, if any. */
+/** The version that restoring `version` would permanently overwrite, if any. */
 async function overwrittenBy(bucket: string, version: Version, signal: AbortSignal): Promise<Version | undefined> {
   const { key } = version;
   const [versioning, current] = await Promise.all([readVersioning(bucket, signal), versionsOf(bucket, key, signal)]);

@@ -8,7 +8,7 @@ const SHOWN_MAX = 300;
 const DRAWN_EVERY_MS = 250;
 const AGAIN_MS = 2000;
 
-/** Newest first. Reconnects whenever the stream ends or breaks, unless the server refuses it for good. */
+/** Newest first. Reconnects whenever the stream ends or breaks, unless the server responds with a client error. */
 export function useLines<T>(
   name: string,
   query: Readonly<Record<string, string>>,
