@@ -109,7 +109,10 @@ export default class Convert extends ProgressCommand<typeof Convert> {
     this.say(report, convertSummary(report));
   }
 
-  /** Returns the server if the target is an alias, and otherwise the drive paths. Throws a UsageError. */
+  /**
+   * Returns the server if the target is an alias, and otherwise the drive paths. Throws a UsageError if the alias has a
+   * bucket name or comes with other targets.
+   */
   #target(targets: readonly string[]): readonly string[] | RemoteLocation {
     const isAlias = (text: string): boolean => this.session.aliases.find(text.split('/')[0] ?? '') !== undefined;
     const remote = targets.filter(isAlias).map((text) => this.location(text, 'target'))[0];

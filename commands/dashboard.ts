@@ -40,7 +40,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
         new Error(`Use \`mts cluster status ${alias} --watch\` instead`),
       );
     }
-    // Report an unreachable server before taking over the screen. Later outages are waited out.
+    // Fail now, before the dashboard takes over the screen, if the server is unreachable. Once the dashboard is open,
+    // it keeps running through an outage.
     const prefix = key.replace(/[^/]$/, '$&/');
     const { signal } = this;
     const adminFailure = await admin.info(signal).then(
@@ -48,7 +49,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
       async (error: unknown) => {
         const failure = statusFailure('Unable to get the cluster status.', error);
         if (isS3Error(error) && error.status >= 500 && !isUnsupported(error)) throw failure;
-        // Other S3 services, and users without admin permissions, get the browser alone.
+        // With another S3 service, or without admin permissions, the dashboard shows only its object browser. Check
+        // that listing works, because the browser needs it.
         const listing =
           bucket === ''
             ? admin.s3.listBuckets(signal)
@@ -71,7 +73,8 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
           isNodeLost = true;
           closed.abort();
         },
-        // The dashboard itself shows why it has no data.
+        // Ignore a rejection: either the dashboard has closed, or the check of the nodes has failed. If the dashboard
+        // gets no data, it shows the reason itself.
         () => undefined,
       );
       const end = await runDashboard({
@@ -95,7 +98,7 @@ export default class Dashboard extends AdminCommand<typeof Dashboard> {
     if (end === 'hung-up') process.kill(process.pid, 'SIGHUP');
   }
 
-  /** Resolves once the node in use is down and another one can report. Rejects when `signal` aborts. */
+  /** Resolves once the node in use is down and another node responds. Rejects when `signal` aborts. */
   async #untilNodeIsReplaceable(name: string, signal: AbortSignal): Promise<void> {
     const { findOtherNode } = await loadFailover();
     const alias = this.session.aliases.find(name);

@@ -16,7 +16,7 @@ import {
 } from '../src/cli/framework/index.js';
 import { printable } from '../src/cli/views/index.js';
 
-/** As in diff(1). */
+/** The exit codes with --exit-code or --download. They are those of diff(1). */
 const DIFF_EXIT = { different: 1, failed: 2 };
 
 export default class Diff extends ObjectCommand<typeof Diff> {

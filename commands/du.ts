@@ -62,7 +62,8 @@ export default class Du extends ObjectCommand<typeof Du> {
     for (const target of await this.given()) {
       const location = this.location(target);
       try {
-        // A prefix that has no objects yet uses no space.
+        // Do not check that a prefix with a trailing slash exists: if it has no objects, its usage is zero, which is
+        // not an error.
         const isPrefix = location.kind === 'remote' && location.key.endsWith('/');
         if (!isPrefix && (await kindOf(location, this.signal)) !== 'folder') {
           throw new Failure(
@@ -79,7 +80,10 @@ export default class Du extends ObjectCommand<typeof Du> {
     }
   }
 
-  /** Prints the sum of a server's buckets. The buckets are the first level below it; empty ones are shown too. */
+  /**
+   * Prints the total of all buckets of a server. For `depthMax`, the server is level 1 and its buckets are level 2. If
+   * that level is shown, it includes the empty buckets.
+   */
   async #sumServer(location: RemoteLocation, options: ListingOptions, depthMax: number): Promise<void> {
     let [sizeBytes, count] = [0, 0];
     for (const { name } of await location.s3.listBuckets(this.signal)) {
@@ -120,7 +124,7 @@ export default class Du extends ObjectCommand<typeof Du> {
   }
 }
 
-/** Delete markers are versions, but use no space. */
+/** Omits delete markers. They are listed as versions, but use no space and must not be counted. */
 async function* withoutMarkers(entries: AsyncIterable<Listed>): AsyncGenerator<Listed> {
   for await (const entry of entries) if (entry.isDeleteMarker !== true) yield entry;
 }

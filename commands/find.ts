@@ -29,8 +29,9 @@ import { formatJsonTime, formatSize, formatTime, printable } from '../src/cli/vi
 /** Presigned URLs from {url} have the longest expiry that S3 allows. */
 const URL_EXPIRY_SECONDS = 604_800;
 /**
- * With one of these filters, an object can match while others under the same prefix do not. --exec is then never run on
- * a prefix that --maxdepth has produced.
+ * With one of these filters, an object can match while others under the same prefix do not. If --maxdepth shortens a
+ * matching path to a prefix, --exec is then not run on that prefix, because the command would also affect the objects
+ * that do not match.
  */
 const OBJECT_FILTERS = ['ignore', 'larger', 'smaller', 'older-than', 'newer-than', 'metadata', 'tags'] as const;
 
@@ -158,7 +159,8 @@ export default class Find extends ObjectCommand<typeof Find> {
     const dated = hasAge && location.kind === 'local' ? (await loadFind()).makeDating() : undefined;
     let last = '';
     for await (const entry of this.#entries(inside, filter, hasAge || (hasObjectFilter && exec !== undefined))) {
-      // Only a folder loses its trailing slash. An object with the key `a/` keeps it, because `a` is another object.
+      // Remove the trailing slash only from a directory or prefix. An object with the key `a/` keeps it, because `a` is
+      // another object.
       const full = isFile ? top : `${top}/${entry.type === 'folder' ? entry.name.replace(/\/$/, '') : entry.name}`;
       if (isFile && entry.name !== posix.basename(top)) break;
       if (entry.isDeleteMarker === true || !fits(full, (await dated?.(entry)) ?? entry)) continue;
@@ -248,7 +250,10 @@ export default class Find extends ObjectCommand<typeof Find> {
   }
 }
 
-/** Shortens `full` to `depth` elements, counting the last one of `top`: with depth 2, `top/a/b` becomes `top/a/`. */
+/**
+ * Shortens `full` to `depth` path elements, counting the last element of `top`: with depth 2, `top/a/b` becomes
+ * `top/a/`. Depth 0 means no limit.
+ */
 function cut(full: string, top: string, depth: number): string {
   const below = full.slice(top.length + 1).split('/');
   if (depth === 0 || below.length < depth) return full;

@@ -12,7 +12,7 @@ import {
   targetArguments,
 } from '../src/cli/framework/index.js';
 
-/** Ends a transfer, so that the rest of its source is not read. */
+/** Thrown once the requested lines are shown, so that the rest of the object or file is not read. */
 const ENOUGH = new Error('All lines were shown.');
 
 export default class Head extends ObjectCommand<typeof Head> {

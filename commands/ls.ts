@@ -58,7 +58,10 @@ export default class Ls extends ObjectCommand<typeof Ls> {
     this.sayIfEmpty('Nothing to list.');
   }
 
-  /** Lists the contents of a directory or prefix even if the target has no trailing slash. */
+  /**
+   * Appends a slash if the location is a bucket, prefix or directory, so that its contents are listed even if the user
+   * typed no trailing slash.
+   */
   async #asFolder(location: Location): Promise<Location> {
     if (location.text.endsWith('/')) return location;
     if (location.kind === 'remote' && location.key === '')

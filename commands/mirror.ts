@@ -34,7 +34,8 @@ import {
 import { formatSize, printable, transferLine } from '../src/cli/views/index.js';
 
 /**
- * `--rewind` may be this far in the future: a time copied from a listing is by the server's clock, which can be ahead.
+ * `--rewind` may be this far in the future, because a time that the user copies from a listing comes from the server's
+ * clock, which can be ahead of this machine's.
  */
 const CLOCK_SKEW_MS = 15 * 60_000;
 
@@ -92,7 +93,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
       description: 'mirror the source as it was at this time; with the source as the target, roll it back',
     }),
     versions: Flags.boolean({
-      // Each of these would leave gaps in a history, or remove a part of it.
+      // Each of these flags would leave gaps in an object's version history on the target, or remove a part of it.
       exclusive: [
         ...['rewind', 'watch', 'remove', 'backup-dir', 'update', 'no-overwrite'],
         ...['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass'],
@@ -198,7 +199,8 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
     const isRollback = rewindMs !== undefined && (await addressOf(source)) === (await addressOf(target));
     if (!isRollback) this.#refuseAges();
     // A rollback (--rewind with the source as the target) only adds versions and delete markers, so it can be undone.
-    // It therefore both overwrites and removes, unless one of these flags says what to do.
+    // By default it therefore both overwrites and removes. The user can choose otherwise with --overwrite, --remove or
+    // --no-overwrite; --update is refused below.
     const isComplete = isRollback && !flags.overwrite && !flags.remove && !flags['no-overwrite'] && !flags.update;
     if (isComplete) this.location(target.text, 'clear', flags.dangerous);
     const isOverwriting = flags.overwrite || flags.update || (isRollback && !flags['no-overwrite']);
@@ -415,7 +417,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
 
 const stamp = (): string => `[${new Date().toISOString()}]`;
 
-/** A mirror always applies to the contents of a directory or prefix. */
+/** Appends a missing trailing slash, because a mirror always applies to the contents of a directory or prefix. */
 function asFolder(location: Location): Location {
   return location.text.endsWith('/')
     ? location

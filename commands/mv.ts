@@ -46,7 +46,7 @@ export default class Mv extends ProgressCommand<typeof Mv> {
       const [from, to] = flags.recursive
         ? [await addressOf(source), await addressOf(target)]
         : [sourceName(source), sourceName(target)];
-      // Moving something into itself would remove it.
+      // Refuse a source and a target that overlap: removing the source could then also remove the copy.
       if (flags.recursive ? from.startsWith(to) || to.startsWith(from) : from === to)
         throw new UsageError(
           `The source ${sourceName(source)} and destination ${sourceName(target)} cannot be subdirectories of each other`,

@@ -83,7 +83,10 @@ export default class Rb extends ObjectCommand<typeof Rb> {
     this.sayWouldChange('Removing', name);
   }
 
-  /** False if there is nothing to remove, which --force treats as success. */
+  /**
+   * Throws if the location may not be removed. Returns false if the bucket does not exist and --force is given, which
+   * counts as success.
+   */
   async #check(location: Location): Promise<boolean> {
     const refused = `Unable to validate target \`${location.text}\`.`;
     if (location.kind === 'remote' && location.key !== '')

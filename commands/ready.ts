@@ -11,9 +11,14 @@ interface Health {
   readonly maintenanceMode: boolean;
   readonly writeQuorum: number;
   readonly healingDrives: number;
-  /** The kinds of obstacles to stopping the node, which only mts reports. */
+  /**
+   * With --maintenance: why the node cannot be stopped, such as `rebuild` or `missed-writes`. Only mts reports this.
+   */
   readonly obstacles?: readonly string[];
-  /** The alias is not the address of a node, so the answer covers whichever node is stopped. */
+  /**
+   * Set with --maintenance if the alias's address is not that of a node, as with a load balancer. `healthy` then says
+   * whether the cluster could do without any single one of its nodes.
+   */
   readonly anyNode?: true;
 }
 
@@ -62,7 +67,10 @@ export default class Ready extends MtsCommand<typeof Ready> {
     }
   }
 
-  /** An unreachable server counts as not ready: users run this command to wait for it. */
+  /**
+   * Queries the health endpoint. An unreachable server counts as not ready and is no error, because users run this
+   * command to wait for the server to start.
+   */
   async #ask(s3: S3): Promise<Health> {
     const { 'cluster-read': readOnly, maintenance } = this.flags;
     const origin = new URL(s3.alias.url);

@@ -85,8 +85,9 @@ export default class Rm extends ProgressCommand<typeof Rm> {
       action: 'remove',
       noun: flags.versions ? 'version' : locations[0]?.kind === 'local' ? 'file' : 'object',
       kind: (flags.recursive || flags.versions) && !flags.stdin ? 'bulk' : 'log',
-      // Suggest no retry command with --rewind alone, because a second run would remove the next older versions.
-      // Suggest none either if no argument had a failed removal, because the command would have no target.
+      // `remainder` returns the command that is suggested for a retry. Suggest none for --rewind without --versions,
+      // because a second run would remove the next older versions. Suggest none either if every argument was removed
+      // without a failure, because the command would have no target.
       remainder: (line) =>
         (flags.rewind !== undefined && !flags.versions) || remaining.size === 0
           ? undefined
@@ -176,7 +177,10 @@ export default class Rm extends ProgressCommand<typeof Rm> {
   }
 }
 
-/** Lists, for the progress total, what remains to be removed: the first location after `last`, and all the others. */
+/**
+ * Lists what remains to be removed, so that the progress display can show a total: the names that sort after `last` in
+ * the first location, and everything in the other locations.
+ */
 async function* removalsAfter(
   last: string,
   locations: readonly Location[],

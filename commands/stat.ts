@@ -128,7 +128,10 @@ export default class Stat extends ObjectCommand<typeof Stat> {
     this.#show(await statObject(location, basename(location.key), { versionId, signal: this.signal }));
   }
 
-  /** For a name that is neither an object nor a folder, shows the prefixes and objects that start with it. */
+  /**
+   * Lists `location` and shows the metadata of each entry. For a name that is neither an object nor a folder, the
+   * entries are the prefixes and objects that start with that name.
+   */
   async #statMany(location: RemoteLocation, rewindTo: Date | undefined): Promise<void> {
     const { recursive, versions } = this.flags;
     const { statObject } = await loadStat();

@@ -89,7 +89,7 @@ export default class Tree extends ObjectCommand<typeof Tree> {
     if (path.some((real) => above.includes(real))) return;
     const entries: Listed[] = [];
     for await (const entry of list(location, { filter, rewindTo: this.#rewindTo, signal: this.signal })) {
-      // A folder object is listed under its own prefix, with an empty name.
+      // Skip an entry with an empty name. It is the object whose key is the listed prefix itself, such as `photos/`.
       if (entry.name !== '' && (entry.type === 'folder' || this.flags.files)) entries.push(entry);
     }
     for (const [index, entry] of entries.entries()) {

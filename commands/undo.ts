@@ -66,7 +66,8 @@ export default class Undo extends ObjectCommand<typeof Undo> {
     const { undo } = await loadUndo();
     const folderLength = location.key.lastIndexOf('/') + 1;
     let isEmpty = true;
-    // Ask first, because an undo that a script repeats by mistake would permanently delete an upload.
+    // Without --force or --action, require confirmation before an uploaded version is deleted. A script that restores a
+    // deleted object and runs twice by mistake would otherwise delete that object permanently the second time.
     const isAsked = !force && action === undefined;
     const options = {
       count,

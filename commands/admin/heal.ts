@@ -15,7 +15,7 @@ import {
 } from '../../src/cli/framework/index.js';
 import { hasUnicode, loadHealStatusView, loadHealView } from '../../src/cli/views/index.js';
 
-/** Interval between redraws. */
+/** The minimum interval between two redraws of the progress lines. */
 const REDRAW_MS = 125;
 
 type HealView = Awaited<ReturnType<typeof loadHealView>>;

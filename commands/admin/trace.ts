@@ -7,7 +7,7 @@ import { loadTraceView } from '../../src/cli/views/index.js';
 
 const many = { multiple: true, multipleNonGreedy: true } as const;
 
-/** mc's short names. */
+/** The alternative names of call types that mc accepts for --call. */
 const SHORT: Readonly<Record<string, TraceType>> = {
   decom: 'decommission',
   heal: 'healing',

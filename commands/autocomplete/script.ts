@@ -11,7 +11,8 @@ export default class AutocompleteScript extends MtsCommand<typeof AutocompleteSc
 
   async run(): Promise<void> {
     const [given] = await this.given();
-    // `this.config` lacks the directories and the shell; only the framework's own Config has them.
+    // For a fast start, commands get a minimal `this.config` without `cacheDir` and `shell`. Load oclif's full
+    // configuration, which has both.
     const config = await Config.load(this.config.root);
     const shell = shellOf(given, config.shell);
     const file = completionFile(config.cacheDir, shell);

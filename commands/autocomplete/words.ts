@@ -4,7 +4,7 @@ import { join, withSlashes } from '../../src/shared/platform/index.js';
 import { completeLocation, loadCluster, loadFind } from '../../src/cli/operations/index.js';
 import { argument, expected, MtsCommand, type CommandTable, type Expected } from '../../src/cli/framework/index.js';
 
-/** The longest acceptable delay after TAB. */
+/** The time limit for looking up completions, because the user is waiting after pressing Tab. */
 const LOOKUP_MS = 2000;
 
 export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWords> {
@@ -31,8 +31,9 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     // completion is therefore printed without its first `passed` characters.
     const begun = words.at(-1) ?? '';
     const passed = shell === 'bash' ? Math.max(begun.lastIndexOf(':'), begun.lastIndexOf('=')) + 1 : 0;
-    // The first line tells the completion script what follows. Bash quotes `places` (paths), but inserts `words` as
-    // they are. A user name such as `$(reboot)` would then be executed, so such names are declared as `places`.
+    // The first line of the output tells the completion script what kind of completions follow. Bash quotes `places`
+    // (paths), but inserts `words` as they are. An unquoted user name such as `$(reboot)` would be executed with the
+    // command line, so names with special characters are declared as `places`.
     const needsQuotes = wanted.kind === 'name' && found.some((name) => /[^\w@%+=:,./-]/.test(name));
     this.print(wanted.kind === 'place' || needsQuotes ? 'places' : 'words');
     for (const word of found) this.print(isEncoded ? encodeURIComponent(word) : word.slice(passed));
@@ -52,7 +53,9 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
     return completeLocation(this.session, begun, scope, signal);
   }
 
-  /** The last word may be incomplete: inside an open quote, or still empty. */
+  /**
+   * Splits `line` into words as a shell does. The last word may be incomplete: inside an open quote, or still empty.
+   */
   async #wordsOf(line: string): Promise<string[]> {
     const { splitCommand } = await loadFind();
     for (const end of ['', "'", '"']) {
@@ -60,7 +63,7 @@ export default class AutocompleteWords extends MtsCommand<typeof AutocompleteWor
         const words = splitCommand(line + end);
         return end === '' && /(?<!\\)\s$/.test(line) ? [...words, ''] : words;
       } catch {
-        // The line ends inside another kind of quote, so try the next one.
+        // The line still has an open quote, so try the next closing character.
       }
     }
     return [];

@@ -15,10 +15,11 @@ import { formatTime, loadEventsView } from '../../src/cli/views/index.js';
 
 const DAY_MS = 86_400_000;
 const WATCH_EVERY_MS = 2000;
-/** A request to a frozen node would otherwise stop a watch for minutes. */
+/** The time limit for each poll of --watch. Without it, an unresponsive node would block the output for minutes. */
 const WATCH_LIMIT_MS = 30_000;
 /**
- * Each poll of a watch asks this far back, so that it also gets the events of a node that was unreachable for a while.
+ * Each poll of --watch requests events from this far back, so that it also gets the events of a node that was
+ * unreachable for a while.
  */
 const WATCH_BACK_MS = DAY_MS;
 
@@ -81,7 +82,8 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     if (this.flags.watch) return this.#watch(target, query, response);
     await this.#show(response.events);
     const { gapText, crashesText } = await loadEventsView();
-    // A filter hides the crashes, each of which can have lost the very event that the user is looking for.
+    // A node that crashes can lose the events of its last seconds, which may include the one that the user is looking
+    // for. These filters hide the events that report crashes, so read those separately and warn about them.
     if (query.user !== undefined || query.bucket !== undefined || query.kinds?.includes('node') === false) {
       const { events } = await read({ sinceMs: query.sinceMs, untilMs: query.untilMs, kinds: ['node'] });
       const crashes = events.filter((event) => event.kind === 'node' && event.action === 'unclean-end');
@@ -146,12 +148,15 @@ export default class ClusterEvents extends AdminCommand<typeof ClusterEvents> {
     this.flushOutput();
   }
 
-  /** Polls, because a stream would lose the events between its end and the next connection. */
+  /** Keeps printing new events. It polls, because a stream would miss the events that occur while it reconnects. */
   async #watch(target: string, query: HistoryQuery, first: HistoryResponse): Promise<void> {
     const [{ ShownEvents }, { gapText }] = await Promise.all([loadCluster(), loadEventsView()]);
     const shown = new ShownEvents();
     let warned = new Set<string>();
-    /** Prints each warning once for as long as its topic lasts. */
+    /**
+     * Prints only the warnings whose topic was not in the previous call, so that a lasting problem is reported once.
+     * The topic is the name of an unreachable node, or '' for a failed poll.
+     */
     const warn = (warnings: readonly (readonly [topic: string, text: string])[]): void => {
       for (const [topic, text] of warnings) if (!warned.has(topic)) this.warnOf(text);
       warned = new Set(warnings.map(([topic]) => topic));

@@ -4,7 +4,10 @@ import { loadCluster, type RestartEvent } from '../../src/cli/operations/index.j
 import { argument, AdminCommand, EXIT_HELP, Failure, failWith } from '../../src/cli/framework/index.js';
 import { restartEventText, stopText } from '../../src/cli/views/index.js';
 
-/** The minimum interval between two `waiting` lines. They contain counts that change constantly. */
+/**
+ * The minimum interval between two lines that report a `waiting` event. Their text contains counts that change
+ * constantly, so printing every event would flood the output.
+ */
 const REPEAT_MS = 5000;
 
 export default class ClusterRestart extends AdminCommand<typeof ClusterRestart> {

@@ -52,7 +52,8 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       process.exitCode = CLUSTER_EXIT[state.health];
       if (!this.flags.watch) return;
       await sleep(this.flags.interval * 1000, undefined, { signal: this.signal });
-      // Choose the node again before each refresh, because a request to a frozen node would wait for minutes.
+      // Before each refresh, switch to another node if the current one is down. A request to an unresponsive node would
+      // wait for minutes.
       if (!this.flags.local) await this.chooseNode(alias);
     }
   }
@@ -67,7 +68,7 @@ export default class ClusterStatus extends AdminCommand<typeof ClusterStatus> {
       });
     };
     if (!this.flags.watch) return look;
-    // A node can fail during a refresh.
+    // The current node can fail during a refresh. In that case, repeat the request once on another node.
     return () =>
       look().catch(async (error: unknown) => {
         if (await this.chooseNode(alias)) return look();

@@ -56,7 +56,10 @@ export default class DriveInfo extends AdminCommand<typeof DriveInfo> {
     );
   }
 
-  /** Undefined if the server keeps no history or cannot read it. The rest of the report is useful without it. */
+  /**
+   * Returns the drive's events, or undefined if the server keeps no event history or the request fails. The command
+   * does not fail then, because the rest of its report is still useful.
+   */
   async #history(admin: Admin, drive: string): Promise<readonly HistoryEvent[] | undefined> {
     try {
       const [{ events, unreachable }, { gapText }] = await Promise.all([

@@ -50,7 +50,10 @@ export default class FormatInspect extends AdminCommand<typeof FormatInspect> {
     if (!report.isWhole) this.exit(EXIT.failed);
   }
 
-  /** If the alias names this machine's mts service and no node responds, reads the service's local drives instead. */
+  /**
+   * Reads the format.json files at `locations`. If the only location is the alias of this machine's mts service and no
+   * node responds, reads the service's local drives instead.
+   */
   async #inspect(locations: readonly string[]): Promise<FormatReport> {
     const report = await inspectFormats(locations, sourceAccess(this, this.flags));
     const alias = locations.length === 1 ? this.session.aliases.find(locations[0] ?? '') : undefined;

@@ -59,7 +59,8 @@ export default class ReplicateAdd extends AdminCommand<typeof ReplicateAdd> {
       tags: flags.tags ? readTags(flags.tags) : [],
       storageClass: flags['storage-class'] ?? '',
       ...parseKinds(flags.replicate),
-      // As in mc. Otherwise a two-way replication set up by an mc script would miss changes of tags and locks.
+      // Always replicate metadata changes of replicas, even if --replicate omits metadata-sync, as mc does. Otherwise a
+      // two-way replication set up by a script written for mc would miss changes of tags and locks.
       replicaModifications: true,
     };
     const target = {

@@ -64,7 +64,7 @@ export default class ReplicateVerify extends AdminCommand<typeof ReplicateVerify
     },
   ];
 
-  /** The harmless differences of the current bucket, by their reason. */
+  /** The number of harmless differences in the current bucket, by their reason. */
   readonly #harmless = new Map<string | undefined, number>();
 
   async run(): Promise<void> {
@@ -214,7 +214,8 @@ function describeSiteLine(line: SiteLine, old: string, next: string): string {
   const { bucket, kind, name, difference, reason, isNotReplicated } = line;
   const subject = kind === 'setting' ? name : name === '' ? kind : `${kind} ${JSON.stringify(name)}`;
   const words = { ...WORDS, missing: `missing on ${next}`, extra: `only on ${next}` }[difference];
-  // The `reason` of a setting's difference lists its entries, so the cause is worded here.
+  // For a bucket setting, `line.reason` holds the entries that only one site has, not an explanation. Show those
+  // entries in the place of `fields`, and `cause` as the reason.
   const cause = isNotReplicated === true ? 'site replication does not copy it' : 'the setting has not been replicated';
   const shown =
     kind === 'setting' && difference !== 'unreadable' ? { ...line, fields: [reason ?? ''], reason: cause } : line;

@@ -92,7 +92,8 @@ function nextSteps({ pools }: FormatPlan, backups: Backups): string {
   );
   const [only] = pools;
   const sizes = new Set(pools.flatMap(({ sets }) => sets.map((drives) => drives.length)));
-  // Name the set size, because the server might choose another one for this number of drives.
+  // If a pool has several erasure sets, put their size into the suggested command. By default, the server might divide
+  // the same number of drives into sets of another size.
   const server =
     sizes.size === 1 && pools.some(({ sets }) => sets.length > 1)
       ? `MINIO_ERASURE_SET_DRIVE_COUNT=${[...sizes].join()} mts server`

@@ -12,7 +12,10 @@ import {
 } from '../../../src/cli/framework/index.js';
 import { loadReplicationView } from '../../../src/cli/views/index.js';
 
-/** The time limit for reading the replication backlog. An unreachable site delays it, but must still be removable. */
+/**
+ * The time limit for reading the replication backlog. An unreachable site delays the response, and the command must
+ * still be able to remove that site.
+ */
 const STATUS_LIMIT_MS = 10_000;
 const SHOWN_COUNT = 5;
 
@@ -55,9 +58,12 @@ export default class AdminReplicateRemove extends AdminCommand<typeof AdminRepli
   }
 
   /**
-   * Refuses the removal if a remaining site is offline, because MinIO would never send it the removal. An mts server
-   * checks this itself. If MinIO did not say which sites are offline, this only warns or prompts: an unreachable site
-   * can stall MinIO's response, and must still be removable.
+   * On MinIO, refuses the removal if both a remaining site and a site to be removed are offline. MinIO does not retry
+   * the removal, so the remaining site would never learn of it and would keep accepting changes from the removed site.
+   * An mts server makes this check itself, and `peers` is empty for it.
+   *
+   * If MinIO has not said which sites are offline (`offline` is undefined), this only warns or prompts. An unreachable
+   * site can be the reason that MinIO did not respond, and it must still be possible to remove that site.
    */
   async #checkPeersOfMinio({ peers, offline, obstacle }: PeerReach, names: readonly string[]): Promise<void> {
     const refusal = siteRemovalRefusal(names, offline ?? peers);

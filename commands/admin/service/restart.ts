@@ -6,7 +6,7 @@ import { argument, AdminCommand, EXIT_HELP, Failure } from '../../../src/cli/fra
 import { restartObject, restartText } from '../../../src/cli/views/index.js';
 
 const POLL_MS = 200;
-/** A server that is not back by then needs an operator's attention. */
+/** How long to wait for the server to respond again. A server that takes longer needs an operator's attention. */
 const RETURN_LIMIT_MS = 120_000;
 
 export default class AdminServiceRestart extends AdminCommand<typeof AdminServiceRestart> {
@@ -35,7 +35,10 @@ export default class AdminServiceRestart extends AdminCommand<typeof AdminServic
     if (result.results?.some(({ err }) => err !== undefined) === true) process.exitCode = 1;
   }
 
-  /** The server is back when its uptime is lower than before, or no longer than this wait. */
+  /**
+   * Waits until the server reports an uptime that proves a restart: lower than `uptimeBefore`, or at most the time that
+   * has passed since `startedMs`.
+   */
   async #waitForReturn(admin: Admin, uptimeBefore: number, startedMs: number): Promise<void> {
     while (monotonicMs() - startedMs < RETURN_LIMIT_MS) {
       await sleep(POLL_MS, undefined, { signal: this.signal });

@@ -4,8 +4,9 @@ import type { Tone } from './line.js';
 const EIGHTHS = ' ▁▂▃▄▅▆▇█';
 
 /**
- * The rows of a graph of the last `width` values, which must not be negative. It is scaled to the largest value, or to
- * `least` if that is larger. Zero is drawn as a thin line, and a missing value as a gap.
+ * Returns the rows, from top to bottom, of a bar graph of the last `width` values, which must not be negative. The full
+ * height stands for the largest of those values, or for `least` if that is larger. Zero is drawn as a thin line, and a
+ * missing value as a gap.
  */
 export function graph(values: readonly (number | undefined)[], width: number, height: number, least = 0): string[] {
   const shown = values.slice(Math.max(0, values.length - width));

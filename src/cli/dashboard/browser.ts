@@ -1,4 +1,7 @@
-/** The browser's part of the reducer: opening folders and sorting their entries. */
+/**
+ * The part of the dashboard's reducer for its object browser: opening folders (buckets and prefixes) and sorting their
+ * entries.
+ */
 import type { Folder, FolderEntry } from '../operations/index.js';
 import { chosenEntry, chosenId } from './lists.js';
 import type { Order, State, Step } from './state.js';
@@ -38,7 +41,10 @@ export function withFolder(state: State, folder: Folder): State {
   return { ...state, folder: { ...folder, entries } };
 }
 
-/** Handles a key press in the browser. Undefined for the keys that the reducer handles as in any other list. */
+/**
+ * Handles a key press in the object browser. Returns undefined for keys that work as in every other list, such as up
+ * and down; the main reducer handles those.
+ */
 export function onBrowserKey(state: State, folder: Folder, key: string): Step | undefined {
   const unchanged: Step = { state, effects: [] };
   switch (key) {

@@ -1,6 +1,6 @@
 /**
- * Plans and makes the changes that the dashboard offers: taking a drive or node out of service or back, and canceling a
- * job. They use the same steps and messages as the corresponding commands.
+ * Plans and makes the changes that the dashboard offers: taking a drive or node out of service, returning it to
+ * service, and canceling a job. Each change uses the same steps and messages as the corresponding `mts` command.
  */
 import { shell } from '../../shared/base/index.js';
 import { loadAdmin, type Admin } from '../../shared/client/index.js';
@@ -35,7 +35,7 @@ export class Changes {
     private readonly onDialog: (dialog: Dialog) => void,
   ) {}
 
-  /** Shows the plan or the refusal, and changes nothing. */
+  /** Shows what the change would do, or why it is refused. Nothing is changed until `confirm` is called. */
   async plan({ action, name }: Change): Promise<void> {
     this.dismiss();
     const { signal } = (this.#planning = new AbortController());

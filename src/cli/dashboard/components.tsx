@@ -1,4 +1,7 @@
-/** The frame as Ink components, and Ink's keys as names. They decide nothing: see `frame.ts` and `reducer.ts`. */
+/**
+ * The Ink components that display a frame (the contents of the whole screen), and the translation of key presses into
+ * key names. What is displayed is decided in `frame.ts`, and what a key does in `reducer.ts`.
+ */
 import { Box, Transform, useInput, type Key } from 'ink';
 import { GAP } from './layout.js';
 import { paintLine, type Looks } from './line.js';
@@ -56,7 +59,10 @@ const CONTROL_NAMES: Readonly<Record<string, string>> = {
   '\u0015': 'ctrl-u',
 };
 
-/** Key names for the reducer. Several characters arrive at once if they are typed fast or pasted. */
+/**
+ * Translates one input event of Ink into key names for the reducer. An event has several characters if they were typed
+ * fast or pasted.
+ */
 export function keyNames(input: string, key: Partial<Key>): string[] {
   const named: readonly (readonly [boolean | undefined, string])[] = [
     [key.upArrow, 'up'],
@@ -69,7 +75,7 @@ export function keyNames(input: string, key: Partial<Key>): string[] {
     [key.end, 'end'],
     [key.return, 'enter'],
     [key.tab, key.shift === true ? 'shift-tab' : 'tab'],
-    // Terminals send what Ink calls delete for the backspace key.
+    // Ink reports the code that most terminals send for Backspace as `delete`, so treat both as Backspace.
     [key.backspace, 'backspace'],
     [key.delete, 'backspace'],
     [key.escape, 'escape'],

@@ -1,25 +1,34 @@
-/** Labelled graphs of figures over time, one below the other. */
+/** Labelled graphs of metrics over time, one below the other. The dashboard polls the server for their values. */
 import { graph } from './bars.js';
 import { span, type Line, type Tone } from './line.js';
 
 export interface Curve {
   readonly name: string;
-  /** One for each poll, oldest first; undefined where the figure was unknown. */
+  /** One value for each poll, oldest first; undefined where the metric was unknown. */
   readonly values: readonly (number | undefined)[];
   readonly show: (value: number) => string;
   readonly tone: Tone;
-  /** The value of a full column; by default the largest one that is shown. */
+  /**
+   * The value that a bar of full height stands for. If it is unset or a shown value exceeds it, the largest shown value
+   * is used.
+   */
   readonly top?: number | undefined;
 }
 
 const NAME_COLUMNS = 9;
 const VALUE_COLUMNS = 11;
-/** Graphs with this many lines give up one to separate them. */
+/** A graph that gets at least this many lines leaves its last line blank, to separate it from the next graph. */
 const SPACED_LINES = 4;
-/** A short history is stretched to the width, as if it had at least this many samples. */
+/**
+ * If there are fewer values than screen columns, each value is drawn several columns wide. To limit that stretching,
+ * the width of a graph stands for at least this many polls, as long as each poll gets a column.
+ */
 const SAMPLES_MIN = 15;
 
-/** If there are more curves than lines, the first ones are shown. `samples` is the number of polls that the width spans. */
+/**
+ * Draws the curves, which share `height` lines. If there are more curves than lines, only the first curves are shown.
+ * The returned `samples` is the number of polls that the width of the graphs stands for.
+ */
 export function curveLines(
   curves: readonly Curve[],
   width: number,

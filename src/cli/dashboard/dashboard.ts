@@ -23,18 +23,18 @@ export interface DashboardOptions {
   readonly alias: string;
   /** The host of the node that is used because the alias's own node is down; undefined otherwise. */
   readonly node: string | undefined;
-  /** `BUCKET/PREFIX/` to open in the browser; empty for none. */
+  /** `BUCKET/PREFIX/` to open in the dashboard's object browser; empty for none. */
   readonly path: string;
   /** Why the admin API is unavailable; empty if it is available. */
   readonly adminFailure: string;
   readonly hasColour: boolean;
-  /** Closes the dashboard. */
+  /** Aborting this signal closes the dashboard. */
   readonly signal: AbortSignal;
   /** Registers a cleanup for termination signals; returns the function that unregisters it. */
   readonly onInterrupt: (cleanup: () => Promise<void>) => () => void;
 }
 
-/** How it ended: by `q`, by Ctrl-C, or by the loss of the terminal. */
+/** How the dashboard ended: by the `q` key, by Ctrl-C or an abort of `signal`, or by the loss of the terminal. */
 export type DashboardEnd = 'quit' | 'interrupted' | 'hung-up';
 
 /** Takes over the terminal until the user quits, and restores it on every exit path. */
@@ -47,8 +47,8 @@ export async function runDashboard(options: DashboardOptions): Promise<Dashboard
   const hangup = (): void => run.end('hung-up');
   const resize = (): void => run.resized();
   options.signal.addEventListener('abort', interrupt, { once: true });
-  // Keep a listener on each signal, or Ink would exit at once, before the cleanup has finished. The command's own
-  // listeners do not suffice, because they are removed when they fire.
+  // Keep a listener on each signal, or Ink would exit at once, before the cleanup has finished. The signal listeners of
+  // the `mts dashboard` command, which calls this function, do not suffice, because they are removed when they fire.
   process.on('SIGHUP', hangup).on('SIGINT', ignore).on('SIGTERM', ignore);
   process.stdout.on('resize', resize);
   // If the terminal is closed, a read or write can fail before SIGHUP arrives. Treat that as the hangup.
@@ -96,7 +96,7 @@ class DashboardRun {
   readonly #changes: Changes;
   readonly #screen = new Screen(process.stdout);
   readonly #closed = new AbortController();
-  /** Stops the requests of the trace or the history, whichever is open. */
+  /** Stops the requests of the live trace or of the event history, whichever of these views is open. */
   #liveView: AbortController | undefined;
   #state: State;
   #draw: () => void = () => undefined;
@@ -123,7 +123,8 @@ class DashboardRun {
   }
 
   async open(): Promise<void> {
-    // Keep V8's young generation at its size. The garbage of each frame would otherwise make it grow.
+    // Keep V8's young generation at its current size. The short-lived objects of each frame would otherwise make V8
+    // enlarge it, and the process would use more memory.
     setFlagsFromString('--semi-space-growth-factor=1');
     const [{ createElement }, { render }, { Dashboard }] = await Promise.all([
       import('react'),

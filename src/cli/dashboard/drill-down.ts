@@ -7,8 +7,9 @@ import { offersOf, PAGES } from './pages/table.js';
 import type { Dialog, State, Step, Subject } from './state.js';
 
 /**
- * Stores the ID of the selected item. Until the user moves it, the selection is simply the first row, which becomes
- * another item when the list is sorted again by health or load.
+ * Stores the ID of the selected item, so that it is still selected when the page closes. Until the user moves the
+ * selection, no ID is stored and the first row counts as selected. That row can become another item whenever the list
+ * is sorted again by health or load.
  */
 const withPinnedChoice = (state: State, { kind }: Subject): State => ({
   ...state,
@@ -33,7 +34,10 @@ export const closePage = (state: State): Step => ({
   effects: [{ kind: 'history', isOn: false }],
 });
 
-/** Undefined unless the key starts a change of the selected item. */
+/**
+ * Handles a key that starts a change of the selected item, such as taking a drive offline, by opening the dialog for
+ * that change. Returns undefined for any other key.
+ */
 export function onOfferKey(state: State, key: string): Step | undefined {
   const change = offersOf(state).find((offer) => offer.key === key)?.change;
   if (change === undefined) return undefined;
@@ -43,7 +47,10 @@ export function onOfferKey(state: State, key: string): Step | undefined {
   };
 }
 
-/** Only `y` confirms, and only while the plan is shown, so a `y` that was typed ahead confirms nothing. */
+/**
+ * Handles a key press in a dialog. Only `y` or `Y` confirms, and only in the stage `asking`, when the dialog shows what
+ * the change would do. A `y` that was typed before that confirms nothing.
+ */
 export function onDialogKey(state: State, dialog: Dialog, key: string): Step {
   if (dialog.stage === 'working' || (dialog.stage === 'planning' && key !== 'escape')) return { state, effects: [] };
   if (dialog.stage === 'asking' && (key === 'y' || key === 'Y'))

@@ -1,6 +1,7 @@
 /**
- * Arranges a cluster's drives: one line per drive if all fit, otherwise a map with a symbol for each drive and several
- * sets per line. Keyboard navigation follows the displayed arrangement.
+ * Arranges a cluster's drives, grouped by erasure set, in the lines of a dashboard panel. If there are enough lines,
+ * each set and each drive gets one. Otherwise the panel shows a map: one symbol for each drive, and one or more sets on
+ * each line. Keyboard navigation follows the displayed arrangement.
  */
 import type { DriveGroup, DriveItem } from './lists.js';
 
@@ -15,11 +16,14 @@ export const listHeight = (groups: readonly DriveGroup[]): number =>
 export const labelColumns = (groups: readonly DriveGroup[]): number =>
   Math.max(0, ...groups.map(({ label }) => label.length));
 
-/** The columns of a set in the map: `>12 ●●●●●●✖●`. */
+/**
+ * The width of one set in the map, in screen columns. A set is shown with a selection marker, its label and its drives,
+ * such as `>12 ●●●●●●✖●`.
+ */
 export const setColumns = (groups: readonly DriveGroup[]): number =>
   2 + labelColumns(groups) + Math.max(0, ...groups.map(({ drives }) => drives.length));
 
-/** In the map, each set gets its own line if there are enough. */
+/** In the map, each set gets its own line if `height` allows that. Otherwise each line has as many sets as fit. */
 export function arrangeDrives(groups: readonly DriveGroup[], width: number, height: number): DriveLine[] {
   if (listHeight(groups) <= height)
     return groups.flatMap((group): DriveLine[] => [

@@ -1,11 +1,17 @@
-/** Counts the folder that the browser shows, and reports the progress. */
+/**
+ * Counts the objects and bytes in the folder (bucket or prefix) that the dashboard's object browser shows, and reports
+ * the progress.
+ */
 import type { S3 } from '../../shared/client/index.js';
 import { loadFolderSizes, type BucketSize, type Folder, type Tally } from '../operations/index.js';
 
 /** Counting stops at this many objects. That takes a thousand listing requests, which some services charge for. */
 export const COUNTED_MAX = 1_000_000;
 const PROGRESS_MS = 500;
-/** Sorting a large folder must leave time for counting: the pause after a report is this many times its duration. */
+/**
+ * Each progress report sorts the entries of the folder, which is slow if there are many. To leave time for counting,
+ * the pause after a report lasts at least this many times as long as the report took.
+ */
 const PAUSE_FACTOR = 8;
 
 export class Folders {
@@ -17,7 +23,10 @@ export class Folders {
     private readonly report: (folder: Folder) => void,
   ) {}
 
-  /** @param isRecount discards earlier counts and those of the scanner, and has no limit */
+  /**
+   * @param scanned the bucket sizes from the server's last scan cycle
+   * @param isRecount if true, ignores earlier counts and `scanned`, and does not stop at `COUNTED_MAX`
+   */
   async open(path: string, scanned: readonly BucketSize[], isRecount: boolean): Promise<void> {
     if (isRecount) this.close();
     this.#counting.abort();

@@ -1,4 +1,4 @@
-/** Renders the state as the lines that the components display. */
+/** Renders the dashboard's state as a frame: the lines of the whole screen, which the Ink components display. */
 import { phraseText } from '../../shared/health/status/phrases.js';
 import { problemsOf } from '../../shared/health/status/problems.js';
 import { summaryOf } from '../../shared/health/status/summary.js';
@@ -31,7 +31,7 @@ import { trafficPanel } from './panels/traffic.js';
 import { runningHeals } from './reducer.js';
 import { listOf, type Panel, type State } from './state.js';
 
-/** Lines of exactly `width` columns, exactly `height` of them. */
+/** A rectangle of the screen. It has exactly `height` lines, each exactly `width` columns wide. */
 export interface Pane {
   readonly key: string;
   readonly width: number;
@@ -41,7 +41,7 @@ export interface Pane {
 
 export interface Frame {
   readonly header: Pane;
-  /** As wide as the screen. */
+  /** The pane between the header and `columns`. It is as wide as the screen. */
   readonly top: Pane;
   readonly columns: readonly (readonly Pane[])[];
   readonly footer: Pane;
@@ -108,7 +108,10 @@ function bodyOf(state: State): Pick<Frame, 'top' | 'columns'> {
   return { top: paneOf(top), columns: columns.map((column) => column.map(paneOf)) };
 }
 
-/** The title is a horizontal rule, which separates panels without borders; a marker shows the active one. */
+/**
+ * A pane whose first line is its title, set in a horizontal rule. Panels have no borders, so this rule separates them.
+ * The title of the active panel starts with `▶`.
+ */
 function titled(
   key: string,
   { width, height }: Pick<PanelBox, 'width' | 'height'>,
@@ -152,8 +155,9 @@ function headerLines(state: State): Line[] {
   const fits = (spans: Line): boolean => lineWidth(spans) <= columns;
   const isWide = fits([name, status, words, drives, span(' '), ...time]);
   const first = [name, status, ...(isWide ? [words] : []), drives];
-  // If the sentence on whether reads and writes work fits on neither line, omit it. When they do not work, the sentence
-  // on how many drives must return says so too.
+  // `service` says whether reads and writes work. It goes on the first line if it fits, or else on the second, or else
+  // it is omitted. An outage is visible even then, because `tolerance`, which normally says how many more drives can
+  // fail, then says what is wrong, such as how many drives must return.
   const long = [span(`${phraseText(service)} ${phraseText(tolerance)}`)];
   let second: Line = !isWide && fits(long) ? long : [span(phraseText(tolerance))];
   for (const text of [replicationSentence(cluster), usage])
@@ -202,7 +206,10 @@ function footerLines(state: State): Line[] {
   return [notice === '' ? line(detailOf(state)) : line(notice, 'warn'), line(words, 'dim')];
 }
 
-/** The full details of the selected item; a list row has space for only some of them. */
+/**
+ * The text for the footer: the full details of the selected item, because a list row has space for only some of them.
+ * If a page (the full-screen view of one item) is open, it is the corresponding `mts` command instead.
+ */
 function detailOf(state: State): string {
   if (state.page !== undefined) return `$ ${PAGES[state.page.kind].command(state.page.id, state.alias)}`;
   const list = state.view === 'help' ? undefined : listOf(state);

@@ -1,5 +1,6 @@
 /**
- * The target of the heal that the `h` key starts. The admin API cannot heal one drive, so its erasure set is healed.
+ * Determines what the `h` key of the dashboard heals: the selected bucket or erasure set. The admin API cannot heal a
+ * single drive, so if a drive is selected, its whole erasure set is healed.
  */
 import type { DriveView, SetView } from '../operations/index.js';
 import { bucketItems, chosenId, driveGroups } from './lists.js';

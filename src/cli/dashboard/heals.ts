@@ -15,7 +15,7 @@ export class Heals {
     private readonly onChange: (job: HealJob) => void,
   ) {}
 
-  /** Starts a heal and tracks it. Never rejects: a failure is reported as the job's end. */
+  /** Starts a heal and tracks it. Never rejects: a failure is passed to `onChange` in `job.end.failure`. */
   async run(target: HealTarget): Promise<void> {
     const [{ runHeal }, { HealTally }] = await Promise.all([loadCluster(), loadHealView()]);
     const tally = new HealTally();
@@ -49,7 +49,7 @@ export class Heals {
     }
   }
 
-  /** Stops running heals, which would otherwise wait for a client to fetch their results. */
+  /** Stops the running heals on the server, where they would otherwise wait for a client to fetch their results. */
   async close(): Promise<void> {
     this.#closed.abort(new Error('closed'));
     await Promise.allSettled([...this.#running].map((path) => this.admin.stopHeal(path)));

@@ -1,4 +1,8 @@
-/** The panel layout: the problems, and two columns below them, between a two-line header and a two-line footer. */
+/**
+ * The layout of the dashboard's panels. From top to bottom, the screen has a two-line header, the panel that lists the
+ * cluster's problems, a left and a right column of panels, and a two-line footer. A zoomed panel replaces all other
+ * panels. Widths are in characters, and heights in lines.
+ */
 import { arrangeDrives, idsOfLine, listHeight, setColumns } from './drive-map.js';
 import { driveGroups, requestItems, type DriveGroup } from './lists.js';
 import { problemLines } from './problem-lines.js';
@@ -11,9 +15,12 @@ const FOOTER_LINES = 2;
 /** Blank screen columns between the left and the right panels. */
 export const GAP = 2;
 
-/** The columns of a drive's line in front of its path, if it also shows a usage bar, its capacity and its latency. */
+/**
+ * The width of the text in front of the path in a drive's line, when that text includes the usage bar, the capacity and
+ * the latency.
+ */
 export const DRIVE_FACTS_COLUMNS = 52;
-/** Long paths widen the left panels only while the right ones keep this width. */
+/** Long drive paths widen the left column only as far as the right column keeps this width. */
 const RIGHT_COLUMNS_MIN = 60;
 
 /** The width of the longest drive path, without the scheme. */
@@ -34,14 +41,14 @@ export interface PanelBox {
 export interface Layout {
   /** The panel above the columns, as wide as the screen: the problems, or the panel that is zoomed. */
   readonly top: PanelBox;
-  /** Panels from top to bottom. */
+  /** The left and the right column, each with its panels from top to bottom. Empty if a panel is zoomed. */
   readonly columns: readonly (readonly PanelBox[])[];
 }
 
-/** A panel's height, including its title, which is always shown. */
+/** The heights that a panel asks for. They include its title line, which every panel always gets. */
 interface PaneRequest {
   readonly panel: Panel;
-  /** The panel gets this many lines before a panel of a higher `rank` gets any. */
+  /** The panel gets this many lines before a panel with a larger `rank` number gets more than its title line. */
   readonly least: number;
   readonly rank: number;
   /** The panel gets this many lines if enough remain. */
@@ -56,14 +63,17 @@ export function isTooSmall({ columns, rows }: Pick<State, 'columns' | 'rows'>): 
   return columns < COLUMNS_MIN || rows < ROWS_MIN;
 }
 
-/** The jobs that the panel shows unless it is zoomed. */
+/** The jobs panel asks for lines for at most this many jobs. */
 const JOBS_SHOWN = 4;
 const CURVE_COUNT = 6;
-/** With this many lines to spare, the left column takes more panels, which leaves the right one to the graphs. */
+/**
+ * If the left column has at least this many lines to spare, the healing, jobs and requests panels move there from the
+ * right column, which leaves more lines for the traffic graphs.
+ */
 const SPARE_LINES = 12;
 /**
- * Drives are shown as a map (one symbol each) instead of a list if the list would leave the other panels neither this
- * many lines nor a third of the column.
+ * The drives are shown as a map (one symbol each) instead of a list if the list would leave too little for the other
+ * panels of its column: fewer than this many lines, and also less than a third of the height.
  */
 const BELOW_DRIVES_LINES = 18;
 /** The panel of problems grows only as far as the two columns below it keep this many lines. */
@@ -123,7 +133,10 @@ export function layoutOf(state: State): Layout {
   };
 }
 
-/** The width of the left column, and the lines that the drives need in it. */
+/**
+ * Returns the width of the left column, the lines that the drives need in it, and `linesMax`, the longest list of
+ * drives that is not replaced by a map.
+ */
 function drivesBox(state: State, height: number): Record<'width' | 'lines' | 'linesMax', number> {
   const groups = allDrives(state);
   const half = Math.floor((state.columns - GAP) / 2);
@@ -133,13 +146,17 @@ function drivesBox(state: State, height: number): Record<'width' | 'lines' | 'li
     const width = Math.max(half, Math.min(DRIVE_FACTS_COLUMNS + pathColumns(state), widest));
     return { width, lines: Math.max(1, listHeight(groups)), linesMax };
   }
-  // A map of many sets takes a few more columns if another set then fits on each line.
+  // If the map has several erasure sets on each line, widen the left column a little if one more set then fits.
   const rounded = Math.ceil(half / setColumns(groups)) * setColumns(groups);
   const width = groups.length > linesMax && (rounded <= widest || rounded <= half + GAP) ? rounded : half;
   return { width, lines: arrangeDrives(groups, width, linesMax).length, linesMax };
 }
 
-/** Grants the least heights by rank, then the wanted ones round-robin. The graphs and the last panel get the rest. */
+/**
+ * Divides the height of a column among its panels. In the order of `rank`, each panel first gets its `least` height.
+ * The panels then grow in turns, one line at a time, up to their `wanted` heights. The traffic panel and the column's
+ * last panel get the remaining lines.
+ */
 function share(height: number, width: number, requests: readonly PaneRequest[]): PanelBox[] {
   const boxes = requests.map((request) => ({ ...request, height: 1 }));
   let left = height - boxes.length;
@@ -176,7 +193,10 @@ export function nextPanel(state: State, step: 1 | -1): Panel {
   return shown[(shown.indexOf(panel) + step + shown.length) % shown.length] ?? panel;
 }
 
-/** The first visible line of `count`, so that line `chosen` is among the `height` visible ones. */
+/**
+ * The scroll position for a list of `count` lines, of which `height` are visible: the index of the first visible line.
+ * Line `chosen` is kept as close to the middle as possible.
+ */
 export function firstShown(count: number, chosen: number, height: number): number {
   return Math.max(0, Math.min(chosen - Math.floor(height / 2), count - height));
 }

@@ -1,5 +1,6 @@
 /**
- * Screen lines: text spans with a tone each, truncated and padded to a width. The text must be clear without colour.
+ * The lines of the dashboard's screen. A line consists of spans of text, each with a tone (a colour or style), and is
+ * truncated or padded to a width. Colours can be off, so the text must be understandable without them.
  */
 import stringWidth from 'string-width';
 import { toAscii } from '../views/index.js';
@@ -13,8 +14,10 @@ export interface Span {
 
 export type Line = readonly Span[];
 
-/** Names come from clients, so characters that could move the cursor or change colours are shown as a dot. */
-
+/**
+ * Characters that could move the cursor, change colours or reverse the text direction. `span` shows each as a dot,
+ * because the text can contain names that S3 clients have chosen, such as object keys.
+ */
 const CONTROLS = /[\u0000-\u001f\u007f-\u009f\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/g;
 
 export function span(text: string, tone: Tone = 'plain'): Span {
@@ -27,7 +30,7 @@ export function line(text: string, tone: Tone = 'plain'): Line {
 
 const GRAPHEMES = new Intl.Segmenter('en', { granularity: 'grapheme' });
 
-/** Columns that a text takes. */
+/** The number of terminal columns that the text occupies. */
 export function widthOf(text: string): number {
   return /^[\x20-\x7e\u2500-\u259f●◐▲✖]*$/.test(text) ? text.length : stringWidth(text);
 }
@@ -55,7 +58,10 @@ export function fit(spans: Line, width: number): Line {
   return fit(kept, width);
 }
 
-/** The text in pieces of at most `width` columns, which must be at least 2. */
+/**
+ * Splits the text into pieces of at most `width` columns. `width` must be at least 2, so that a double-width character
+ * fits.
+ */
 export function wrapText(text: string, width: number): string[] {
   const pieces: string[] = [];
   for (let rest = text; rest !== '';) {
@@ -66,7 +72,7 @@ export function wrapText(text: string, width: number): string[] {
   return pieces;
 }
 
-/** As much of a text as fits. */
+/** The longest start of the text that fits into `width` columns. */
 function cutText(text: string, width: number): string {
   let [cut, left] = ['', width];
   for (const { segment: character } of GRAPHEMES.segment(text)) {
@@ -77,7 +83,10 @@ function cutText(text: string, width: number): string {
   return cut;
 }
 
-/** The left part, truncated if necessary, and the right part at the end of the line unless it needs the whole width. */
+/**
+ * A line of `width` columns with `left` at its start, truncated if necessary, and `right` at its end. If `right` alone
+ * would fill the line, it is omitted.
+ */
 export function spread(left: Line, right: Line, width: number): Line {
   const room = width - lineWidth(right);
   return room <= 0 ? fit(left, width) : [...fit(left, room), ...right];
@@ -108,7 +117,6 @@ export function paintLine(spans: Line, { hasColour, hasUnicode }: Looks): string
     .join('');
 }
 
-/** The line as text. */
 export function plainText(spans: Line): string {
   return spans.map(({ text }) => text).join('');
 }

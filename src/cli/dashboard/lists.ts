@@ -17,7 +17,7 @@ export interface DriveGroup {
   readonly id: string;
   /** The set's short label, such as `3`, or `2.3` for set 3 of pool 2 if there are several pools. */
   readonly label: string;
-  /** undefined for drives that have no slot in a set. */
+  /** The erasure set; undefined for the group of drives that belong to no set (`strays`). */
   readonly set: SetView | undefined;
   readonly drives: readonly DriveItem[];
 }
@@ -36,7 +36,10 @@ export function matches(text: string, filter: string): boolean {
     .every((word) => lower.includes(word));
 }
 
-/** The worst sets are first, so that they are visible without scrolling. */
+/**
+ * The drives that match the filter, grouped by erasure set. The least healthy sets are first, so that they are visible
+ * without scrolling.
+ */
 export function driveGroups({ value, filters }: Pick<State, 'value' | 'filters'>): DriveGroup[] {
   const { sets = [], strays = [] } = value.cluster ?? {};
   const hasPools = sets.some(({ pool }) => pool > 0);
@@ -133,7 +136,10 @@ const requestId = ({ atMs, api, path, durationMs, client, node }: SeenRequest): 
 const requestWords = ({ api, path, status, client, node, error }: SeenRequest): string =>
   `${api} ${path} ${status} ${client} ${node} ${error}`;
 
-/** Ids of a list, in order. Drives and their sets one after the other. */
+/**
+ * The IDs of the items of a list, in display order. In the list of drives, the ID of each erasure set is followed by
+ * the IDs of its drives.
+ */
 export function idsOf(list: ListName, state: State): string[] {
   switch (list) {
     case 'drives':
@@ -157,7 +163,10 @@ export function idsOf(list: ListName, state: State): string[] {
   }
 }
 
-/** The selected id of a list; undefined if the list is empty. */
+/**
+ * The ID of the selected item. If the stored ID is not in the list, the first item counts as selected. Undefined if the
+ * list is empty.
+ */
 export function chosenId(list: ListName, state: State): string | undefined {
   const ids = idsOf(list, state);
   const chosen = state.chosen[list];

@@ -2,7 +2,10 @@ import { UsageError } from '../../../../src/shared/base/index.js';
 import { loadDocumentFile } from '../../../../src/cli/operations/index.js';
 import { AdminCommand, argument, EXIT_HELP, failWith } from '../../../../src/cli/framework/index.js';
 
-/** `TYPE BASE64 [COMMENT]`. Every encoded key starts with the length of its type, which gives `AAAA`. */
+/**
+ * Matches `TYPE BASE64 [COMMENT]`. The binary key starts with the length of its type name as a 32-bit number, whose
+ * three leading zero bytes are `AAAA` in Base64.
+ */
 const PUBLIC_KEY = /^[\w@.-]+\s+AAAA[\w+/]+=*(?:\s|$)/;
 
 export default class AdminUserSshkeyAdd extends AdminCommand<typeof AdminUserSshkeyAdd> {
@@ -24,7 +27,8 @@ export default class AdminUserSshkeyAdd extends AdminCommand<typeof AdminUserSsh
     const { readDocumentFile } = await loadDocumentFile();
     const lines = await readDocumentFile(file, 'SSH public key', (text) => text.split(/\r\n?|\n/));
     const keys = [...lines.map((line) => line.trim()).entries()].filter(([, line]) => /^[^#]/.test(line));
-    // The file may be a private key, of which nothing must be sent.
+    // Check all lines before sending any. The user may have named a private key by mistake, and no part of it may reach
+    // the server.
     const [invalid] = keys.find(([, line]) => !PUBLIC_KEY.test(line)) ?? [];
     if (invalid !== undefined || keys.length === 0)
       throw new UsageError(
