@@ -1,15 +1,18 @@
-/** Ends a run when the server is down, instead of spending all retries on each remaining item. */
+/** Ends a transfer of many items when the server is down, instead of spending all retries on each remaining item. */
 import { ConnectionError } from '../../../shared/client/index.js';
 import type { TransferListener } from './run.js';
 
-/** Consecutive items that failed to connect, each after its own retries. */
+/**
+ * The transfer ends when this many items have failed to connect, each after its own retries, with no successful item
+ * between them.
+ */
 const FAILURES_MAX = 3;
 
 export class ServerUnreachable extends Error {
   override readonly name = 'ServerUnreachable';
 }
 
-/** Wraps a listener so that the run throws ServerUnreachable. */
+/** Wraps a listener so that its `onFailed` throws ServerUnreachable once `FAILURES_MAX` is reached. */
 export function untilUnreachable(listener: TransferListener): TransferListener {
   let failures = 0;
   return {

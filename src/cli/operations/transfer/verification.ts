@@ -1,5 +1,6 @@
 /**
- * Compares what was read from a source with the digests that are stored with it.
+ * Compares the bytes that a transfer has read from its source with the digests that are stored with the source: an
+ * object's ETag or S3 checksums.
  *
  * A segment is a byte range that was read, with the digest of its bytes. The sink is the writer of the target.
  */
@@ -21,12 +22,15 @@ const haveSameBounds = (a: readonly ByteRange[], b: readonly ByteRange[]): boole
   a.length === b.length && a.every(({ first }, index) => first === b[index]?.first);
 
 export class Verification {
-  /** The cheapest stored digest that can be computed. */
+  /**
+   * The stored digest that is cheapest to compute. A multipart digest qualifies only if the bounds of its parts are
+   * known.
+   */
   readonly stored: StoredDigest | undefined;
   /** The ranges that `stored` is composed of: the parts, or the whole source. */
   readonly units: readonly ByteRange[];
 
-  /** @param isRequired read a source without a stored digest twice */
+  /** @param isRequired if true, a source without a usable stored digest is verified by reading it a second time */
   constructor(
     private readonly source: Source,
     parts: readonly PartRange[] | undefined,
@@ -37,7 +41,7 @@ export class Verification {
     this.units = this.stored?.partCount === undefined || parts === undefined ? [whole] : parts;
   }
 
-  /** True if the stored digest, if any, follows from the digests of these ranges. */
+  /** True if the stored digest can be computed from the digests of `ranges`, or if there is no stored digest. */
   followsFrom(ranges: readonly ByteRange[]): boolean {
     const { stored } = this;
     if (stored === undefined || haveSameBounds(ranges, this.units)) return true;
@@ -45,8 +49,9 @@ export class Verification {
   }
 
   /**
-   * Throws Mismatch or SourceChanged unless the segments are one state of the source. If the stored digest does not follow
-   * from them, it is computed from `readBack`, the bytes in the sink.
+   * Throws SourceChanged if the source was modified while the segments were read, and Mismatch if their bytes fail the
+   * verification. If the stored digest cannot be computed from the digests of the segments, it is computed from
+   * `readBack`, which yields the bytes that the sink has written.
    */
   async verify(segments: readonly Segment[], readBack?: () => AsyncIterable<Uint8Array>): Promise<void> {
     const { source, stored } = this;
@@ -88,14 +93,20 @@ export class Verification {
   }
 }
 
-/** Reads a range split at a random point, so that a fault at the same offset of every response corrupts other bytes. */
+/**
+ * Reads a range in two requests, split at a random point. A fault that corrupts the same offset of every response then
+ * hits other bytes than in the first read, so the two reads differ and the fault is detected.
+ */
 async function* inOtherRanges(source: Source, { first, last }: ByteRange): AsyncGenerator<Uint8Array> {
   const middle = last > first && source.hasRanges ? randomInt(first, last) : last;
   if (middle >= first) yield* source.open({ first, last: middle });
   if (middle < last) yield* source.open({ first: middle + 1, last });
 }
 
-/** The value of a stored digest, from the digests of its units or, for a CRC, of any ranges. */
+/**
+ * Computes the value to compare with a stored digest. `segments` must have the bounds of `Verification.units`, except
+ * for a CRC of the whole source, which can be combined from the CRCs of any consecutive ranges.
+ */
 function combine({ name, partCount }: StoredDigest, segments: readonly Segment[]): string | Promise<string> {
   const [only] = segments;
   if (partCount === undefined && segments.length === 1 && only !== undefined) return only.hex;
@@ -107,7 +118,10 @@ function combine({ name, partCount }: StoredDigest, segments: readonly Segment[]
   );
 }
 
-/** The digests of `ranges` if the two sources have the same bytes there. Reads them up to the first that differs. */
+/**
+ * Returns a segment for each of `ranges` if the two sources have the same bytes in all of them. Stops reading and
+ * returns undefined at the first range that differs.
+ */
 export async function commonSegments(
   a: Source,
   b: Source,

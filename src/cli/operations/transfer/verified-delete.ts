@@ -1,7 +1,8 @@
 /**
- * Deletes objects only in the state in which they were selected. The request names each ETag, but MinIO ignores that,
- * and an upload of the same content keeps its ETag. So the objects are listed again just before. Unlike HEAD, a listing
- * takes one request per batch, and no permission to read objects.
+ * Deletes objects only if they have not changed since the command selected them. The DeleteObjects request has each
+ * object's ETag as a condition, but MinIO ignores the condition, and an object that is overwritten with the same
+ * content keeps its ETag. So the objects are listed again just before the deletion. Unlike HEAD, a listing takes one
+ * request per batch, and needs no permission to read objects.
  */
 import { LIST_KEYS_MAX } from '../../../shared/base/index.js';
 import {
@@ -16,7 +17,7 @@ import {
 import type { RemoteLocation } from './location.js';
 
 export interface SeenItem extends DeleteItem {
-  /** If set, the item is deleted only in this state. */
+  /** If set, the item is deleted only if it still has this ETag, size and modification time. */
   readonly seen?: Pick<Stated<ObjectEntry>, 'etag' | 'sizeBytes' | 'modifiedAt'> | undefined;
 }
 
@@ -27,10 +28,16 @@ export interface ListedRange {
 }
 
 const CHANGED = { code: 'PreconditionFailed', message: 'It changed after it was selected, so it was not removed' };
-/** Some services reject the condition, and Amazon S3 also requires s3:GetObject for it. */
+/**
+ * The error codes after which a deletion is retried without the ETag condition. Some services reject the condition, and
+ * Amazon S3 accepts it only from a user who also has s3:GetObject.
+ */
 const CONDITION_REFUSED = ['NotImplemented', 'InvalidArgument', 'InvalidRequest', 'AccessDenied'];
 
-/** Without `range`, the items were just read with HEAD. An item that has changed gets an outcome with an error. */
+/**
+ * Deletes the unchanged items. An item that has changed gets an outcome with an error.
+ * @param range undefined if the caller has just read the items with HEAD, so that they need not be listed again
+ */
 export async function deleteVerified(
   location: RemoteLocation,
   items: readonly SeenItem[],

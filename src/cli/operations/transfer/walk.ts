@@ -45,7 +45,10 @@ export interface Obstacle {
   readonly reason: Error;
 }
 
-/** A pipe, socket, device, broken link or link to a directory. Not a failure, because these hold no user data. */
+/**
+ * The reason for skipping a pipe, socket, device, broken link, link to a directory or similar entry. It does not count
+ * as a failure, because these entries hold no user data.
+ */
 export class NoFile extends Error {
   override readonly name = 'NoFile';
 }
@@ -53,7 +56,9 @@ export class NoFile extends Error {
 /** The link's destination is missing. It may be a directory that is not mounted. */
 export class BrokenLink extends NoFile {}
 
-/** The user has asked to skip it, so it is not reported. */
+/**
+ * A directory on another file system. The user has asked to skip these (`isOneFileSystem`), so they are not reported.
+ */
 export class OtherFileSystem extends NoFile {}
 
 /** A file or directory whose name is not UTF-8. No object key can correspond to it. */
@@ -66,13 +71,16 @@ export const LOST_AND_FOUND = 'lost+found/';
 
 export interface DirectoryFilter {
   readonly skipsDirectory: Selection['skipsDirectory'];
-  /** Receives the temporary files of downloads, which are never entries. */
+  /** Receives the paths of the temporary files of downloads. The walk never yields these files. */
   readonly onTemporary?: ((path: string) => void) | undefined;
-  /** An entry that is gone since its directory was read is an obstacle: it may have a new name that the walk has missed. */
+  /**
+   * If true, an entry that has vanished since its directory was read is yielded as an `Obstacle` instead of being
+   * skipped. It may have been renamed, and the walk may have missed the new name.
+   */
   readonly reportsVanished?: boolean | undefined;
   /** If set, links to directories are followed. */
   readonly links?: LinkTrail | undefined;
-  /** Every link is an entry like a file, with `LINK_SUFFIX`. */
+  /** If true, each symbolic link is not followed, but yielded as a file with `LINK_SUFFIX` appended to its name. */
   readonly keepsLinks?: boolean | undefined;
   /** If set, directories on other devices are not entered. */
   readonly device?: bigint | undefined;
@@ -104,14 +112,18 @@ async function enter(path: string, filter: DirectoryFilter | undefined): Promise
   return stats;
 }
 
-/** The real paths of the directories that a walk is in, for one that follows links. */
+/**
+ * Keeps a walk that follows symbolic links out of cycles and out of the command's destinations. `enclosing` has the
+ * real paths of the directories from the walk's root down to the current one, and `written` has the real paths of the
+ * destinations.
+ */
 export class LinkTrail {
   private constructor(
     private readonly enclosing: readonly string[],
     private readonly written: readonly string[],
   ) {}
 
-  /** @param targets where the command writes. A walk that got there would copy its own copies. */
+  /** @param targets where the command writes. A walk that entered a target would copy the files just written there. */
   static async open(root: string, targets: readonly (Location | undefined)[] = []): Promise<LinkTrail> {
     const start = await realDirectory(root);
     const written = await Promise.all(
@@ -182,7 +194,7 @@ interface DirectoryEntry {
 
 async function readEntries(folder: string, filter?: DirectoryFilter): Promise<DirectoryEntry[]> {
   const decoded = await readdir(folder, { withFileTypes: true });
-  // U+FFFD is either part of a name or replaces invalid bytes.
+  // U+FFFD is either part of a name or replaces invalid UTF-8. To tell which, read the names again as bytes.
   const isAmbiguous = decoded.some(({ name }) => name.includes('\uFFFD'));
   const entries: DirectoryEntry[] = [];
   for (const entry of isAmbiguous ? await readdir(folder, { withFileTypes: true, encoding: 'buffer' }) : decoded) {
@@ -209,8 +221,9 @@ async function readEntries(folder: string, filter?: DirectoryFilter): Promise<Di
 }
 
 /**
- * The part of `walkTree` for one file, or for one directory if `name` ends with a slash. If a link that is not followed
- * is on the path, yields only that.
+ * Yields what `walkTree` would yield for the one file `name` under `folder`, or for the one directory tree if `name`
+ * ends with a slash. If the path to `name` leads through a link to a directory and links are not followed, yields only
+ * the `Obstacle` for that link (nothing with `keepsLinks`).
  */
 export async function* walkPath(
   folder: string,
@@ -275,7 +288,10 @@ function fileEntry(path: string, name: string, stats: BigIntStats, isLink: boole
   return { kind: 'file', path, name, sizeBytes, modifiedMs, state: stateOf(stats), isLink };
 }
 
-/** Swallows only the errors of a broken link. A destination that may not be read is not missing: it may hold data. */
+/**
+ * Swallows only the errors that mean that a link is broken. Others, such as EACCES, are rethrown, because the link's
+ * destination may exist and hold data.
+ */
 function broken(error: unknown): undefined {
   if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG')) throw error;
 }
@@ -319,7 +335,7 @@ export async function* walkObjects(
   for await (const page of pages((marker) => s3.listObjects(bucket, { prefix, marker, signal }))) yield* page.entries;
 }
 
-/** All versions and delete markers of those keys: keys in order, versions newest first. */
+/** All versions and delete markers of the keys that start with `prefix`: keys in order, versions newest first. */
 export async function* walkVersions(
   s3: S3,
   bucket: string,

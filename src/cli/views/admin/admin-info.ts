@@ -7,7 +7,7 @@ import { renderTable } from '../output/table.js';
 import type { Palette } from '../output/terminal.js';
 
 interface InfoOptions {
-  /** Only what is offline. */
+  /** Shows only the servers that are not online or have a drive that is not ok, and omits the pools and the usage. */
   readonly onlyOffline: boolean;
   readonly paint: Palette;
 }

@@ -11,7 +11,7 @@ import { maintenanceSentences } from './maintenance.js';
 import { driveMark, HEALTH_TONES, nodeMark, toAscii } from './marks.js';
 import { alignedRows, markText, paintOf, paragraph, type StatusStyle } from './status-style.js';
 
-/** Clock skew of this size is highlighted. */
+/** Clock skew of at least this size is highlighted. */
 const CLOCK_WARNING_MS = 1000;
 
 /** The lines of each section; a section without content has none. */
@@ -105,7 +105,7 @@ function driveLines(drives: readonly DriveView[], style: StatusStyle): string[] 
   return drives.flatMap((drive, index) => [rows[index] ?? '', ...recordLines(drive, style)]);
 }
 
-/** The disk, its errors and its last deep scan, as far as there are any. */
+/** The lines below a drive's row: its physical disk, its errors and the date of its last deep scan, each if known. */
 function recordLines(drive: DriveView, { width }: StatusStyle): string[] {
   const scanned = drive.record?.lastDeepScan?.slice(0, 'YYYY-MM-DD'.length);
   const parts = [diskName(drive), errorsText(drive), scanned && `deep scan on ${scanned}`];

@@ -1,4 +1,4 @@
-/** The drives in `cluster status`, in as much detail as the remaining lines allow. */
+/** The overview of pools and drives in `cluster status`, in as much detail as fits into a given number of lines. */
 import stringWidth from 'string-width';
 import { groupBy, plural, sanitize, sum } from '../../../shared/base/index.js';
 import { numberRanges } from '../../../shared/health/status/phrases.js';
@@ -8,7 +8,7 @@ import { formatPercent, HEALTH_LABELS } from './cluster-summary.js';
 import { driveMark, HEALTH_TONES } from './marks.js';
 import { alignedRows, markText, padded, paintOf, paragraph, type StatusStyle } from './status-style.js';
 
-/** Up to this many drives are listed by name. */
+/** The drives are listed by name only if the cluster has at most this many. */
 const NAMED_DRIVES = 16;
 const RANGES_SHOWN = 3;
 

@@ -28,7 +28,7 @@ interface StatusOptions extends StatusStyle {
   readonly nowMs: number;
 }
 
-/** No name is ever cut, so a line exceeds the width if one word does. */
+/** Lines are wrapped only between words, so a long name of a node or drive can make a line exceed `options.width`. */
 export function clusterText(state: ClusterState, options: StatusOptions): string {
   const { alias, isComplete, width, nowMs } = options;
   const problems = problemsOf(state, alias, isComplete);
@@ -42,8 +42,9 @@ export function clusterText(state: ClusterState, options: StatusOptions): string
   const isLong = problems.length > PROBLEMS_ON_SCREEN;
   const body = listed(!isLong && spare(listed(false)) < 0);
   const map = mapLines(state, Math.max(isLong ? MAP_LINES : 0, spare(body) - 1), options);
-  // If a few problems are too long for the screen, the map has already shrunk to nothing. Shorten the closing notes
-  // too, to only the caveats.
+  // If there are only a few problems and the text still overflows the screen, the map has already shrunk to nothing.
+  // Shorten the closing notes too, to only the caveats: what the summary does not cover, such as versions with reduced
+  // redundancy.
   const isCrowded = !isLong && spare(body) < 0;
   const end = isCrowded ? paragraph(sentencesText(caveatsOf(state)), width) : foot;
   return joined([head, body, map, end]).join('\n');
@@ -58,7 +59,7 @@ function sentenceLines(sentences: readonly string[], width: number): string[] {
   return shared.length <= 1 ? shared : sentences.flatMap((sentence) => paragraph(sentence, width));
 }
 
-/** Scripts search for the count of the drives, so it is never wrapped. */
+/** The summary at the top. Scripts search for `5 drives online, 1 drive offline`, so that sentence is never wrapped. */
 function headLines(state: ClusterState, hasProblems: boolean, style: StatusStyle): string[] {
   const { level, service, tolerance } = summaryOf(state, hasProblems);
   const words = `  ${phraseText(service)}`;

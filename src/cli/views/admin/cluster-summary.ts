@@ -18,7 +18,7 @@ export function usageSentence({ buckets = 0, objects, usedByObjectsBytes = 0 }: 
     : `${formatSize(usedByObjectsBytes)} in ${objects.toLocaleString('en')} ${objects === 1 ? 'object' : 'objects'}, ${plural(buckets, 'bucket')}`;
 }
 
-/** Summarizes the worst target; empty without replication. */
+/** The state of the replication target that is worst off, such as its lag; empty without replication. */
 export function replicationSentence({ replication = [] }: ClusterState): string {
   if (replication.length === 0) return '';
   const lag = Math.max(...replication.map(({ oldestAgeSeconds }) => oldestAgeSeconds));

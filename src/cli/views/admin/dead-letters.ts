@@ -1,4 +1,4 @@
-/** Events that their target has rejected. */
+/** Dead letters as text: the events that their target, such as a webhook, has rejected. */
 import { sanitize } from '../../../shared/base/index.js';
 import type { DeadLetterEntry } from '../../../shared/client/index.js';
 import { formatTime } from '../output/time.js';

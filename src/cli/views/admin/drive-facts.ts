@@ -12,7 +12,7 @@ export function driveStateText({ state, healing, isUnmounted, takenOffline }: Dr
   return healing?.percent === undefined ? state : `healing ${Math.floor(healing.percent)}%`;
 }
 
-/** Undefined if the server did not report it. */
+/** The total of a drive's errors; undefined if the server reported no error counts. */
 export const errorCount = ({ record, errorsSinceStart }: DriveView): number | undefined =>
   record === undefined ? errorsSinceStart : record.corruptShards + record.ioErrors + record.timeouts;
 

@@ -1,6 +1,6 @@
 /** Shortens the names of drives so that they stay distinct. */
 
-/** Truncates the start of a text whose end is the distinctive part, as that of a drive's path: `…/export1`. */
+/** Truncates a text at its start, for texts such as a drive's path whose end is the distinctive part: `…/export1`. */
 export function endOf(text: string, width: number): string {
   const characters = [...text];
   return characters.length <= width ? text : `…${characters.slice(characters.length - width + 1).join('')}`;
@@ -10,8 +10,11 @@ export function endOf(text: string, width: number): string {
 export const withoutDomain = (host: string): string => (/^[\d.:]+$|^\[/.test(host) ? host : host.replace(/[.:].*/, ''));
 
 /**
- * Returns a function that labels these names: `shorten`, if it keeps them distinct. Otherwise the function omits the
- * parts of host names and paths that the names share, as in `…/mts-0.…/export-1`, or as a last resort nothing.
+ * Returns a function that gives each name in `all` a distinct label. It is the first of these that keeps the labels
+ * distinct:
+ * 1. `shorten`.
+ * 2. A function that omits the parts of host names and paths that the names share, as in `…/mts-0.…/export-1`.
+ * 3. A function that returns the full name.
  */
 export function distinctNames(all: readonly string[], shorten: (name: string) => string): (name: string) => string {
   const names = [...new Set(all)];

@@ -1,4 +1,7 @@
-/** The events of the history as lines and JSON objects, for `cluster events` and the dashboard. */
+/**
+ * The events in the cluster's history, such as problems, node restarts and jobs, as lines and JSON objects for `cluster
+ * events` and the dashboard.
+ */
 import { plural } from '../../../shared/base/index.js';
 import { eventText } from '../../../shared/health/status/history/sentences.js';
 import type { HistoryEvent } from '../../../shared/history/index.js';
@@ -45,8 +48,8 @@ function toneOf(event: HistoryEvent): EventRow['tone'] {
 }
 
 /**
- * @param wanted the prefix that the user searches for. Deletions that the server has summed up under a shorter prefix
- * may not include any key under it, and the line says so.
+ * @param wanted the key prefix that the user searches for. The server may sum up deletions under a shorter prefix, such
+ * as `logs/` when `logs/2027/` is wanted. Such an event may not concern any key under `wanted`, and its line says so.
  */
 export function eventLine(event: HistoryEvent, paint: Palette, wanted = ''): string {
   const { time, kind, text, tone } = eventRow(event);

@@ -22,7 +22,8 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
   const isRunning = ({ isHealing }: Problem): boolean => isHealing === true;
   const isObstacle = ({ check, severity, subjects }: CheckedProblem): boolean =>
     check === 'nodes' ? severity === 'critical' : subjects.some((endpoint) => unhealable.has(endpoint));
-  // Omit a problem's advice on how to follow the healing where that advice is to run this very command.
+  // Omit a problem's `followUp`, because it advises running `mts admin heal ALIAS`, which is this very command. The
+  // exception is a problem on MinIO that is not being healed: there the advice is to start a heal with `-r`.
   const lines = (problem: Problem): string[] =>
     problemLines(isMinio(state) && !isRunning(problem) ? problem : { ...problem, followUp: undefined }, style);
   const section = (title: string, body: readonly string[]): string[] => (body.length === 0 ? [] : [title, ...body]);
@@ -55,13 +56,20 @@ export function backgroundHealText(state: ClusterState, healed: HealedSoFar, sty
 const isUnhealable = ({ isHindered, isWritable, isReadable, missedChanges, state }: DriveView): boolean =>
   isHindered || (!isWritable && (state !== 'full' || !isReadable || missedChanges > 0));
 
-/** The drives that healing cannot reach or write to. A full drive counts only if it is missing data. */
+/**
+ * The drives that healing cannot reach or write to. A drive that is merely full is included only if it has missed
+ * writes or cannot be read.
+ */
 export function unhealableDrives({ sets, strays }: ClusterState): DriveView[] {
   const drives = [...sets.flatMap((set) => (set.isRetired === true ? [] : set.drives)), ...strays];
   return drives.filter((drive) => drive.endpoint !== '' && isUnhealable(drive));
 }
 
-/** @param isNamed the problem above covers several drives, so it gives no percentage or time left for this one */
+/**
+ * The progress of one drive's rebuild, which is printed below the problem that reports the rebuild.
+ * @param isNamed true if that problem covers several drives. It then gives no percentage or time left for this drive,
+ * so these lines add both, and the drive's name.
+ */
 function rebuildLines(drive: DriveView | undefined, isNamed: boolean): string[] {
   if (drive?.healing === undefined) return [];
   const { percent, itemsHealed, bytesHealed, bytesPerSecond, remainingMs, current } = drive.healing;

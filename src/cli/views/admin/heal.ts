@@ -24,7 +24,7 @@ export function healItemName({ bucket, object, versionId }: HealResultItem): str
   return versionId === undefined || versionId === '' || versionId === 'null' ? name : `${name} (${versionId})`;
 }
 
-/** True for the remains of a deletion or a failed write, which need no healing. */
+/** True for a version that a deletion or a failed write has left behind on a few drives. It needs no healing. */
 const isRemains = ({ mts }: HealResultItem): boolean => mts?.isRemains === true;
 
 /**
@@ -51,7 +51,10 @@ export function wasHealed(item: HealResultItem): boolean {
   return item.mts?.outcome === undefined ? goodOf(after(item)) > goodOf(before(item)) : item.mts.outcome === 'healed';
 }
 
-/** True unless the item is known to need healing. MinIO's dry run reports no state for buckets. */
+/**
+ * True unless the item is known to have needed healing. An unknown state (grey) counts as healthy, because MinIO's dry
+ * run reports no state for buckets.
+ */
 export function wasHealthy(item: HealResultItem): boolean {
   return item.mts?.outcome === undefined
     ? ['green', 'grey'].includes(healColour(item, before(item)))
@@ -80,7 +83,7 @@ function lackText(drives: readonly HealResultDrive[]): string {
     if (state !== 'ok')
       byState.set(state, [...(byState.get(state) ?? []), endpoint === '' ? `drive ${index + 1}` : endpoint]);
   });
-  // Put each state on one line, because MinIO's unknown states contain a node's whole response.
+  // Collapse the whitespace in each state: MinIO's `unknown` state can contain a node's whole multi-line response.
   return [...byState]
     .map(([state, endpoints]) => `${state.replace(/\s+/g, ' ')} on ${endpoints.join(', ')}`)
     .join('; ');
@@ -143,7 +146,10 @@ export class HealTally {
   current = '';
   /** Items that a drive still lacks, or that could not be checked on an offline drive. */
   incomplete = 0;
-  /** By endpoint: the items that were missing or corrupted, how many still are, and those skipped while offline. */
+  /**
+   * By drive endpoint: how many items were missing or corrupted (`bad`), how many still are (`left`), and how many were
+   * not checked because the drive was offline (`skipped`).
+   */
   readonly drives = new Map<string, { bad: number; left: number; skipped: number }>();
 
   add(item: HealResultItem): void {

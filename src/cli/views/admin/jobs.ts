@@ -99,7 +99,7 @@ export async function jobText(job: JobDetails): Promise<string> {
   return sections.join('\n\n');
 }
 
-/** @param pathsMax negative for all */
+/** @param pathsMax how many of the paths that are being scanned to list; negative for all */
 export function scannerText({ aggregated, errors }: ScannerSample, pathsMax: number): string {
   const scanner = aggregated?.scanner ?? {};
   const { active = [], current_cycle: cycle = 0, life_time_ops: totals = {} } = scanner;

@@ -80,7 +80,8 @@ function toleranceSentence(condition: string, sets: readonly SetAfterChange[]): 
   if (sets.length === 0) return [];
   const writes = Math.min(...sets.map(({ writeFailuresLeft }) => writeFailuresLeft));
   const reads = Math.min(...sets.map(({ readFailuresLeft }) => readFailuresLeft));
-  // The server allows this only for a drive or node that has failed already, so the change itself costs nothing.
+  // The set is below its write quorum. The server accepts such a change only for a drive or node that has failed
+  // already, so the outage is not caused by the change.
   if (writes < 0)
     return [
       `${reads < 0 ? 'Reads and writes' : 'Writes'} fail already. \`mts cluster status\` names the drives to bring back.`,

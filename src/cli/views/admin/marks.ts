@@ -52,7 +52,11 @@ export const HEALTH_TONES: Readonly<Record<SetHealth | Summary['level'], Mark['t
   'no-reads': 'bad',
 };
 
-/** The locale decides, as for other terminal programs. Windows has none, and the Linux console lacks the glyphs. */
+/**
+ * True if the terminal can show the Unicode symbols. The locale variables decide, as for other terminal programs, with
+ * two exceptions: Windows has no such variables and is assumed to show the symbols, and the Linux console
+ * (`TERM=linux`) lacks their glyphs.
+ */
 export function hasUnicode({ LC_ALL, LC_CTYPE, LANG, TERM }: NodeJS.ProcessEnv = process.env): boolean {
   return process.platform === 'win32' || (TERM !== 'linux' && /utf-?8/i.test(LC_ALL || LC_CTYPE || LANG || ''));
 }

@@ -8,7 +8,8 @@ export async function quarantineTable(items: readonly QuarantinedItem[]): Promis
   if (items.length === 0) return 'The quarantine is empty.';
   const rows = items.map(({ id, bucket, object, versionId, size, quarantined, drives, reason }) => [
     id,
-    // An entry whose record cannot be read has only a reason.
+    // If the server could not read the metadata of an entry, `bucket` is empty, and the object, size and time are
+    // unknown.
     ...(bucket === ''
       ? ['unknown', '', '']
       : [

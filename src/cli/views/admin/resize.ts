@@ -1,4 +1,7 @@
-/** The plan, the progress and the next step of a resize as text. */
+/**
+ * The plan, the progress and the next step of `cluster resize`, which moves all data to a new layout of nodes and
+ * drives.
+ */
 import { plural, sanitize, shell } from '../../../shared/base/index.js';
 import type { JobDetails } from '../../../shared/client/index.js';
 import type { LayoutSummary, NodeArguments, ResizeStatus } from '../../../shared/health/index.js';

@@ -41,7 +41,7 @@ function columns(rows: readonly (readonly string[])[]): string[] {
   );
 }
 
-/** @param alias undefined for drives without a server */
+/** @param alias undefined if the command has read the drives directly, without a server */
 export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: string | undefined): string {
   const gaps = listed(
     { count: uncounted.length, examples: [...uncounted] },
@@ -50,7 +50,8 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
   if (counted === undefined)
     return ['The use of the disk space is unknown, because no drive is counted:', ...gaps].join('\n');
   const { used, categories, unreadable } = counted;
-  // Shares are relative to the drives' own files. On a shared disk, other data (the remainder) would dwarf them.
+  // The percentages refer to the files in the drives' directories, not to all used space. On a disk that is shared with
+  // other data, that data (the category `remainder`) would dwarf the other categories.
   const filesBytes = categories.reduce((sum, { category, bytes }) => sum + (category === 'remainder' ? 0 : bytes), 0);
   const rows = categories.filter(isUsed).map(({ category, bytes, inodes }) => {
     const share = bytes / Math.max(1, filesBytes);
@@ -72,7 +73,7 @@ export function spaceText({ counted, drives, uncounted }: SpaceReport, alias: st
   ].join('\n');
 }
 
-/** @param forecast an error if the server could not be asked for the samples */
+/** @param forecast an Error if the daily samples of disk usage could not be fetched from the server */
 export function forecastText(forecast: Forecast | Error): string {
   if (forecast instanceof Error) return `The forecast is unknown: ${printable(forecast.message)}`;
   if (forecast.pools.length === 0)

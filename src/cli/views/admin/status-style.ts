@@ -7,7 +7,7 @@ import { problemMark, toAscii, type Mark } from './marks.js';
 import { wrapWords } from './wrap-words.js';
 
 export interface StatusStyle {
-  /** As it is written in commands. */
+  /** The alias of the server, as it is written in the commands that the output suggests. */
   readonly alias: string;
   readonly width: number;
   readonly paint: Palette;
@@ -23,7 +23,7 @@ export const markText = ({ symbol, tone }: Mark, style: StatusStyle): string =>
 /** Wraps a text and removes its control characters, because it may come from a server. */
 export const paragraph = (text: string, width: number): string[] => wrapWords(sanitize(text), width, stringWidth);
 
-/** @param isCompact the advice continues the line of the cause */
+/** @param isCompact if true, the problem's advice follows its cause on the same line instead of starting a new line */
 export function problemLines(problem: Problem, style: StatusStyle, isCompact = false): string[] {
   const { cause, advice } = problemText(problem);
   const width = style.width - 2;

@@ -20,7 +20,8 @@ export function traceText(line: TraceLine, paint: Palette): string {
 }
 
 /**
- * True if the trace's error explains a denial. Status 200 counts too, because DeleteObjects denies single keys with it.
+ * True if the trace's `error` explains why access was denied. Besides status 403, status 200 counts, because
+ * DeleteObjects responds with 200 even if it denies the deletion of some keys.
  */
 const isDenial = ({ http, error = '' }: TraceLine): boolean =>
   error !== '' && [200, 403].includes(http?.response.statuscode ?? 0);

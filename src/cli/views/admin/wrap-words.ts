@@ -1,6 +1,6 @@
 /** Line breaks for sentences that contain names and commands. */
 
-/** Breaks only between words, so a name is never cut. A `command` stays on one line if it fits one. */
+/** Breaks only between words, so a name is never cut. Text in backticks is broken only if it is wider than `width`. */
 export function wrapWords(text: string, width: number, widthOf: (text: string) => number): string[] {
   const units = text.match(/`[^`]*`\S*|[^ ]+/g) ?? [];
   const lines: string[] = [];

@@ -44,7 +44,7 @@ function whichObjects({ id, isEnabled, filter }: LifecycleRule): string[] {
   return [id, isEnabled ? 'Enabled' : 'Disabled', filter.prefix || '-', tags || '-'];
 }
 
-/** Drawn with a title over all columns; empty without rows. */
+/** A table with `title` across all columns; an empty string if there are no rows. */
 function ruleTable(title: string, more: readonly string[], rows: readonly Row[]): string {
   if (rows.length === 0) return '';
   const head = ['ID', 'STATUS', 'PREFIX', 'TAGS', ...more];

@@ -24,7 +24,10 @@ export function holdObject(location: RemoteLocation, version: NamedVersion, lega
   };
 }
 
-/** The key relative to the last slash in the target. */
+/**
+ * `bucket/key` without the directory part of the path that the user gave. For `ALIAS/bucket/logs/a`, the key `logs/a1`
+ * becomes `a1`.
+ */
 export function shortKey({ text, bucket, key: target }: RemoteLocation, key: string): string {
   const path = target === '' && !text.endsWith('/') ? bucket : `${bucket}/${target}`;
   return `${bucket}/${key}`.slice(path.lastIndexOf('/') + 1);

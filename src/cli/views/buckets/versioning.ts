@@ -1,7 +1,7 @@
 /** Versioning of buckets as `version` shows it. */
 import type { VersioningState } from '../../../shared/client/index.js';
 
-/** `state` is omitted for the result of a change, which reports none. */
+/** `state` is omitted for `enable` and `suspend`, whose JSON output has empty strings in place of the state. */
 export function versioningObject(Op: 'enable' | 'suspend' | 'info', url: string, state?: VersioningState): object {
   const { status = '', mfaDelete = '', excludedPrefixes = [], excludesFolders = false } = state ?? {};
   return {

@@ -1,4 +1,4 @@
-/** The final report of a conversion. */
+/** The final report of `mts convert`, which migrates the objects on existing drives to new drives or to a server. */
 import type { ConvertReport } from '../../offline/index.js';
 import { formatPreciseSize } from '../output/size.js';
 

@@ -21,7 +21,8 @@ export async function formatReportText(
     drive.deploymentId === deploymentId ? '' : (drive.deploymentId ?? ''),
     drive.remark,
   ]);
-  // Add no rows for missing drives if they are just the offline ones, which have a row already.
+  // An offline drive has a row already, and its slot is in `missing` too. So add rows for the missing slots only if
+  // there are more of them than offline drives.
   const offline = drives.filter(({ condition }) => condition === 'offline').length;
   const absent = (missing.length > offline ? missing : []).map((slot) => [
     '-',
@@ -36,7 +37,9 @@ export async function formatReportText(
   return `${table}\n${isWhole ? paint.good(summary) : paint.bad(summary)}`;
 }
 
-/** Pools, sets and slots count from 0. */
+/**
+ * In the JSON output, pools, sets and slots (the positions of drives in a set) count from 0. The text counts from 1.
+ */
 export function formatReportObject({ drives, deploymentId, pools, missing, isWhole, summary }: FormatReport): object {
   return { status: isWhole ? 'success' : 'error', isWhole, summary, deploymentId, pools, drives, missing };
 }

@@ -29,7 +29,9 @@ export async function rebuildText(
   ].join('\n');
 }
 
-/** Pools, sets and slots count from 0. */
+/**
+ * In the JSON output, pools, sets and slots (the positions of drives in a set) count from 0. The text counts from 1.
+ */
 export function rebuildObject(
   { deploymentId, generation, drives, warnings, silent }: RebuildPlan,
   backups: readonly { readonly path: string; readonly backup: string | undefined }[],

@@ -164,7 +164,7 @@ function releaseName(date: Date): string {
     .replaceAll(':', '-')}`;
 }
 
-/** Anybody can put control characters into metadata; here they must not reach the terminal. */
+/** Escapes control characters, which any S3 client can put into metadata, so that they do not reach the terminal. */
 function harmless(text: string): string {
   return /\p{C}/u.test(text)
     ? JSON.stringify(text).replace(/\p{C}/gu, (character) => `\\u{${(character.codePointAt(0) ?? 0).toString(16)}}`)

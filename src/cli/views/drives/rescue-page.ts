@@ -47,7 +47,7 @@ ${lines.length === 0 ? '' : `<h2>Problems</h2><table><tr><th>State</th><th>Objec
 `;
 }
 
-/** Rows are drives, columns runs of objects in the order of their names. */
+/** The chart. Each row is a drive, and each column is a range of objects that are consecutive by name. */
 function damageMap({ columns, sets }: RescuePage): string {
   const rows = sets.flatMap(({ name, drives }) =>
     drives.map(({ path, slot }) => ({ path, label: `${name}, drive ${slot === undefined ? '?' : slot + 1}` })),

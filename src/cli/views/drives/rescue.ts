@@ -118,7 +118,7 @@ export function rescueSentence({ objects, system, unreadableKeys }: ShownScan['r
   return `${all}${degraded > 0 ? ` ${degraded} of them are missing shards on at least one drive.` : ''}${elsewhere}${keys}${own}`;
 }
 
-/** Sets, slots and pools count from 0. */
+/** In the JSON output, `slot` (the position of a drive in its set) counts from 0. The text counts from 1. */
 export function rescueScanObject({ sets, strays, deploymentId, report }: ShownScan): object {
   return {
     status: 'success',

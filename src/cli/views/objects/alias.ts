@@ -8,7 +8,7 @@ export const withoutSecrets = (alias: Alias): Alias => ({
   sessionToken: masked(alias.sessionToken ?? '') || undefined,
 });
 
-/** mc's object: empty members are left out. `withSource` adds where the alias is defined. */
+/** An alias in mc's JSON format, which omits empty fields. `withSource` adds where the alias is defined. */
 export function aliasObject(alias: Alias, withSource = false): object {
   const { name, url, accessKey, secretKey, sessionToken, credentialProvider, awsProfile, api, path, source } = alias;
   const members = {

@@ -8,7 +8,10 @@ import { formatJsonTime, formatTime } from '../output/time.js';
 /** Prefixes have no modification time; like mc, show the current time. */
 const timeOf = (entry: Listed): Date => entry.modifiedAt ?? new Date();
 
-/** As in mc, an object whose key ends with a slash is shown as a folder, and that of the listed prefix as `/`. */
+/**
+ * As in mc, an object whose key ends with a slash is shown as a folder. An object whose key equals the listed prefix
+ * has an empty name, and is shown as `/`.
+ */
 const nameOf = (entry: Listed): string => entry.name || '/';
 const typeOf = (entry: Listed): Listed['type'] => (nameOf(entry).endsWith('/') ? 'folder' : entry.type);
 
@@ -27,7 +30,7 @@ function versionColumns(entry: Listed, paint: Palette): string {
   return ` ${paint.version(entry.versionId)} v${entry.versionOrdinal} ${what}`;
 }
 
-/** mc's object for a row; `url` is what was listed. */
+/** A row in mc's JSON format. `url` is the URL of the listed location, not of the row's entry. */
 export function listingObject(entry: Listed, url: string): object {
   return {
     status: 'success',

@@ -22,7 +22,10 @@ export function transferLine(source: string, target: string): string {
   return `\`${printable(source)}\` -> \`${printable(target)}\``;
 }
 
-/** Total, Transferred, Duration and Speed in a box. Loading the table library would take as long as a small copy. */
+/**
+ * Total, Transferred, Duration and Speed in a box. The box is drawn by hand, because loading the table library would
+ * take as long as copying a small file.
+ */
 export function transferTable(summary: TransferSummary): string {
   const columns = Object.entries({
     Total: formatPreciseSize(summary.sizeBytes),

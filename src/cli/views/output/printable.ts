@@ -9,7 +9,10 @@ export const printable = (name: string): string => (process.stdout.isTTY === tru
 const LAYOUT_AND_COLORS = /([\n\t]|\u001b\[(?:[13]|2[23]|3[1-69])m)/;
 const LAYOUT = /([\n\t])/;
 
-/** Escapes the control characters of formatted text. Valid JSON stays valid. */
+/**
+ * Escapes the control characters in a text that is ready for output, except for line breaks, tabs and, with
+ * `hasColors`, color sequences. Valid JSON stays valid.
+ */
 export function terminalText(text: string, hasColors: boolean): string {
   return text
     .split(hasColors ? LAYOUT_AND_COLORS : LAYOUT)
@@ -17,5 +20,5 @@ export function terminalText(text: string, hasColors: boolean): string {
     .join('');
 }
 
-/** What output shows in place of a secret. An empty one stays empty, which shows that there is none. */
+/** The text to show in place of a secret. An empty secret stays empty, so the user can see that none is set. */
 export const masked = (secret: string): string => (secret === '' ? '' : 'REDACTED');

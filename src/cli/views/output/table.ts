@@ -37,7 +37,7 @@ export async function renderTableWithin(
     head.filter(isUsed),
     rows.map((row) => row.filter(isUsed)),
   );
-  // The first line is the border.
+  // The first line is the top border, so its length is the table's width.
   if (table.indexOf('\n') <= width) return table;
   const { default: stringWidth } = await import('string-width');
   const fill = (parts: readonly string[], separator: string, indent: string): string[] => {

@@ -1,14 +1,14 @@
-/** The one place that knows whether there is a terminal, how wide it is and whether it may be coloured. */
+/** Detects whether standard output is a terminal, how wide it is and whether it may be coloured. */
 import type { ChalkInstance } from 'chalk';
 
 export interface Terminal {
-  /** Results go to a person: progress and colour make sense. */
+  /** True if standard output is a terminal, where a progress display and colours make sense. */
   readonly isTty: boolean;
   readonly columns: number;
   readonly hasColour: boolean;
 }
 
-/** Describes standard output; `noColour` is the flag's value. */
+/** Describes standard output. `noColour` is true if the user has given `--no-color`. */
 export function describeTerminal(noColour: boolean): Terminal {
   const isTty = process.stdout.isTTY === true;
   return { isTty, columns: process.stdout.columns || 80, hasColour: isTty && !noColour && !process.env['NO_COLOR'] };

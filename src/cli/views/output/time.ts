@@ -6,7 +6,7 @@ const two = (value: number): string => String(value).padStart(2, '0');
 
 let zone: { readonly offset: number; readonly name: string } | undefined;
 
-/** The zone's short name; asking Intl is slow, so once per offset. */
+/** The short name of the local time zone. Intl is slow, so the name is cached until a date has another UTC offset. */
 function zoneName(date: Date): string {
   const offset = date.getTimezoneOffset();
   if (zone?.offset !== offset) {

@@ -9,14 +9,17 @@ import { byteFields, countFields, etaText, percentText, rateText, stallText } fr
 const { default: stringWidth } = await import('string-width');
 
 const GAP = '  ';
-/** Room for the figures beside the bar, so that its length does not change with them. */
+/** The columns reserved for the figures beside the bar, so that the bar's length does not change with the figures. */
 const FIGURES_COLUMNS = 56;
 const BAR_COLUMNS = { min: 8, max: 60 };
 const NAME_COLUMNS_MIN = 28;
 
 const graphemes = new Intl.Segmenter();
 
-/** Lines that are narrower than the terminal. They leave at least half of its rows to messages, if it has six or more. */
+/**
+ * The lines of the display, each narrower than the terminal. If the terminal has six or more rows, the display takes at
+ * most half of them, and leaves the rest to other output.
+ */
 export function progressFrame(status: Status, columns: number, rows: number, paint: Palette): string[] {
   const width = Math.max(1, columns - 2);
   const height = Math.max(Math.min(3, rows), Math.floor(rows / 2));
@@ -41,7 +44,7 @@ function bar({ fraction = 0 }: Pace, columns: number, paint: Palette): string {
   return paint.good('█'.repeat(filled)) + '░'.repeat(columns - filled);
 }
 
-/** Fills lines with whole fields. */
+/** Fills lines with fields, and never splits a field. A field that is wider than `width` is dropped. */
 function flow(fields: readonly string[], width: number): string[] {
   const lines: string[] = [];
   for (const field of fields) {
@@ -52,7 +55,10 @@ function flow(fields: readonly string[], width: number): string[] {
   return lines;
 }
 
-/** A narrow terminal loses the bar first, then the other columns from the right. */
+/**
+ * One line for each file in progress. On a narrow terminal, the bar is dropped first, then the time left, the rate and
+ * the size. The percentage and the name always stay.
+ */
 function fileLines(files: Status['files'], width: number, paint: Palette): string[] {
   if (width < 8) return [];
   return files.map((file) => {

@@ -1,13 +1,17 @@
-/** The state of a run at one moment, with its rates and the time left. */
+/**
+ * The state of a run (one command that copies, moves or removes items) at one moment, with its rates and the time left.
+ */
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { ActiveFile, TransferTotals } from '../../operations/index.js';
 
 /** The rate uses a short window, to be current. The time left uses a long one, to be steady. */
 const RATE_WINDOW_MS = 5_000;
 const ESTIMATE_WINDOW_MS = 30_000;
-/** The fixed cost of a file, in bytes. Without it, the time left would ignore small files. */
+/**
+ * Each file counts as this many extra bytes of work. Otherwise the time left would ignore the cost of many small files.
+ */
 const FILE_COST_BYTES = 64 * 1024;
-/** A shorter pause is not shown as an outage. */
+/** Retries are reported as a stall (`Status.stall`) only after this long without progress. */
 const STALL_MS = 1_000;
 
 export interface Run {

@@ -1,4 +1,7 @@
-/** The figures of a run as text: the fields of the display, the line of `--stats`, and the summary. */
+/**
+ * The figures of a run (one command that copies, moves or removes items) as text: the fields of the progress display,
+ * the line of `--stats`, and the summary.
+ */
 import { formatRemaining } from '../output/short-time.js';
 import { formatPreciseSize, formatSize } from '../output/size.js';
 import { NO_COLOURS, type Palette } from '../output/terminal.js';
@@ -17,7 +20,7 @@ export const percentText = ({ fraction }: Pace): string =>
 export const rateText = (bytesPerSecond: number): string => `${formatSize(bytesPerSecond)}/s`;
 export const etaText = ({ leftMs }: Pace): string => `ETA ${leftMs === undefined ? '-' : formatRemaining(leftMs)}`;
 
-/** Marks a total that is still growing. */
+/** A `+` to append to a total that is still growing, because the listing of the items has not finished. */
 const plus = ({ totals }: Run): string => (totals.isCounted ? '' : '+');
 
 export function byteFields(status: Status): string[] {
@@ -43,7 +46,9 @@ export function countFields({ run, itemsPerSecond, elapsedMs }: Status, paint: P
   ]);
 }
 
-/** Omits the URL of the request, which is only one of many. */
+/**
+ * Strips the method and URL from the error's message, because the failed request is only one of many that are retried.
+ */
 export const stallText = ({ durationMs, error }: NonNullable<Status['stall']>): string =>
   `Retrying for ${formatRemaining(durationMs)}: ${error.message.replace(/^\w+ ".*": /s, '')}`;
 

@@ -71,7 +71,8 @@ export function statusText(
     ]);
   });
   const { count, bytes } = currStats?.queued?.curr ?? {};
-  // Only MinIO gets a `Queued` line, because it reports no backlog for each target. Its queue omits failed changes.
+  // Only MinIO (whose response has no `mts` field) gets a `Queued` line, because it reports no per-target backlog.
+  // MinIO's count of queued changes omits those that have failed.
   return [...blocks, ...(mts === undefined ? [`Queued: ${amountText(count, bytes)}`] : [])].join('\n\n');
 }
 

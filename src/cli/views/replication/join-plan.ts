@@ -1,6 +1,6 @@
 /**
  * The plan of a join (`admin replicate add`) as text: what each site gains and loses. Members are the sites that
- * already replicate. A returning site was a member before, and takes over their state.
+ * already replicate with each other. A returning site was a member before, and adopts the state of the current members.
  */
 import { sanitize } from '../../../shared/base/index.js';
 import type { JoinChange, JoinEffect, Sides } from '../../../shared/client/index.js';

@@ -22,7 +22,10 @@ function lagText({ online, lagChanges, copiedSecondsAgo, heldAccounts, error }: 
 const primaryText = ({ name, term, online }: PrimaryStatus): string =>
   name === '' ? 'none' : `${name} (term ${term}${online ? '' : ', offline'})`;
 
-/** For `cluster status`, which shows the problems as warnings. */
+/**
+ * The primary and each follower's lag in one sentence for `cluster status`. It omits the details of any problem,
+ * because that command lists them separately as warnings.
+ */
 export function primarySentence(status: PrimaryStatus): string {
   const lags = status.name === '' ? [] : status.followers.map((one) => `${one.name}: ${lagText(one)}`);
   return sanitize(`${[`Primary site: ${primaryText(status)}`, ...lags].join('; ')}.`);

@@ -32,8 +32,9 @@ export function sitesTable(sites: readonly Site[]): Promise<string> {
 }
 
 /**
- * The sections of the site status. `flag` and `entity` are the query values that request a section; `max`, `stats` and
- * `has` name its fields in the response.
+ * The sections of the site status. The query `<flag>=true` or `entity=<entity>` requests a section. The other values
+ * name fields of the response: `max` the number of items, `stats` each item's state by site, and `has` the boolean in
+ * that state that says whether the site has the item.
  */
 export const SITE_SECTIONS = [
   { flag: 'buckets', entity: 'bucket', title: 'Buckets', max: 'MaxBuckets', stats: 'BucketStats', has: 'HasBucket' },
@@ -65,7 +66,8 @@ const MISMATCHES: Readonly<Record<string, string>> = {
 
 function differences(status: SitesStatus, stats: SiteDifferences | undefined, has: string): string[] {
   const { Sites: sites, mts } = status;
-  // Hide MinIO's mismatches while a site is offline. It takes that site for empty, so everything would seem to differ.
+  // If the server is MinIO (no `mts` field), hide the mismatches while a site is offline. MinIO treats an offline site
+  // as empty, so everything would seem to differ.
   const hasMismatches = mts !== undefined || uncomparedSites(status).length === 0;
   return Object.entries(stats ?? {}).flatMap(([name, bySite]) => {
     const flags = Object.entries(bySite);

@@ -1,13 +1,13 @@
-/** Finds the changes that would never be replicated if these sites were removed now. */
+/** Finds the changes that would never be replicated if the given sites were removed from site replication now. */
 import { plural } from '../../../shared/base/index.js';
 import type { SitesStatus } from '../../../shared/client/index.js';
 import { uncomparedSites } from './sites.js';
 
 /**
- * Describes the changes that are still on their way. Those of an offline site are left out, because waiting for a lost site
- * would not deliver them.
+ * Describes the changes that have not been delivered yet. Changes to or from an offline site are left out: the site may
+ * be lost, and then waiting would not deliver them.
  *
- * @param names the removed sites; empty for all
+ * @param names the sites to remove; empty for all
  */
 export function unfinishedChanges(status: SitesStatus, names: readonly string[]): string[] {
   const { mts, Metrics } = status;
@@ -26,7 +26,8 @@ export function unfinishedChanges(status: SitesStatus, names: readonly string[])
       awaited.some((name) => (isRemoved(site) || isRemoved(name)) && !offline.includes(name)),
     )
     .map(({ bucket, site }) => `bucket ${bucket} on ${site} has not received all existing versions`);
-  // The server reports one queue for all peers. So count it only if every peer is online and is being cut off.
+  // The server reports one queue of object changes for all peers. So count the queue only if every peer is online and
+  // the removal ends this server's replication to all of them.
   const isWholeQueue = offline.length === 0 && cutOff.length === peers.length;
   const queued = isWholeQueue ? (Metrics?.queued?.curr?.count ?? 0) : 0;
   return [...settings, ...buckets, ...(queued > 0 ? [`the queue has ${plural(queued, 'change')} of objects`] : [])];

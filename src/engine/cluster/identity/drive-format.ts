@@ -37,7 +37,10 @@ const RUSTFS_VOLUME = '.rustfs.sys';
 const FS_HINT =
   'stop the server that uses it and migrate its objects to new drives: mts convert /mnt/old /mnt/new{1...4}';
 
-/** Reads format.json from a drive that has not been given its expected ID (`attach`) yet. Never rejects. */
+/**
+ * Reads and interprets format.json. Never rejects. `drive.attach(id)` must not have been called yet, because it makes
+ * every later call on the drive fail unless format.json has that ID.
+ */
 export async function requestFormat(drive: Drive): Promise<FormatResponse> {
   try {
     const { isRootDevice, usedBytes, freeBytes } = await drive.info();
@@ -60,7 +63,7 @@ async function hasRustFsData(drive: Drive): Promise<boolean> {
   return (await orUndefined(drive.statVolume(RUSTFS_VOLUME), 'volume-not-found')) !== undefined;
 }
 
-/** Interprets the bytes of a drive's format.json. It does not check whether the drive is empty. */
+/** Interprets the bytes of a drive's format.json. `isEmpty` is always false in the result; see `isEmptyDrive`. */
 export function formatResponseOf(bytes: Uint8Array, isRootDevice: boolean): FormatResponse {
   let format: FormatJson;
   try {
@@ -85,7 +88,7 @@ export async function isEmptyDrive(drive: Drive): Promise<boolean> {
   return names?.includes('config/') === false;
 }
 
-/** Formats an empty drive. Throws drive-foreign if a formatted disk has replaced it in the meantime. */
+/** Formats an empty drive. Throws drive-foreign if a formatted disk has been mounted at its path in the meantime. */
 export async function formatDrive(drive: Drive, format: PoolFormat, driveId: string): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, encodeFormatJson({ ...format, driveId }), { isFormatting: true });
 }
@@ -106,7 +109,7 @@ export async function restoreOldFormat(drive: Drive): Promise<void> {
   await drive.writeFile(SYSTEM_VOLUME, FORMAT_PATH, await drive.readFile(SYSTEM_VOLUME, KEPT_PATH));
 }
 
-/** Removes a format.json that was just written. */
+/** Removes a format.json that was just written, to undo a formatting that failed on another drive. Ignores errors. */
 export async function removeFormat(drive: Drive): Promise<void> {
   await drive.remove(SYSTEM_VOLUME, FORMAT_PATH).catch(() => undefined);
 }
@@ -116,7 +119,7 @@ interface TrackerInfo extends SlotPosition {
   readonly poolIndex: number;
 }
 
-/** Marks an empty drive for healing, by mts or MinIO, before it is formatted. */
+/** Writes the healing tracker to an empty drive before it is formatted, so that either mts or MinIO will rebuild it. */
 export async function writeTracker(drive: Drive, facts: TrackerInfo, clock: Clock): Promise<void> {
   const tracker = newHealingTracker({
     ...facts,
@@ -128,9 +131,9 @@ export async function writeTracker(drive: Drive, facts: TrackerInfo, clock: Cloc
 }
 
 /**
- * True if the drive has an unfinished healing tracker with its own ID, or a damaged tracker: healing a healthy drive
- * only costs time, but trusting an empty drive loses data. Undefined if the drive or its node is overloaded or does not
- * respond.
+ * True if the drive has an unfinished healing tracker that names `driveId`. A damaged tracker also gives true: healing
+ * a healthy drive only costs time, but trusting an empty drive loses data. Undefined if the drive or its node is
+ * overloaded or does not respond.
  */
 export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promise<boolean | undefined> {
   try {
@@ -146,7 +149,10 @@ export async function hasUnfinishedTracker(drive: Drive, driveId: string): Promi
 
 const PROBE_PATH = 'tmp/.writable-check';
 
-/** Writes and removes a small file. Returns the error if that fails. */
+/**
+ * Writes and removes a small file. Returns the error if that fails, unless the error says nothing about whether the
+ * drive is writable, such as a lack of file descriptors.
+ */
 export async function checkWritable(drive: Drive): Promise<Error | undefined> {
   try {
     await drive.writeFile(SYSTEM_VOLUME, PROBE_PATH, new Uint8Array(1));

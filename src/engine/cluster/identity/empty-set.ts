@@ -1,7 +1,9 @@
 /**
- * Empty drives are formatted only while at least half of their erasure set's original drives are in use. Every write
- * then reaches an original drive. Otherwise, if the empty drives were only the mount points of unmounted disks,
- * mounting those disks later would hide acknowledged writes.
+ * Empty drives are formatted only while at least half of their erasure set's original drives are in use.
+ *
+ * An empty drive may be just the mount point of a disk that is not mounted. If such directories could form a write
+ * quorum by themselves, mounting the disks later would hide acknowledged writes. With at least half of the original
+ * drives in use, every write reaches one of them.
  */
 import { halfOf } from '../quorum.js';
 
@@ -38,8 +40,9 @@ export function withoutEmptySets<Plan extends Planned>(
 }
 
 /**
- * The `format rebuild` command for the empty drives. Its `--from` is another node if possible, or else a local drive. A
- * local drive describes only its own pool, so `--slot` then calls that pool number 1.
+ * The `format rebuild` command for the empty drives. Its `--from`, the source of the pool's format, is another node if
+ * possible, or else a local drive. `--slot` is POOL/SET/DRIVE. A local drive's format.json describes only its own pool,
+ * so with a local source POOL is always 1.
  */
 function rebuildCommand(empty: readonly Planned[], all: readonly Planned[], poolIndex: number): string {
   const own = originOf(empty[0]?.path ?? '');

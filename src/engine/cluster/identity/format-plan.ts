@@ -1,12 +1,14 @@
 /**
- * Plans what to do with a pool's drives, based on their format.json. This pure function runs at startup and whenever a
- * drive comes back online. A drive's ID determines its slot, never its argument position. Nothing uncertain is written.
+ * Plans what to do with a pool's drives, based on their format.json. `planPool` is a pure function that runs at startup
+ * and whenever a drive comes back online.
+ *
+ * The drive table is the list in format.json of all drive IDs by erasure set, and a slot is a position in it. The slot
+ * of a formatted drive follows from its ID, never from its argument position. A drive is not formatted unless its slot
+ * is certain.
  *
  * Formats agree if they have the same deployment ID, drive table and algorithm (MinIO compares only the drive count, so
- * it adopts drives of other deployments). The reference format needs a strict majority of the readable formats and at
- * least half of the pool's drives.
- *
- * The drive table is the list in format.json of all drive IDs by erasure set, and a slot is a position in it.
+ * it adopts drives of other deployments). The pool starts with the format on which a strict majority of the readable
+ * formats agree. At least half of the pool's drives must have that format, unless the first formatting was interrupted.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { unifyOldFormats } from './old-formats.js';

@@ -7,7 +7,7 @@ import { isEntryOf, type PoolState } from '../../../shared/format/index.js';
 import type { PoolFormat } from './pool-format.js';
 
 export interface GivenPool {
-  /** As typed. */
+  /** The pool's drive arguments, as the operator typed them. */
   readonly commandLine: string;
   /** undefined for a pool whose drives are still empty. */
   readonly format: PoolFormat | undefined;
@@ -41,8 +41,9 @@ export function checkPools(
   const expected = (newest?.pools ?? []).filter(
     (pool) => isGiven(pool) || (pool.decommission?.isComplete !== true && !without.includes(pool.commandLine)),
   );
-  // A list entry without an ID is matched by its path. If it matches no argument, the pool may only have been mounted
-  // elsewhere. It then counts as missing only if fewer formatted pools are given than the list has.
+  // A list entry without an ID (MinIO writes none) is matched by its drive arguments. If it matches no given pool, the
+  // pool may only have been mounted at other paths. So it counts as missing only if fewer formatted pools are given
+  // than are expected.
   const identified = expected.filter((pool) => pool.id !== undefined && !isGiven(pool));
   const missingCount = Math.max(identified.length, expected.length - known.length);
   if (missingCount <= 0)

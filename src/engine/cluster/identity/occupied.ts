@@ -8,12 +8,12 @@ import { finishedResize, readMark } from './resize-mark.js';
 interface Claimant {
   /** Undefined for a new deployment. */
   readonly deploymentId: string | undefined;
-  /** The drives inside the directory. */
+  /** Other drives (directories with their own format.json) that were found inside the directory being checked. */
   readonly nested: readonly NestedDrive[];
   readonly set: JoinedSet;
 }
 
-/** The drive holds objects, and there is no evidence that this erasure set wrote them. */
+/** The drive holds objects, and there is no evidence that the erasure set that it is about to join wrote them. */
 export class UnmatchedError extends UsageError {}
 
 /** Throws a UsageError if the drive holds something that the deployment must not adopt. Propagates drive errors. */

@@ -1,7 +1,7 @@
 /**
  * Converts two kinds of MinIO formats to the current one: pools that predate deployment IDs (2016 to 2018-08), and
- * drives whose ID a 2025 release erased. The result depends only on the drives' format.json files, so every node
- * computes the same one, also after a crash in the middle of the conversion.
+ * drives whose ID a 2025 release erased. The result depends only on what was read from the drives, so every node
+ * computes the same result, also after a crash in the middle of the conversion.
  *
  * The drive table is the list in format.json of all drive IDs by erasure set, and a slot is a position in it.
  */
@@ -32,7 +32,11 @@ export function unifyOldFormats(answers: readonly FormatResponse[]): FormatRespo
   });
 }
 
-/** The slot of an empty drive with an erased ID: its argument position, if the other drives are provably in order. */
+/**
+ * The slot of a drive whose ID was erased and that has no objects from which to derive the slot (no `evidence`). The
+ * slot is the drive's argument position, provided that at least one drive has `evidence` and that each drive with
+ * `evidence` is at the argument position of its slot. Otherwise undefined.
+ */
 function emptyPosition(
   answers: readonly FormatResponse[],
   position: number,

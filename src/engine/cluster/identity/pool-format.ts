@@ -10,7 +10,7 @@ export type PoolFormat = Pick<FormatJson, 'isSingle' | 'deploymentId' | 'sets' |
 
 /** A pool as specified in the arguments. */
 export interface NamedLayout {
-  /** As typed. */
+  /** The pool's drive arguments, as the operator typed them. */
   readonly commandLine: string;
   /** Display names of the drives, in argument order. */
   readonly drives: readonly string[];
@@ -26,9 +26,12 @@ export type FormatResponse =
       readonly driveId: string;
       readonly isEmpty: boolean;
       readonly isRootDevice: boolean;
-      /** Describes a format.json that must be rewritten because it predates 2018-08 or was damaged. */
+      /**
+       * Set if format.json must be rewritten, because it predates 2018-08 or its drive ID was erased. The text names
+       * the kind of format for messages.
+       */
       readonly oldGeneration?: string;
-      /** For a drive whose ID was erased: the slot derived from its objects. */
+      /** For a drive whose ID a 2025 release of MinIO erased from format.json: the slot derived from its objects. */
       readonly evidence?: SlotPosition;
     }
   | { readonly kind: 'unformatted'; readonly isRootDevice: boolean; readonly totalBytes?: number }

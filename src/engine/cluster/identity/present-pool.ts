@@ -17,7 +17,10 @@ import type { GivenPool } from './known-pools.js';
 /** Limits the wait for the pool's drives, because the mounts of a lost pool can hang. They then count as absent. */
 const READ_LIMIT_MS = 3000;
 
-/** Throws a UsageError if this machine has more than half of the drives of each erasure set at the pool's last paths. */
+/**
+ * Throws a UsageError if more than half of the drives of each of the lost pool's erasure sets are found on this
+ * machine, at the paths with which the pool was last started.
+ */
 export async function refusePresentPool(lost: PoolState, given: readonly GivenPool[]): Promise<void> {
   const { commandLine } = lost;
   const read = await withTimeout(formatsAt(commandLine), READ_LIMIT_MS, () => new Error('timed out')).catch(() => []);

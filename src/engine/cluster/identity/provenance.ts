@@ -1,7 +1,8 @@
 /**
  * Decides whether the objects on a drive without format.json were written by a given erasure set. Objects do not name
  * their deployment, but each write gets a data directory with a random name, which all drives of its set record.
- * Replicas and copies keep version IDs and times but get a new data directory, so a matching name is proof.
+ * Replicas and copies keep version IDs and times but get a new data directory. So if the drive and the set have a
+ * version with the same directory name, that proves that the set wrote it.
  */
 import { errorMessage, isStorageError, orUndefined, unlessStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -20,7 +21,7 @@ import type { PoolFormat } from './pool-format.js';
 export interface Witness {
   /** Each drive's copy of an object's metadata. Throws if the drives cannot be asked. */
   readonly copiesOf: (volume: string, path: string) => Promise<readonly Uint8Array[]>;
-  /** Set if the objects can be listed. */
+  /** Set if the witness is one drive whose objects can be listed, and not only looked up by name. */
   readonly drive?: Drive;
 }
 
@@ -30,7 +31,7 @@ export interface JoinedSet {
   readonly witnesses: readonly Witness[];
   /** The set's other drives that are being formatted now. Given only if no drive is known to hold the set's objects. */
   readonly companions?: readonly Drive[];
-  /** Undefined in a new pool. */
+  /** The format of the set's pool, and the set's index in it. Undefined for a new pool, which has no format yet. */
   readonly place?: { readonly format: Omit<PoolFormat, 'isSingle'>; readonly setIndex: number };
 }
 
@@ -46,14 +47,17 @@ interface Sampled {
   readonly meta: Uint8Array;
 }
 
-/** The sample is divided among the buckets, within the limits for one bucket. */
+/**
+ * How many objects are sampled from a drive: `total` is divided among the buckets, but the share of each bucket is at
+ * least `bucketMin` and at most `bucketMax`.
+ */
 const SAMPLE = { total: 2000, bucketMin: 4, bucketMax: 200 };
 const CONFIG_PREFIX = 'config/';
 /** Users, settings and bucket metadata rarely change, so they still match if all objects on the drive are outdated. */
 const SYSTEM_PREFIXES = [CONFIG_PREFIX, 'buckets/'];
 /**
- * If all sampled keys hash to this set, that is evidence too, provided that the chance of it for another deployment's
- * drive is at most this.
+ * If all sampled keys hash to the set being joined, that also counts as evidence that the set wrote them, provided that
+ * the probability of this for a drive of another deployment is at most `COINCIDENCE_MAX`.
  */
 const COINCIDENCE_MAX = 2 ** -16;
 

@@ -1,11 +1,12 @@
 /**
+ * A resize moves all objects from one layout (a list of drive arguments) to another. Meanwhile the server runs with
+ * both layouts: `OLD resize-to NEW`.
+ *
  * The resize mark is a file on each drive that may lack objects because a resize moves them to or from other drives. It
  * holds the server's arguments with both layouts; after the resize, the old drives' mark holds the new arguments.
  *
  * Normally the stored pool list (pool.bin) keeps the server from starting with only one of the two layouts. The mark
- * does so if that list is not written yet, is unreadable, or was written by MinIO.
- *
- * A layout is the list of drive arguments before or after a resize.
+ * prevents such a start if that list is not written yet, is unreadable, or was written by MinIO.
  */
 import { orUndefined, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -13,7 +14,7 @@ import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { RESIZE_TO, type PoolLayout } from '../layout/endpoints.js';
 import type { GivenPool, PoolList } from './known-pools.js';
 
-/** In the system volume. */
+/** The mark's path inside `.minio.sys`. */
 export const RESIZE_MARK = 'mts/resizing';
 
 const FINISHED = 'resized-to ';
@@ -88,8 +89,9 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
       `the drives of "${empty.commandLine}" are empty, but the drives before ${RESIZE_TO} must be the current ones`,
       `mount them, or correct the order; if the resize is complete, specify only the drives after ${RESIZE_TO}`,
     );
-  // A drive that was offline while objects were moved back to its pool still has the mark of the earlier resize, so the
-  // pool list overrules the mark.
+  // A second resize may have moved the objects back to this pool. A drive that was offline then still has the mark of
+  // the first resize, which says that the objects are gone. So ignore the mark if the pool list has the pool and does
+  // not call it decommissioned.
   const [finished] = (added.length > 0 ? [] : current).flatMap((pool) =>
     isEmptied(pool) === false ? [] : (finishedResize(pool.commandLine, pool.resizeMark) ?? []),
   );
@@ -108,8 +110,8 @@ export function resizeRefusal(pools: readonly MarkedPool[], lists: readonly Pool
     );
   if (mark === undefined || markOf(added.filter(({ format }) => format !== undefined)) !== undefined) return undefined;
   const hasList = lists.some((list) => list.pools.some(({ id }) => id !== undefined));
-  // Refuse both layouts without `resize-to` between them, although the pool list accepts that. They would become
-  // ordinary pools, and the second would get the parity of the first.
+  // Refuse arguments that name both layouts without `resize-to` between them, although they match the pool list. The
+  // layouts would become ordinary pools, and the second would get the parity of the first.
   const lacksSeparator = mark.replace(` ${RESIZE_TO}`, '') === current.map(({ commandLine }) => commandLine).join(' ');
   if (hasList && !lacksSeparator) return undefined;
   return new UsageError(

@@ -1,14 +1,17 @@
 /**
  * The root device rule. MinIO never uses a drive on the device of `/`, because the empty mount point of an unmounted
  * disk would be formatted and filled. But `mts server ./data{1...4}` on a laptop is intentionally on the root device.
- * So an unformatted drive on the root device is rejected only if other drives are on separate devices, which suggests
- * a missing mount. In a container the host's root is just another device, and only its size gives it away.
+ * So mts rejects an unformatted drive on the root device only if other drives are on separate devices, which suggests a
+ * missing mount.
+ *
+ * In a container, the host's root file system is not the device of `/`. It can be recognized only by its size, with
+ * `rootThresholdBytes`.
  */
 import { formatSize, UsageError } from '../../../shared/base/index.js';
 import type { FormatResponse, NamedLayout } from './pool-format.js';
 
 export interface PlanOptions {
-  /** The root device rule is off (MINIO_CI_CD). */
+  /** If true, the root device rule is off. Set by MINIO_CI_CD. */
   readonly allowRootDrive: boolean;
   /** MINIO_ROOTDRIVE_THRESHOLD_SIZE: a file system of at most this size counts as the root file system. */
   readonly rootThresholdBytes?: number | undefined;

@@ -28,8 +28,8 @@ export interface SlotEvidence extends SlotPosition {
 }
 
 /**
- * The slot indicated by most of the first objects that match the pool's set size, or undefined. Propagates drive
- * errors.
+ * The slot that most of the drive's first objects indicate, or undefined. Only objects whose shard count equals the
+ * pool's set size get a vote. Propagates drive errors.
  */
 export async function slotEvidence(
   drive: Drive,

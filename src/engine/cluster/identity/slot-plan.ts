@@ -14,7 +14,7 @@ import {
 import { withoutEmptySets } from './empty-set.js';
 import { vanishedMount, type PlanOptions } from './root-device.js';
 
-/** `misplaced`: it belongs to another pool of this deployment. */
+/** `misplaced`: the drive belongs to another pool of this deployment (unrelated to `DrivePlan.isMisplaced`). */
 export type DriveCondition =
   | 'ok'
   | 'unformatted'
@@ -41,7 +41,7 @@ export interface DrivePlan {
   readonly isMisplaced: boolean;
   /** True if it may be formatted with its slot's ID and then healed. */
   readonly isToFormat: boolean;
-  /** Describes the old generation if its format.json must be rewritten in the current format. */
+  /** Set if the drive's format.json is of an old kind and must be rewritten. The text names that kind for messages. */
   readonly oldGeneration?: string;
   /** User-facing description of the problem and its fix; empty for `ok`. */
   readonly remark: string;
@@ -103,8 +103,10 @@ export function planDrives(
 }
 
 /**
- * The slot of each position, if all drives with an ID match either argument order or name order. Releases of 2016 and
- * 2017 always formatted drives in name order (d1, d10, d11 ... d2).
+ * Returns the slot for each argument position, if all drives with a known slot are consistent with one of two orders:
+ * that of the arguments, or that of the sorted names (d1, d10, d11 ... d2). MinIO releases of 2016 and 2017 always
+ * formatted drives in name order, so that order is tried for pools with their algorithm, CRCMOD. Undefined if neither
+ * order fits.
  */
 function provenOrder(
   { drives }: NamedLayout,
