@@ -5,12 +5,12 @@ import type { Admin, TraceLine } from '../../shared/client/index.js';
 import { loadCluster, type SeenRequest } from '../operations/index.js';
 
 const BATCH_MS = 1000;
-/** A larger batch drops its oldest entries, which would be too many to read. */
+/** A batch keeps only its newest requests, up to this number. Nobody could read more before the next batch. */
 const BATCH_MAX = 200;
 const RECONNECT_MS = 2000;
 
 interface TraceListener {
-  /** Newest first, at least one. */
+  /** Receives each batch, newest request first. A batch is never empty. */
   readonly lines: (lines: readonly SeenRequest[]) => void;
   readonly failed: (failure: string) => void;
 }

@@ -1,4 +1,4 @@
-/** The problems in the words and order of `cluster status`, with less of each if the space is short. */
+/** Lays out the cluster's problems in the words and order of `mts cluster status`, shortened if space is scarce. */
 import { plural } from '../../shared/base/index.js';
 import { endedProblems } from '../../shared/health/status/history/recent.js';
 import { sentencesText } from '../../shared/health/status/phrases.js';
@@ -14,7 +14,7 @@ interface ProblemLines {
   readonly lines: readonly Line[];
 }
 
-/** A word that is wider than the screen continues on the next line. */
+/** Wraps text between words. A word that is wider than `width` is split and continues on the next line. */
 export const wrapped = (text: string, width: number): string[] =>
   wrapWords(span(text).text, width, widthOf).flatMap((one) => (widthOf(one) > width ? wrapText(one, width) : one));
 

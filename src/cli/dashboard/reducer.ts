@@ -29,11 +29,11 @@ export type Action =
   | { readonly kind: 'trace-failed'; readonly failure: string }
   | { readonly kind: 'history'; readonly update: HistoryUpdate }
   | { readonly kind: 'dialog'; readonly dialog: Dialog }
-  /** A heal that was started here, as it is now. */
+  /** The latest progress of a heal that was started from this dashboard. */
   | { readonly kind: 'heal'; readonly job: HealJob };
 
 const TRACE_MAX = 1000;
-/** Heals that ended are shown until there are this many newer ones. */
+/** The number of finished heals that are kept for display. Those that started first are dropped. */
 const HEALS_MAX = 4;
 
 export function reduce(state: State, action: Action): Step {
@@ -167,7 +167,7 @@ function toggleLiveView(state: State, view: LiveView): Step {
   };
 }
 
-/** The requests of these views load the server, so they stop when the view closes. */
+/** The trace and history views keep requesting data, which loads the server, so stop that when the view closes. */
 const closeLiveView = ({ view }: State): Effect[] => (isLive(view) ? [{ kind: view, isOn: false }] : []);
 
 function onEscape(state: State): Step {

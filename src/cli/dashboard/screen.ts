@@ -33,7 +33,7 @@ export class Screen {
     process.on('exit', this.#leave);
   }
 
-  /** Puts a frame onto the screen: lines with SGR codes, from the top. */
+  /** Draws a frame from the top of the screen. A frame is lines of text, which may contain ANSI colour codes. */
   draw(frame: string): void {
     if (!this.#isOpen) return;
     const lines = frame.split('\n').slice(0, this.#stream.rows);

@@ -3,11 +3,14 @@ import type { HistoryQuery } from '../../shared/history/index.js';
 import type { DashboardValue, Folder, SeenRequest, WantedChange } from '../operations/index.js';
 import type { EventRow } from '../views/index.js';
 
-/** As often as `cluster status --watch`. */
+/** The shortest poll interval. `mts cluster status --watch` polls at the same interval. */
 const POLL_MS = 2000;
 const DRIVES_PER_POLL = 250;
 
-/** The responses grow with the drives, so a large cluster is polled less often, which bounds the load on both sides. */
+/**
+ * The poll interval. Responses grow with the number of drives, so a large cluster is polled less often, which bounds
+ * the load on the server and on the dashboard.
+ */
 export function pollMs({ cluster }: DashboardValue): number {
   const drives = cluster === undefined ? 0 : cluster.drivesOnline + cluster.drivesOffline;
   return POLL_MS * Math.max(1, Math.ceil(drives / DRIVES_PER_POLL));
@@ -73,16 +76,16 @@ export interface HistoryUpdate {
 export interface HealTarget {
   /** For display: `bucket photos`, `pool 1 set 2`. */
   readonly label: string;
-  /** As the admin API takes it: a bucket; empty for everything of the pool and set. */
+  /** The bucket to heal. Empty to heal everything in the erasure set that `pool` and `set` select. */
   readonly path: string;
-  /** From 0. */
+  /** `pool` and `set` are zero-based indexes. */
   readonly pool?: number;
   readonly set?: number;
   /** The number of objects, if known. */
   readonly objectsTotal: number | undefined;
 }
 
-/** A heal that was started here. */
+/** A heal that was started from this dashboard. */
 export interface HealJob {
   readonly target: HealTarget;
   readonly startedMs: number;
@@ -110,13 +113,13 @@ export interface State {
   readonly trends: Trends;
   /** Covers the view while it is open. */
   readonly dialog: Dialog | undefined;
-  /** The folder in the browser, sorted by `order`; undefined while the browser is closed. */
+  /** The folder in the object browser, sorted by `order`; undefined while the browser is closed. */
   readonly folder: Folder | undefined;
   readonly order: Order;
-  /** Why the admin API is unavailable, which leaves only the browser; empty if it is available. */
+  /** Why the admin API is unavailable; empty if it is available. Without it, only the object browser works. */
   readonly adminFailure: string;
   readonly panel: Panel;
-  /** The panel has the whole screen. */
+  /** True if `panel`, the panel with the keyboard focus, fills the whole screen. */
   readonly isZoomed: boolean;
   /** The selected id of each list; the first item is selected if the id is not in the list. */
   readonly chosen: Readonly<Record<ListName, string>>;

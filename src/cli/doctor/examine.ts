@@ -32,7 +32,8 @@ const ORDER: readonly Severity[] = ['critical', 'unknown', 'warning'];
 /** The server's clock is read from the Date header, which has whole seconds, so an offset can be wrong by this much. */
 const DATE_RESOLUTION_MS = 1000;
 /**
- * The time limit for `info` from a starting server: mts holds admin requests while it starts, and then rejects them.
+ * The time limit for the `info` admin call to a server that is starting. It is short, because a starting mts only keeps
+ * admin requests waiting and then rejects them.
  */
 const STARTING_INFO_MS = 2000;
 
@@ -110,7 +111,8 @@ class Examination {
   }
 
   /**
-   * The findings for a server that is still starting. No other check can run yet, but MinIO reports its nodes' state.
+   * The findings for a server that is still starting. The usual checks cannot run yet. A starting MinIO does answer the
+   * `info` call, so the problems of its nodes are included.
    */
   async #starting(): Promise<Finding[]> {
     const soon = new AbortController();
@@ -131,7 +133,8 @@ class Examination {
     const [{ clusterState }, info, storage, background, clocks] = await Promise.all([
       loadCluster(),
       this.#info(),
-      // As for `cluster status`, these only add detail: not every server or policy provides them.
+      // The next three calls only add detail, so ignore their failures, as `mts cluster status` does. The server may
+      // lack a call, or the user's policy may deny it.
       admin.storageInfo(signal).catch(() => undefined),
       admin.backgroundHeal(signal).catch(() => undefined),
       this.#nodeTimes().catch(() => []),
@@ -178,7 +181,10 @@ class Examination {
     }
   }
 
-  /** The nodes' clock offsets from their median, for MinIO: it reports none, but each node timestamps its metrics. */
+  /**
+   * Each node's clock offset from the median clock. This is needed for MinIO, which reports no offsets, so they are
+   * derived from the timestamp that each node puts on its metrics.
+   */
   async #nodeTimes(): Promise<ClockOffset[]> {
     const startedMs = performance.now();
     const times = await this.admin.nodeTimes(this.#signal);

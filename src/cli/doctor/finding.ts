@@ -4,7 +4,7 @@ import { HEALTH_CHECKS, type Check } from '../../shared/health/status/checks/lis
 export type { Check };
 export const CHECKS = HEALTH_CHECKS.map(({ code }) => code);
 
-/** `critical`: data is unavailable, exposed or about to be. `unknown`: the check could not run. */
+/** `critical`: data is unavailable or exposed, or soon will be. `unknown`: the check could not run. */
 export type Severity = 'critical' | 'warning' | 'unknown';
 
 export interface Finding {

@@ -1,6 +1,6 @@
 /**
  * doctor: read-only checks of a deployment. `examine` finds problems of a running mts or MinIO cluster, and the
- * migration check lists the features that a MinIO uses. It prints nothing.
+ * migration check lists the features that a MinIO deployment uses. This module returns results and prints nothing.
  */
 export { CHECKS, type Check, type Finding } from './finding.js';
 export type { FeatureUse, Support } from './migration/assess.js';

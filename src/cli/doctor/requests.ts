@@ -6,7 +6,7 @@ import type { Finding } from './finding.js';
 
 const REQUESTS_AT_ONCE = 16;
 
-/** Results in order. Stops at the first failure. */
+/** Maps the items with limited concurrency, and returns the results in their order. Stops at the first failure. */
 export function mapLimited<T, R>(
   items: readonly T[],
   signal: AbortSignal,
@@ -30,8 +30,8 @@ export class IncompleteCheck extends Error {
 }
 
 /**
- * Checks every subject, so that one that fails or hangs hides no finding of the others. If any has failed, throws an
- * IncompleteCheck with those findings.
+ * Runs `check` for every subject, such as each bucket, even if it fails or hangs for some of them. If it failed for
+ * any, throws an IncompleteCheck that carries the findings for the remaining subjects.
  */
 export async function checkEach(
   subjects: readonly string[],
@@ -66,7 +66,8 @@ export interface Probe {
 
 /**
  * Requests the liveness endpoint. The request is unsigned, so it also works if the clocks differ. It must be the first
- * on its transport, because a resumed TLS session does not show the certificate. Throws a ConnectionError.
+ * request on its transport: later connections resume the TLS session, and then do not show the certificate. Throws a
+ * ConnectionError if the server cannot be reached.
  */
 export async function probe({ alias, transport }: S3, signal: AbortSignal): Promise<Probe> {
   const origin = new URL(alias.url);
@@ -85,7 +86,10 @@ export async function probe({ alias, transport }: S3, signal: AbortSignal): Prom
   };
 }
 
-/** Resolves to null if the server lacks the call: such a release also lacks the feature. */
+/**
+ * Resolves to null if the server does not know the admin call. Callers treat the feature as unused, because a release
+ * without the call does not have the feature either.
+ */
 export function orNone<T>(response: Promise<T>): Promise<T | null> {
   return response.catch((error: unknown) => {
     if (isUnknownAdminCall(error)) return null;
@@ -93,7 +97,7 @@ export function orNone<T>(response: Promise<T>): Promise<T | null> {
   });
 }
 
-/** The response to an admin call of mts; undefined from MinIO and from releases that lack the call. */
+/** Makes an admin call that only mts has. Returns undefined for MinIO and for mts releases that lack the call. */
 export async function mtsReport<T>(s3: S3, name: string, signal: AbortSignal): Promise<T | undefined> {
   try {
     const { body } = await s3.request({ method: 'GET', plainPath: `/minio/admin/v3/mts/${name}`, signal });

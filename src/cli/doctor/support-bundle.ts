@@ -1,7 +1,7 @@
 /**
- * A zip archive of a cluster's state that can be shared. A setting's value is included only if its type cannot hold a
- * secret, and the values that were withheld are also removed from every other file. So are the credentials and paths
- * of URLs.
+ * Builds a zip archive of a cluster's state that is safe to share. A setting's value is withheld unless it is the
+ * default or its type cannot hold a secret. Withheld values that are likely to be secrets (see SECRET_NAME) are also
+ * removed from every other file in the archive. So are the credentials and paths of URLs.
  */
 import { errorMessage, sanitize } from '../../shared/base/index.js';
 import { loadConfiguration, type Admin, type ServerInfo } from '../../shared/client/index.js';
@@ -17,8 +17,8 @@ const LOG_WAIT_MS = 2000;
 /** The types of settings that cannot hold a secret: numbers, durations, ranges and choices. */
 const PLAIN_TYPE = /^(number|count|duration|parity)$|\.\.|\|/;
 /**
- * Withheld values of settings with such a name are also redacted wherever they occur in the other files. URLs are
- * included, because one may have a token in its path.
+ * If the name of a setting or environment variable matches this pattern, its withheld value is also redacted wherever
+ * it occurs in the other files. Names of URL settings match too, because a URL may have a token in its path.
  */
 const SECRET_NAME = /pass|secret|token|key|credential|seed|dsn|connection|license|jwt|url|endpoint/i;
 /** Shorter secrets are not searched for, because they would match ordinary text. */
@@ -35,7 +35,7 @@ const URL_CREDENTIALS = /:\/\/[^\s/?#"]+@/g;
 
 export interface SupportBundle {
   readonly archive: Buffer;
-  /** What is missing from it, and why. */
+  /** The files that are missing from the archive, each with the reason. */
   readonly omissions: readonly string[];
 }
 

@@ -6,7 +6,7 @@ import { findCommand, type CommandModules } from './command/find-command.js';
 
 /** @param root the directory of package.json */
 export async function main(root: string, modules: CommandModules, argv: readonly string[]): Promise<void> {
-  // Without a command, the help that follows is a usage error.
+  // Without a command, oclif prints the help. That counts as a usage error, so exit with 1.
   if (argv.length === 0) process.exitCode = 1;
   const args = needsNormalizing(argv)
     ? normalizeArguments(argv, createRequire(import.meta.url)(`${root}/oclif.manifest.json`) as CommandTable)

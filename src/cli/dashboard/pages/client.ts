@@ -4,7 +4,10 @@ import { clientId } from '../lists.js';
 import { byteRateText, rateText } from '../panels/panel.js';
 import { pageOf } from './page.js';
 
-/** Reverses `clientId`. The history knows a client without credentials as `anonymous`. */
+/**
+ * Parses an ID made by `clientId`. A client without credentials has an empty user there, but is named `anonymous` in
+ * the cluster's event history.
+ */
 function clientOf(id: string): { readonly user: string; readonly address: string } {
   const [user, address] = JSON.parse(id) as [string, string];
   return { user: user || 'anonymous', address };

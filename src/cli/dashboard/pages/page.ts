@@ -1,6 +1,7 @@
 /**
- * A page is the full-screen view of one drive, node, job, bucket or client. It shows facts, graphs of figures, the
- * item's history, and offers: changes that a key starts. Each kind of item has a file that fills in `PageParts`.
+ * A page is the dashboard's full-screen view of one item: a drive, node, job, bucket or client. It shows the item's
+ * facts (labelled values), graphs of its figures (numbers that are sampled at each poll), its event history, and offers
+ * (changes that the user can start with a key press). Each kind of item has a file that fills in `PageParts`.
  */
 import type { HistoryQuery } from '../../../shared/history/index.js';
 import type { DashboardValue } from '../../operations/index.js';
@@ -18,7 +19,7 @@ type FigureLooks = Omit<Curve, 'values'>;
 
 interface PageParts<Item> {
   readonly items: (value: DashboardValue) => readonly Item[];
-  /** For drives and nodes, this is their name in `Problem.subjects`. */
+  /** The ID of a drive or node must be its endpoint, because its page finds its problems by that name. */
   readonly idOf: (item: Item) => string;
   readonly title: (id: string) => string;
   /** The text that is shown instead of the facts if the last poll did not list the item. */
@@ -31,7 +32,7 @@ interface PageParts<Item> {
   readonly offers?: (item: Item) => Offer[];
 }
 
-/** The parts of a page, by the ID of its item. */
+/** Like `PageParts`, but its functions take an item's ID, so that callers do not depend on the type of the item. */
 export interface Page extends Pick<PageParts<never>, 'title' | 'whenMissing' | 'history' | 'command'> {
   readonly figures: readonly FigureLooks[];
   /** The current figures of each item, in the order of `figures`. */
@@ -40,7 +41,7 @@ export interface Page extends Pick<PageParts<never>, 'title' | 'whenMissing' | '
   readonly offers: (value: DashboardValue, id: string) => Offer[];
 }
 
-/** Figures are recorded for this many items of a kind, which bounds the memory with very many buckets. */
+/** Figures are recorded for at most this many items of a kind. This bounds memory use if there are many buckets. */
 const SAMPLED_MAX = 2048;
 
 export function pageOf<Item>({ items, idOf, facts, offers, ...parts }: PageParts<Item>): Page {

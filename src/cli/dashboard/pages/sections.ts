@@ -1,4 +1,7 @@
-/** Lays out a page: the item's facts and problems, its graphs, and its history. */
+/**
+ * Lays out a page, the dashboard's full-screen view of one item such as a drive: the item's facts (labelled values) and
+ * problems, its graphs, and its event history.
+ */
 import { problemText } from '../../../shared/health/status/problem.js';
 import { problemsOf } from '../../../shared/health/status/problems.js';
 import { formatRemaining, problemMark, type Fact } from '../../views/index.js';
@@ -43,7 +46,10 @@ export function pageSections(state: State, subject: Subject, width: number, heig
   return [...sections, { ...history, lines: history.lines.slice(0, left - 1) }];
 }
 
-/** As many facts on each line as fit. A fact that is wider than a line is wrapped, because a serial number must be whole. */
+/**
+ * Puts as many facts on each line as fit. A fact that is wider than a line is wrapped rather than truncated, because a
+ * value such as a serial number is useless if it is incomplete.
+ */
 function factLines(facts: readonly Fact[], width: number): Line[] {
   const lines: Line[] = [];
   for (const [label, text] of facts.filter(([, known]) => known !== '')) {

@@ -1,4 +1,7 @@
-/** Records the figures of every item at each poll, so that a page has its graphs as soon as it opens. */
+/**
+ * Records the figures of every item (drive, node, job, bucket or client) at each poll, so that the item's page, its
+ * full-screen view, has graphs as soon as it opens. A figure is a number to graph, such as a request rate.
+ */
 import type { DashboardValue } from '../../operations/index.js';
 import type { PageKind, Subject, Trends } from '../state.js';
 import { PAGES } from './table.js';

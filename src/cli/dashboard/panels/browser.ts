@@ -1,4 +1,4 @@
-/** The entries of a folder with their sizes. */
+/** The dashboard's object browser: the buckets, or the prefixes and objects of one folder, with their sizes. */
 import { plural } from '../../../shared/base/index.js';
 import type { Folder, FolderEntry, Tally } from '../../operations/index.js';
 import { endOf, formatPercent, formatSize, formatTime } from '../../views/index.js';
@@ -13,7 +13,7 @@ import { MARK_COLUMNS, rowsAround } from './rows.js';
 
 const SIGNS: Readonly<Record<Tally['accuracy'], string>> = { exact: '', partial: '≥', scanner: '~' };
 const QUALIFIERS: typeof SIGNS = { exact: '', partial: 'at least ', scanner: 'about ' };
-/** From this width, rows have longer bars and the time of objects. */
+/** From this width on, rows have longer bars and show each object's modification time. */
 const WIDE_COLUMNS = 120;
 
 export function browserPanel(state: State, folder: Folder, { width, height }: Omit<PanelBox, 'panel'>): PanelContent {

@@ -38,7 +38,10 @@ export function capacityPanel(
   };
 }
 
-/** One line: the age of the count, how many drives it covers unless all, and the largest uses of space. */
+/**
+ * A line about the server's last measurement of what occupies its drives: the age of the measurement, how many drives
+ * it covers (if not all), and the largest categories, such as parity or noncurrent versions.
+ */
 function shareLines(space: SpaceReport | undefined): Line[] {
   if (space?.counted === undefined) return [];
   const { categories, used, ageMs, drives } = space.counted;

@@ -1,4 +1,4 @@
-/** The users and addresses that cause the load. */
+/** The panel of the busiest clients. A client is a pair of a user and an address. */
 import type { PanelBox } from '../layout.js';
 import { fit, line, span, spread } from '../line.js';
 import { chosenId, clientItems, idsOf } from '../lists.js';
@@ -6,7 +6,7 @@ import type { State } from '../state.js';
 import { byteRateText, listTitle, rateText, type PanelContent } from './panel.js';
 import { MARK_COLUMNS, rowsAround } from './rows.js';
 
-/** From this width, rows have the most frequent operation. */
+/** From this width on, each row also shows the client's most frequent operation. */
 const WIDE_COLUMNS = 70;
 
 export function clientsPanel(state: State, { width, height }: PanelBox): PanelContent {

@@ -27,9 +27,9 @@ import { marked } from './rows.js';
 const WIDE_COLUMNS = 70;
 const BAR_COLUMNS = 9;
 const STATE_COLUMNS = 12;
-/** The columns of a drive's line beside its name, if it has only its state or its usage. */
+/** The columns that a drive's line needs besides the name in the brief form, which shows only its state or usage. */
 const BRIEF_COLUMNS = 15;
-/** The host is omitted unless this many columns remain for the directory. */
+/** A shortened drive name keeps its whole host only if this many columns remain for the directory. */
 const FOLDER_COLUMNS = 6;
 
 export function drivesPanel(state: State, { width, height }: PanelBox): PanelContent {
@@ -70,7 +70,10 @@ export function drivesPanel(state: State, { width, height }: PanelBox): PanelCon
   };
 }
 
-/** A set in the map. Neighbouring drives of one tone share a span, which keeps large maps cheap to draw. */
+/**
+ * Draws one erasure set in the map. Neighbouring drives of the same colour share a span (a run of styled text), which
+ * keeps large maps cheap to draw.
+ */
 function setCells(group: DriveGroup, mark: string | undefined, sizes: Record<'label' | 'set', number>): Span[] {
   const { id, label, set, drives } = group;
   const cells: Span[] = [];
@@ -140,7 +143,10 @@ function usedBar({ usedBytes, totalBytes }: DriveView): Span[] {
 
 const slotText = ({ slot }: DriveView): string => (slot < 0 ? '-' : String(slot + 1)).padStart(2);
 
-/** Host and directory, without the shared scheme. To fit, drops the domain first, then the start of the directory. */
+/**
+ * A drive's host and directory, without the URL scheme. If they exceed `width`, drops the host's domain first, then the
+ * start of the directory.
+ */
 function shortDrive(endpoint: string, width: number): string {
   if (endpoint === '') return '(none)';
   const full = endpoint.replace(/^https?:\/\//, '');

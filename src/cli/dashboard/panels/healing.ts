@@ -10,7 +10,7 @@ import { driveNames } from './drives.js';
 import type { PanelContent } from './panel.js';
 
 const BAR_COLUMNS = 8;
-/** Narrower panels have only the name, the percentage and the time left of a drive. */
+/** In a narrower panel, a drive's row omits the progress bar and the transfer rate. */
 const WIDE_COLUMNS = 64;
 
 export function healingPanel(state: State, { width, height }: PanelBox): PanelContent {

@@ -1,4 +1,4 @@
-/** The events of `cluster events`, newest first. */
+/** The panel of the cluster's event history, newest first. `mts cluster events` prints the same events. */
 import type { EventRow } from '../../views/index.js';
 import type { PanelBox } from '../layout.js';
 import { line, lineWidth, span, type Line } from '../line.js';
@@ -25,7 +25,8 @@ export function historyPanel(state: State, { width, height }: Pick<PanelBox, 'wi
   const room = height - 1 - head.length;
   const linesOf = (part: readonly EventRow[]): Line[] => part.flatMap((row) => rowLines(row, row.id === chosen, width));
   const [before, after] = [linesOf(items.slice(Math.max(0, at - room), at)), linesOf(items.slice(at, at + room))];
-  // The selected event starts in the middle, unless the list would then end above the last line.
+  // Put the selected event in the middle of the panel. Near the end of the list, put it lower, so that no lines stay
+  // empty at the bottom.
   const above = Math.max(Math.floor(room / 2), room - after.length);
   return { title, lines: [...head, ...before.slice(Math.max(0, before.length - above)), ...after] };
 }

@@ -16,9 +16,9 @@ import { rowsAround } from './rows.js';
 
 /** A clock offset of at least this much is shown. */
 const CLOCK_WARNING_MS = 1000;
-/** The columns of a row beside the name, up to the end of the uptime. */
+/** The columns that a row needs besides the node's name to show everything up to and including the uptime. */
 const STATE_COLUMNS = 22;
-/** The columns of a row beside the name, up to the end of the network load, if the nodes report their load. */
+/** Replaces STATE_COLUMNS if the nodes report their load: the columns up to and including the network traffic. */
 const LOAD_COLUMNS = 25;
 /** The uptime and the version follow the load only if this many columns are left. */
 const DETAIL_COLUMNS = 20;
@@ -68,7 +68,7 @@ export function memoryPercent({ resources }: NodeView): number | undefined {
   return used === undefined || total === undefined || total === 0 ? undefined : (used * 100) / total;
 }
 
-/** CPU, memory, and the network traffic in both directions. */
+/** CPU usage, memory usage, and the sum of the received and sent bytes per second. */
 function loadText(node: NodeView): string {
   if (node.resources === undefined) return '';
   const { cpuPercent, receivedBytesPerSecond: received, sentBytesPerSecond: sent } = node.resources;

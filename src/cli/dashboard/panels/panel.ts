@@ -1,14 +1,17 @@
-/** The content of a panel. */
+/** The type that each dashboard panel returns, and text helpers that the panels share. */
 import { formatSize } from '../../views/index.js';
 import { line, type Line } from '../line.js';
 
 export interface PanelContent {
-  /** `Buckets (3)`. */
+  /** For example `Buckets (3)`. */
   readonly title: string;
   readonly lines: readonly Line[];
 }
 
-/** `Buckets (3) /pho`. An empty list may be unknown, so it has no count. */
+/**
+ * A title such as `Buckets (3) /pho`, where `pho` is the filter. An empty list without a filter gets no count: the
+ * server may not have reported the items, and `(0)` would claim that there are none.
+ */
 export function listTitle(name: string, shown: number, filter: string): string {
   return `${name}${shown === 0 && filter === '' ? '' : ` (${shown})`}${filter === '' ? '' : ` /${filter}`}`;
 }
@@ -18,7 +21,7 @@ export function emptyList(filter: string, why: string): Line[] {
   return [line(filter === '' ? why : 'No matches. Press esc to clear the filter.', 'dim')];
 }
 
-/** `999 obj`, `12k obj`. */
+/** A short object count, such as `999 obj` or `12k obj`. */
 export function countText(objects: number | undefined): string {
   if (objects === undefined) return '';
   const short =

@@ -1,4 +1,4 @@
-/** Recent errors and slow requests, and the lines of a live trace: rows of the same kind. */
+/** Two panels that list requests in the same row format: recent errors and slow requests, and the live trace. */
 import { formatCallTime } from '../../views/index.js';
 import type { SeenRequest } from '../../operations/index.js';
 import type { PanelBox } from '../layout.js';
@@ -44,7 +44,8 @@ function rows(
   chosen: string | undefined,
   isActive: boolean,
 ): Line[] {
-  // While there is space, a path that does not fit gets its own lines.
+  // First try a layout in which a path that is too long for its row gets lines of its own. If the list is then too tall
+  // for the panel, use one truncated row per request.
   const unfolded = items.slice(0, height + 1).flatMap((item) => {
     const row = requestRow(item);
     const isChosen = isActive && item.id === chosen;
@@ -81,7 +82,7 @@ function statusTone({ status }: SeenRequest): Tone {
   return status >= 400 ? 'warn' : 'good';
 }
 
-/** `12:34:56`, local. */
+/** The local time of day, such as `12:34:56`. */
 export function clock(atMs: number): string {
   const date = new Date(atMs);
   return [date.getHours(), date.getMinutes(), date.getSeconds()]

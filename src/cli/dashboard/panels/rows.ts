@@ -2,7 +2,7 @@
 import { firstShown } from '../layout.js';
 import { fit, span, type Line } from '../line.js';
 
-/** Columns in front of each row. */
+/** The width of the selection mark (`>` or a space) in front of each row. */
 export const MARK_COLUMNS = 1;
 
 /** The mark is a character, so that it shows without colours and without reverse video. */
@@ -12,7 +12,7 @@ export function marked(row: Line, isChosen: boolean, width: number): Line {
 
 interface RowOptions<T> {
   readonly items: readonly T[];
-  /** -1 for none. */
+  /** The index of the selected item, or -1 if there is none. */
   readonly chosen: number;
   /** The list has the keyboard focus, so its selected row is marked. */
   readonly isActive: boolean;

@@ -79,7 +79,7 @@ export async function checkPublicBuckets(s3: S3, signal: AbortSignal): Promise<F
 
 /**
  * The command that ends public access: `anonymous set private` for each public prefix, if that removes every anonymous
- * grant. Otherwise the policy has other public statements, and the command opens it in an editor.
+ * grant. Otherwise the policy has other public statements, and the command opens the policy in an editor.
  */
 function closingCommand(policy: BucketPolicy | undefined, alias: string, bucket: string): string {
   const prefixes = accessRules(policy, bucket, '').map(({ resource }) =>

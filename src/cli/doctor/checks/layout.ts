@@ -1,4 +1,4 @@
-/** Checks of redundancy: which erasure sets would lose their quorum if one disk or node failed. */
+/** Checks of redundancy: drives that share a disk, and erasure sets that cannot tolerate the failure of one node. */
 import { groupBy } from '../../../shared/base/index.js';
 import type { WireDrive } from '../../../shared/client/index.js';
 import type { ClusterState, SetView } from '../../operations/index.js';
@@ -6,7 +6,10 @@ import { shell, type Finding } from '../finding.js';
 
 const nameOf = ({ pool, set }: SetView): string => `pool ${pool + 1}, set ${set + 1}`;
 
-/** Compares device numbers, so partitions and logical volumes of one disk count as different disks. */
+/**
+ * Finds drives of one node that share a disk. It compares device numbers, so it misses drives on different partitions
+ * or logical volumes of the same disk.
+ */
 export function checkSharedDisks({ sets }: ClusterState, reported: readonly WireDrive[]): Finding[] {
   const devices = new Map(
     reported.flatMap(({ endpoint, state, major = 0, minor = 0 }) =>
@@ -31,7 +34,7 @@ export function checkSharedDisks({ sets }: ClusterState, reported: readonly Wire
   );
 }
 
-/** Finds the sets that lose their write quorum with one node. A single-node deployment is not checked. */
+/** Finds the sets that lose their write quorum if one node fails. A single-node deployment is not checked. */
 export function checkNodeLoss({ nodes, sets }: ClusterState, alias: string): Finding[] {
   if (nodes.length < 2) return [];
   return sets.flatMap((set): Finding[] => {

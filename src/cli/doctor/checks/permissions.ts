@@ -1,4 +1,7 @@
-/** Names the drives that other local users can read: MinIO and mts until 0.6 created their directories that way. */
+/**
+ * Reports drives whose directories other local users can read. MinIO creates directories with such modes, as did mts
+ * until 0.6.
+ */
 import { plural } from '../../../shared/base/index.js';
 import type { S3 } from '../../../shared/client/index.js';
 import { shell, type Finding } from '../finding.js';

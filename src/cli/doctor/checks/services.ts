@@ -1,4 +1,4 @@
-/** Checks that make the server probe its tiers and its keys. */
+/** Checks that the server can reach its remote tiers and has the encryption keys for its stored data. */
 import type { S3, UnavailableTier } from '../../../shared/client/index.js';
 import { shell, type Finding } from '../finding.js';
 import { mtsReport } from '../requests.js';

@@ -107,8 +107,8 @@ function backendUse({ backend }: Inventory): FeatureUse {
 }
 
 /**
- * A file system whose type is not reported is rated `differs`, not `unknown`: whatever the type is, it cannot get a
- * worse rating, because no file system blocks a migration.
+ * A file system whose type is not reported is rated `differs`, not the more severe `unknown`. `differs` is the worst
+ * rating that any file system gets, so learning the type could not make the result worse.
  */
 function fileSystemUse(drive: string, type: string): FeatureUse {
   if (isKnownFileSystem(type)) return use('supported', `file system ${type}`, [drive]);
@@ -147,7 +147,7 @@ function variableUses(environment: Environment): FeatureUse[] {
   });
 }
 
-/** While one of these subsystems is configured, mts serves only the root user. */
+/** mts does not support these MinIO subsystems. While one of them is configured, it serves only the root user. */
 const AUTHORIZATION_PLUGINS = ['policy_plugin', 'policy_opa'];
 
 function settingUses(stored: StoredSettings): FeatureUse[] {

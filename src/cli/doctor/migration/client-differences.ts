@@ -1,4 +1,7 @@
-/** The differences from MinIO that only clients sending certain requests notice. Each list is a table of the manual. */
+/**
+ * The differences from MinIO that a client notices only if it sends certain requests. A table in the documentation is
+ * generated from each list below.
+ */
 export type DifferenceRow = readonly [subject: string, onMinio: string, onMts: string];
 
 export const CLIENT_DIFFERENCES = {

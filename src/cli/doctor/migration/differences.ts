@@ -1,6 +1,6 @@
 /**
- * The intended differences from MinIO. The manual's tables are generated from this list, and the migration report names
- * the policies and settings that each of them affects.
+ * The intended differences from MinIO. Tables in the documentation are generated from this list, and the migration
+ * report names the policies and settings that each difference affects.
  */
 import { tryParseJson } from '../../../shared/base/index.js';
 import { MAIN_TARGET } from '../../../shared/config/index.js';
@@ -16,7 +16,7 @@ import { CLIENT_DIFFERENCES, type DifferenceRow } from './client-differences.js'
 import type { Inventory } from './inventory.js';
 
 export interface Difference {
-  /** The table of the manual that lists it. */
+  /** Selects the table of the documentation that lists this difference. */
   readonly area: 'access' | 'authentication' | 'clients';
   readonly subject: string;
   readonly onMinio: string;
@@ -67,7 +67,11 @@ function covers(statement: Statement, action: string): boolean {
   );
 }
 
-/** @param names of admin actions, separated by spaces */
+/**
+ * True if the policy allows at least one of the admin actions. Only a Deny without conditions cancels an Allow.
+ *
+ * @param names admin actions without the `admin:` prefix, separated by spaces
+ */
 const grantsAny = ({ statements }: NamedPolicy, names: string): boolean =>
   names.split(' ').some((name) => {
     const covering = statements.filter((statement) => covers(statement, `admin:${name}`));

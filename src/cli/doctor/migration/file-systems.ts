@@ -14,10 +14,13 @@ interface NodePartitions {
   readonly partitions?: readonly Partition[];
 }
 
-/** File systems that report the major device number 0, as NFS and tmpfs do. For these, the size must match instead. */
+/**
+ * A major device number of 0 usually means that a drive is not on a block device, as with NFS and tmpfs. These local
+ * file systems also report 0, so `partitionType` compares their size instead of testing that number.
+ */
 const MULTI_DEVICE = ['btrfs', 'zfs'];
 
-/** Returns the type by drive. */
+/** Returns the file system type of each drive, keyed by the drive's endpoint. */
 export async function serverFileSystems(
   admin: Admin,
   info: ServerInfo,
@@ -45,8 +48,8 @@ async function partitionsOf({ s3 }: Admin, signal: AbortSignal): Promise<readonl
 /**
  * The file system type of the mount that holds a drive. The nearest mount point in MinIO's list can be the wrong one:
  * the list omits mounts such as NFS, SMB, mergerfs and tmpfs, and a path may be a symbolic link. So the type is unknown
- * unless the mount's inode count matches the drive's, and the drive is on a block device (or has the same size, for
- * btrfs and ZFS).
+ * unless the mount's inode count matches the drive's, and the drive is on a block device. For btrfs and ZFS, the second
+ * condition is instead that the mount and the drive have the same size.
  */
 export function partitionType(drive: WireDrive, partitions: readonly Partition[]): string {
   const { path = '', major = 0, totalspace = 0, used_inodes = 0, free_inodes = 0 } = drive;

@@ -17,7 +17,12 @@ const ACCESS_KEYS = 'config/iam/service-accounts/';
 
 const ENCRYPTED = "it is encrypted: run the command with the server's environment, or against its alias";
 
-/** @param environment the server's variables, if the command runs with them. Throws a UsageError for invalid drives. */
+/**
+ * Throws a UsageError if `paths` are not valid drives.
+ *
+ * @param environment this command's environment variables. To read encrypted settings, they must include the server's
+ * root credentials or KMS settings.
+ */
 export async function driveInventory(
   paths: readonly string[],
   environment: Environment,

@@ -74,8 +74,8 @@ export async function serverInventory(admin: Admin, signal: AbortSignal): Promis
   const type = info.backend?.backendType?.toLowerCase() ?? 'gateway';
   return {
     backend: type.startsWith('erasure') ? 'erasure' : type === 'fs' ? 'fs' : 'gateway',
-    // Keep this request out of the Promise.all above. Like the one for the server flags, it runs a health report, and
-    // MinIO runs only one at a time, so concurrent requests would get in each other's way.
+    // Keep this request out of the Promise.all above. Both it and the request for the server flags make MinIO generate
+    // a health report, and MinIO generates only one at a time.
     fileSystems: await gaps.read('file system', () => serverFileSystems(admin, info, signal)),
     environment,
     commandLine,
@@ -121,8 +121,8 @@ async function keyPoliciesIn(archive: Uint8Array): Promise<ReadonlyMap<string, u
 
 async function settingsOf({ s3 }: Admin): Promise<StoredSettings> {
   const { Configuration, readShown } = await loadConfiguration();
-  // An export comments out the targets that are not in use, and omits `enable=on` from the others. Add it back, or the
-  // targets in use would be assessed as disabled.
+  // In a configuration export, disabled targets (such as a webhook) are commented out, and enabled targets lack
+  // `enable=on`. Add `enable=on` back, or the enabled targets would be assessed as disabled.
   return readShown(await new Configuration(s3).export()).reduce<StoredSettings>(
     (stored, { subSystem, target = MAIN_TARGET, kv }) =>
       withValues(

@@ -1,4 +1,4 @@
-/** What a deployment uses, whether read from a running server or from its drives. */
+/** The inventory: the features and settings that a deployment uses, read from a running server or from its drives. */
 import { errorMessage } from '../../../shared/base/index.js';
 import type { Environment, StoredSettings } from '../../../shared/config/index.js';
 import { mapLimited } from '../requests.js';
@@ -12,14 +12,14 @@ export interface BucketInventory {
 /** A part that could not be read is undefined, and has an entry in `gaps`. */
 export interface Inventory {
   readonly backend: 'erasure' | 'fs' | 'gateway';
-  /** Type by drive, as `mount` prints it, or `unknown`. */
+  /** The file system type of each drive, as `mount` prints it, or `unknown`. */
   readonly fileSystems: ReadonlyMap<string, string> | undefined;
   readonly environment: Environment | undefined;
   /** The server's arguments. */
   readonly commandLine: string | undefined;
   readonly settings: StoredSettings | undefined;
   readonly buckets: readonly BucketInventory[] | undefined;
-  /** Type by name, in lower case: `s3`, `minio`, `azure`, `gcs`. */
+  /** Maps each tier's name to its type in lower case: `s3`, `minio`, `azure` or `gcs`. */
   readonly tiers: ReadonlyMap<string, string> | undefined;
   readonly policies: ReadonlyMap<string, unknown> | undefined;
   /** The policies of the access keys that have one of their own. */
@@ -28,8 +28,8 @@ export interface Inventory {
   readonly groups: number | undefined;
   readonly hasSiteReplication: boolean | undefined;
   /**
-   * What the server's MinIO release cannot do in a live migration (mts joins it by site replication), and what to do
-   * instead. Undefined if there is no such limit.
+   * In a live migration, mts joins the running MinIO by site replication. This text says what the server's MinIO
+   * release cannot do in such a migration, and what to do instead. Undefined if there is no such limit.
    */
   readonly joinLimit?: string | undefined;
   readonly gaps: readonly Gap[];
@@ -55,7 +55,10 @@ export class Gaps {
     }
   }
 
-  /** A bucket that cannot be read does not hide the others. One that is deleted meanwhile is left out. */
+  /**
+   * Reads each bucket's configuration. A bucket that cannot be read is recorded as a gap, and the other buckets are
+   * still returned. A bucket that could not be read because it was deleted meanwhile is not a gap.
+   */
   readBuckets(
     list: () => Promise<readonly { readonly name: string }[]>,
     documentsOf: (bucket: string) => Promise<BucketInventory['documents']>,

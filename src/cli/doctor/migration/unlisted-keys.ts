@@ -1,6 +1,6 @@
 /**
- * The keys that MinIO serves but does not list: `a/b`, if `a` is an object too. Its resync and scanner miss them as
- * well. They are found by a search of its drives through the admin API.
+ * Finds the keys that MinIO serves but does not list, such as `a/b` if `a` is an object too. MinIO's replication resync
+ * and its scanner also miss these keys. They are found by searching MinIO's drives with the inspect admin call.
  */
 import { mapInOrder } from '../../../shared/base/index.js';
 import { literalPattern, loadAdmin, loadVerify, pages } from '../../../shared/client/index.js';
@@ -8,7 +8,8 @@ import type { Admin, ListedKey, ListedVersion, S3, VerifyOptions } from '../../.
 import { decodeObjectPath, isHidden, parseXlMetaIndex } from '../../../shared/format/index.js';
 
 /**
- * A directory with more keys is searched with one request per key, so that no request keeps the server busy for long.
+ * A directory with more keys than this is searched with one request per key instead of one for the whole directory, so
+ * that no request keeps the server busy for long.
  */
 const DIRECTORY_KEYS_MAX = 50_000;
 const WILDCARD = /[*?[\]\\]/g;
@@ -50,8 +51,8 @@ async function* searchPatterns(s3: S3, bucket: string, options: VerifyOptions): 
     }
     for (const directory of directories) yield* searchPatterns(s3, bucket, { ...options, prefix: directory });
   }
-  // An empty listing may mean that the prefix itself lies below an object, as `a/b` does if `a` is one. Search below
-  // its parent then.
+  // An empty listing may mean that the prefix itself lies below an object, as `a/b` does if `a` is an object. In that
+  // case, search below the prefix's parent.
   if (isEmpty && prefix.includes('/')) yield* patternsBelow(prefix.slice(0, prefix.lastIndexOf('/')));
   else if (keys.size > 0) yield `${prefix}**/*/*/xl.meta`;
 }

@@ -40,12 +40,16 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
   readonly noteDisabled = (target: string): void =>
     this.note({ status: 'success', disabled: target }, `${target} stays disabled; add enable=on to enable it.`);
 
-  /** False for a report on the alias's own node, which no other node can give. */
+  /**
+   * True if a read-only command may switch to another node when the alias's node is down. False for a command whose
+   * output is specific to the alias's node, such as that node's metrics.
+   */
   protected readonly failsOver: boolean = true;
 
   /**
-   * Returns the arguments, as in the base class. If the command only reports on a whole server and the alias's node is
-   * down, it also switches to another node. `admin heal ALIAS/BUCKET`, for example, changes data and never switches.
+   * Returns the positional arguments, as in the base class. If the command is read-only, its only argument is an alias,
+   * and the alias's node is down, this also switches to another node of the cluster. `admin heal ALIAS/BUCKET`, for
+   * example, changes data and never switches.
    */
   override async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const given = await super.given(...limits);
@@ -55,8 +59,8 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
   }
 
   /**
-   * Only for reports: sends the requests for an alias to another node if the current one is down, and says so. Returns true
-   * if the node has changed. Ignores any text that is not just an alias.
+   * If the alias's current node is down, sends its requests to another node of the cluster and prints a notice. Use
+   * this only in read-only commands. Returns true if the node has changed. Does nothing if `name` is not a bare alias.
    */
   protected async chooseNode(name: string): Promise<boolean> {
     const alias = this.session.aliases.find(name);
@@ -68,8 +72,8 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
   }
 
   /**
-   * The options for a call that waits for the peer sites of a MinIO site: Ctrl-C ends the wait, and notices are
-   * printed.
+   * The options for a call that waits until MinIO's site replication has delivered a change to the peer sites. They let
+   * Ctrl-C end the wait, and print the call's notices.
    */
   protected get peerWait(): PeerWait {
     return { signal: this.signal, notify: (message) => this.note({ type: 'warning', message }, `mts: ${message}`) };
@@ -88,7 +92,7 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
     return { admin: new AdminClient(s3, onInfo), alias, path: key === '' ? bucket : `${bucket}/${key}` };
   }
 
-  /** The IAM client for that server. */
+  /** The IAM client for the server that `text` names. */
   async identities(text: string): Promise<Identities> {
     const { s3 } = this.server(text);
     const { Identities: IdentitiesClient } = await loadIdentities();
@@ -116,7 +120,7 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
       this.warnOf(`MinIO does not send this change to its peer sites. Repeat the command on ${peers.join(', ')}.`);
   }
 
-  /** The configuration client for that server. */
+  /** The configuration client for the server that `text` names. */
   async configuration(text: string): Promise<Configuration> {
     const { s3 } = this.server(text);
     const { Configuration: ConfigurationClient } = await loadConfiguration();
@@ -143,7 +147,10 @@ export abstract class AdminCommand<T extends typeof Command = typeof Command> ex
     return new Client(admin.s3, this.signal);
   }
 
-  /** The client for `ALIAS`. Refuses a bucket after it, which would suggest that the command is limited to it. */
+  /**
+   * The S3 client for `ALIAS`. Refuses `ALIAS/BUCKET`, because the user would expect the command to affect only that
+   * bucket.
+   */
   protected wholeServer(text: string): S3 {
     const { s3, alias, bucket } = this.server(text);
     if (bucket !== '')

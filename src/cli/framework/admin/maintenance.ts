@@ -1,4 +1,4 @@
-/** The steps of `drive offline|online` and `node cordon|uncordon` before and after their confirmation. */
+/** The steps that `drive offline|online` and `node cordon|uncordon` share: show the plan, confirm it, carry it out. */
 import { Flags } from '@oclif/core';
 import { sanitize, UsageError, type Confirmed } from '../../../shared/base/index.js';
 import { loadCluster, type PlannedChange, type WantedChange } from '../../operations/index.js';

@@ -18,7 +18,7 @@ export async function sayRows<Row extends object>(
   command.print(rows.length === 0 ? none : await renderTable(Object.keys(columns), cells));
 }
 
-/** Parses the time for which a command measures. Throws a UsageError. */
+/** Parses the duration of a measurement. Throws a UsageError unless it is between 1 ms and 24 hours. */
 export function samplingMs(text: string): number {
   const ms = parseDurationMs(text);
   if (ms === undefined || ms < 1 || ms > DURATION_MAX_MS)

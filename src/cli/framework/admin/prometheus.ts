@@ -23,7 +23,7 @@ export const metricFlags = {
   bucket: Flags.string({ description: 'limit the v3 types api and replication to this bucket' }),
 };
 
-/** Throws a UsageError. */
+/** Selects the metrics endpoint and the Prometheus job name. Throws a UsageError for an invalid type or --bucket. */
 export function chooseMetrics(
   type: string | undefined,
   { 'api-version': version, bucket }: { readonly 'api-version': string; readonly bucket?: string | undefined },

@@ -37,7 +37,7 @@ export const siteResyncArguments = {
 
 export const parseBandwidth = (text: string, flag: string): number => (text === '0' ? 0 : parseSize(text, flag));
 
-/** `ALIAS/BUCKET`, with a prefix only where the command takes one. */
+/** Resolves `ALIAS/BUCKET`. A prefix after the bucket is a UsageError unless `takesPrefix` is true. */
 export async function replicatedBucket(
   command: AdminCommand,
   text: string,
@@ -78,7 +78,7 @@ export async function peerSite(command: AdminCommand, admin: ReplicationAdmin, t
   );
 }
 
-/** A result that is only partly a success exits with 1. */
+/** Prints the result of a site replication change. If it succeeded only in part, sets the exit code to 1. */
 export function saySitesResult(command: AdminCommand, result: SitesResult, isComplete: boolean): void {
   const { status, errorDetail, initialSyncErrorMessage: syncError } = result;
   const lines = [status, errorDetail, syncError && `The initial synchronization is incomplete:\n${syncError}`];

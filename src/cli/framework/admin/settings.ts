@@ -18,7 +18,7 @@ export async function describeSettings(
   command.say({ status: 'success', help }, settingsHelp(help));
 }
 
-/** Prints the result and the settings that the server ignores, and `restart` if a restart is required. */
+/** Prints the result of a change, the message `restart` if a restart is required, and any ignored settings. */
 export function sayApplied(
   command: AdminCommand,
   { isApplied, idle }: Applied,

@@ -1,4 +1,7 @@
-/** `admin heal --upgrade-parity`: starts the job, or attaches to it, and waits for its end. */
+/**
+ * `admin heal --upgrade-parity`: starts the server's job that raises the parity of existing objects, or attaches to it
+ * if it is already running, and waits until it ends.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UsageError } from '../../../shared/base/index.js';
 import { loadAdmin, type JobDetails } from '../../../shared/client/index.js';

@@ -4,7 +4,7 @@ import { parseSize, UsageError } from '../../../shared/base/index.js';
 import type { RuleOptions } from '../../operations/index.js';
 import type { FlagValues } from '../command/command.js';
 
-/** Names as mc has them; the aliases are those of its older releases. */
+/** The flag names are those of mc. Each flag's `aliases` are its names in older mc releases. */
 export const ruleFlags = {
   prefix: Flags.string({ description: 'filter by key prefix' }),
   tags: Flags.string({ description: 'filter by tags, all of which must match: key=value&key2=value2' }),

@@ -3,7 +3,7 @@
  * dash, and `-h` means help. Needs the command table of oclif.manifest.json.
  */
 
-/** The part of the manifest that matters here. */
+/** The command table: the part of oclif.manifest.json that lists each command with its flags and arguments. */
 export interface CommandTable {
   readonly commands: Readonly<Record<string, CommandEntry>>;
 }
@@ -78,8 +78,8 @@ function splitCommand(
     const next = [...words, text];
     if (!ids.has(next.join(':')) && !isTopic(next)) {
       if (ids.has(words.join(':'))) break;
-      // Move an unknown command word in front of the flags too. Behind them, oclif would not report it as unknown, but
-      // show the help of the topic (the command group) and succeed.
+      // Move an unknown command word in front of the flags too. If it stayed after the flags, oclif would not report it
+      // as unknown, but would show the help of the topic (the command group) and succeed.
       return { id: undefined, words: next, rest: [...rest, ...argv.slice(index + 1)] };
     }
     words.push(text);

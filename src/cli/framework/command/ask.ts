@@ -1,4 +1,4 @@
-/** The only way to a prompt on the terminal. */
+/** Interactive prompts on the terminal. All commands must prompt through `ask`. */
 import type * as Prompts from '@inquirer/prompts';
 import { Failure } from './failure.js';
 

@@ -1,6 +1,6 @@
 /**
- * What all commands share: mc's global flags, one session, the two forms of output (lines for people, one JSON object per
- * line with --json), failures, exit codes and Ctrl-C.
+ * The base class of all commands: mc's global flags, the session (aliases and connections), the two forms of output
+ * (lines for people, one JSON object per line with --json), failures, exit codes and Ctrl-C.
  */
 import { setMaxListeners } from 'node:events';
 import { Command, type Interfaces } from '@oclif/core';
@@ -29,9 +29,9 @@ export type FlagValues<T extends Interfaces.FlagInput> = Omit<Interfaces.Inferre
 
 export abstract class MtsCommand<T extends typeof Command = typeof Command> extends Command {
   /**
-   * Abstract subclasses must have no static fields. If a command's parent class has any, oclif copies the inherited
-   * fields into a plain object, but stops at the first ancestor that has none. It may then not reach this class, and
-   * the help would lose these flags.
+   * Abstract subclasses must have no static fields, or the help may lose these global flags. The reason: if a command's
+   * parent class has static fields, oclif copies the inherited ones into a plain object, walking up the class chain. It
+   * stops at the first ancestor without static fields, so it may never reach this class.
    */
   static override baseFlags = globalFlags;
 
@@ -44,7 +44,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   readonly #interrupt = new AbortController();
   readonly #cleanups = new Set<() => Promise<void>>();
   #arguments: string[] = [];
-  /** For each alias or node that was chosen automatically, a function that prints the notice again. */
+  /** Functions that print again the notice of which alias, and which node, was chosen automatically. */
   readonly #choices = new Map<'alias' | 'node', () => void>();
   #givenFlags: readonly { readonly flag: string; readonly input: string }[] = [];
 
@@ -102,8 +102,9 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
   }
 
   /**
-   * Returns the arguments, with the default alias where the command declares one. Throws a UsageError if their number is
-   * outside the limits, by default those of `args`.
+   * Returns the positional arguments. If there are none and the command allows it (see `isReport`), returns the default
+   * alias: MTS_ALIAS, the only configured alias, or this machine's server. Throws a UsageError if the number of
+   * arguments is outside `limits`, which default to what the command's static `args` declare.
    */
   async given(...limits: [least?: number, most?: number]): Promise<string[]> {
     const [least = 0, most = Infinity] = limits.length > 0 ? limits : countsOf(this.ctor.args);
@@ -117,15 +118,18 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     return (this.#arguments = [name]);
   }
 
-  /** True if the command declares a default alias, and none of the given flags changes anything. */
+  /**
+   * True if this run only reports on a server: the command declares that its alias may be omitted, and none of the
+   * given flags makes it change anything.
+   */
   protected get isReport(): boolean {
     const ownFlags = this.#givenFlags.map(({ flag }) => flag).filter((flag) => !(flag in globalFlags));
     return takesDefaultAlias(this.ctor.args, ownFlags);
   }
 
   /**
-   * Says on standard error which alias or node was chosen automatically. `replaceScreen` repeats the latest of each
-   * kind.
+   * Says on standard error which alias or node was chosen automatically. `replaceScreen` prints the latest notice of
+   * each kind again.
    */
   protected sayChoice(kind: 'alias' | 'node', fields: object, message: string): void {
     const say = (): void => this.note({ type: 'info', ...fields, message }, `mts: ${message}`);
@@ -159,7 +163,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     return this.session.location(text, use, isDangerous);
   }
 
-  /** One result: the object with --json, else the line (none when undefined). */
+  /** Prints one result: `object` with --json, otherwise `line`, or nothing if `line` is undefined. */
   say(object: object, line: string | undefined): void {
     if (this.flags.json) this.document(object);
     else if (line !== undefined) this.#output.line(line);
@@ -204,7 +208,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     this.print(text);
   }
 
-  /** To be awaited in long loops of `say`: resolves when the reader has caught up. */
+  /** Resolves when the reader of standard output has caught up. Await it in long loops that call `say`. */
   async outputReady(): Promise<void> {
     await this.#output.ready();
   }
@@ -214,7 +218,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     return this.terminal.isTty && process.stdin.isTTY === true && !this.flags.json;
   }
 
-  /** Has the user confirm what the command has shown, at a prompt or with --yes. Throws if they do not. */
+  /** Gets the user's confirmation of what the command has shown, from a prompt or from --yes. Throws without one. */
   protected confirm<Subject>(shown: Subject, confirmation: Confirmation<Subject>): Promise<Confirmed<Subject>> {
     this.flushOutput();
     return confirmShown(shown, confirmation, { isGiven: this.flags['yes'] === true, canPrompt: this.canPrompt });
@@ -234,7 +238,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     this.note({ type: 'warning', message }, `mts: <WARN> ${message}`);
   }
 
-  /** The confirmation that is asked before format.json is written to `count` drives. */
+  /** The confirmation before format.json, the file that holds a drive's identity, is written to `count` drives. */
   protected identityConfirmation<Plan>(count: number): Confirmation<Plan> {
     return {
       question: `Write ${count === 1 ? 'this identity' : `these ${count} identities`}?`,
@@ -265,7 +269,7 @@ export abstract class MtsCommand<T extends typeof Command = typeof Command> exte
     return () => this.#cleanups.delete(cleanup);
   }
 
-  /** Prints what comes last, also after a fatal error or Ctrl-C. */
+  /** A hook for final output, such as a summary. It also runs after a fatal error or Ctrl-C. */
   protected conclude(_exitCode: number): void {}
 
   protected override async catch(error: Error & { exitCode?: number; oclif?: { exit?: number } }): Promise<void> {

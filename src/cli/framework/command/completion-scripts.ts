@@ -57,7 +57,10 @@ export const completionFile = (cacheDir: string, shell: Shell): string =>
     : join(cacheDir, 'autocomplete', `${shell}_setup`);
 
 /**
- * @param own the path of the current shell. Windows reports cmd.exe even in PowerShell, so that counts as PowerShell.
+ * The shell that the user named (`given`), or else the current shell.
+ *
+ * @param own the path of the current shell. Windows reports cmd.exe even in PowerShell, so cmd.exe counts as
+ * PowerShell.
  */
 export function shellOf(given: string | undefined, own: string): Shell {
   const name = given ?? own.replace(/^.*[\\/]|\.exe$/g, '').replace(/^cmd$/, 'powershell');

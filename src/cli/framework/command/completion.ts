@@ -1,20 +1,20 @@
 /**
- * Determines the completions at the cursor from the command table alone. The caller looks up locations (files, aliases,
- * buckets, keys).
+ * Determines what shell completion should offer at the cursor, using only oclif's table of commands and flags. The
+ * caller looks up the actual files, aliases, buckets and keys. `begun` is the partial word that is being typed.
  */
 import type { NameKind } from '../../operations/index.js';
 import { commandIds, type CommandTable } from './arguments.js';
 
 export type Expected =
   | { readonly kind: 'words'; readonly words: readonly string[] }
-  /** A name that the server of `alias` knows. */
+  /** The name of a drive, node, job or user, which the caller fetches from the server of `alias`. */
   | { readonly kind: 'name'; readonly of: NameKind; readonly alias: string; readonly begun: string }
-  /** An alias, and nothing below it. */
+  /** An alias without a bucket or key. */
   | { readonly kind: 'alias'; readonly begun: string }
   /** A file, an alias, or a bucket or key below an alias. With `isLocal`, only a local file. */
   | { readonly kind: 'place'; readonly begun: string; readonly isLocal: boolean };
 
-/** Commands that take only local drives or files; all others also accept remote paths. */
+/** Commands whose arguments are only local drives or files. */
 const LOCAL = /^(server|inspect|rescue:.*|format:rebuild)$/;
 const OF_ALIASES = /^(admin:(?!heal$).*|alias:.*|cluster:.*|drive:.*|idp:.*|node:.*|ping|ready)$/;
 
@@ -47,7 +47,8 @@ export function expected(words: readonly string[], table: CommandTable): Expecte
     const above = typed.map((word) => `${word}:`).join('');
     const below = (names: readonly string[]): string[] =>
       names.flatMap((name) => (name.startsWith(above) ? [name.slice(above.length).split(':')[0] ?? ''] : []));
-    // Hidden names are offered only below a topic that is itself a hidden name, such as `admin decom`.
+    // Offer hidden command aliases only after the user has typed a command group that is itself a hidden alias, such as
+    // `admin decom`.
     const isShownTopic = shown.some((name) => name.startsWith(above));
     return startingWith(below(isShownTopic ? shown : entries.flatMap(([, { hiddenAliases = [] }]) => hiddenAliases)));
   }

@@ -8,15 +8,16 @@ import { ask } from './ask.js';
 import { Failure } from './failure.js';
 
 export interface Confirmation<Subject> {
-  /** Undefined if the subject destroys nothing. */
+  /** The prompt. Undefined if nothing would be destroyed, so that no confirmation is needed. */
   readonly question: string | undefined;
   /** The message after the answer "no", or a function that ends the command. */
   readonly declined: string | (() => never);
-  /** The error without --yes and without a terminal. */
+  /** The error that is thrown if --yes is missing and there is no terminal to prompt on. */
   readonly unasked: Error;
   /**
-   * For a step that the server cannot limit to the subject. After the answer, `read` fetches the subject again, and the
-   * command is refused if `shown` gives another value for it than before.
+   * For a destructive step whose targets the server selects itself, so that they could differ from what the user saw.
+   * After the confirmation, `read` fetches the subject again, and `shown` extracts the part that the user confirmed.
+   * The command is refused if that part has changed.
    */
   readonly recheck?: { readonly read: () => Promise<Subject>; readonly shown: (subject: Subject) => unknown };
 }
@@ -24,7 +25,10 @@ export interface Confirmation<Subject> {
 export const needsYes = (message: string): UsageError =>
   new UsageError(message, 'Use --yes to confirm without a prompt.');
 
-/** For a command that shows nothing, because its arguments name what it destroys. Throws a UsageError without its flag. */
+/**
+ * Confirmation by a flag such as --force, for a command that needs to show no plan because its arguments name what it
+ * destroys. Throws a UsageError if the flag is not given.
+ */
 export function confirmByFlag(isGiven: boolean, refusal: string, hint?: string): void {
   if (!isGiven) throw new UsageError(refusal, hint);
 }
@@ -44,5 +48,8 @@ export async function confirmShown<Subject>(
   throw new UsageError('Nothing was changed, because the server has changed meanwhile.', 'Run the command again.');
 }
 
-/** For the dashboard, which owns the terminal, and has shown the subject and read the answer itself. */
+/**
+ * Marks a subject as confirmed without a prompt. It is for the dashboard, which controls the whole terminal, and so
+ * shows the subject and reads the confirming key press itself.
+ */
 export const confirmedByKey = <Subject>(shown: Subject): Confirmed<Subject> => shown as Confirmed<Subject>;

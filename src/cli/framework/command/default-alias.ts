@@ -1,6 +1,6 @@
 /**
- * Chooses the alias for a reporting command whose user named none. The last choice is the alias `@here` of this
- * machine's service: the mts or MinIO server that /etc/default/mts or /etc/default/minio configures.
+ * Chooses the alias when the user runs a read-only command without one. The last resort is the alias `@here`, which
+ * stands for this machine's service: the mts or MinIO server that /etc/default/mts or /etc/default/minio configures.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { SERVICE_ALIAS, type LocalService, type Session } from '../../operations/index.js';

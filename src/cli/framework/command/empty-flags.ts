@@ -1,8 +1,8 @@
 import { UsageError } from '../../../shared/base/index.js';
 
 /**
- * Throws a UsageError naming an empty filter flag: an unset shell variable would make a command remove everything.
- * @param names the flags to check
+ * Throws a UsageError if one of the filter flags in `names` has an empty value. Such a value usually comes from an
+ * unset shell variable. If it were treated as no filter, the command would remove everything.
  */
 export function refuseEmptyFlags<F extends Readonly<Record<string, unknown>>>(
   flags: F,

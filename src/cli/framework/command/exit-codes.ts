@@ -14,7 +14,7 @@ export const EXIT = {
 /** Help text for commands that have no other exit codes. */
 export const EXIT_HELP = 'Exit status: 0 success, 1 failure, 130 interrupted.';
 
-/** The exit code of `cluster status` is the cluster's health, so a failure to determine it is not 1. */
+/** The exit code of `cluster status` tells the cluster's health. 1 means degraded, so a failed command exits with 4. */
 export const CLUSTER_EXIT = {
   healthy: 0,
   degraded: 1,

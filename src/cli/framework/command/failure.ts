@@ -10,21 +10,24 @@ export class Failure extends Error {
   }
 }
 
-/** For the end of a call: `await call().catch(failWith('Unable to do it.'))`. */
+/** A `catch` handler that wraps the error in a Failure: `await call().catch(failWith('Unable to list.'))`. */
 export const failWith =
   (what: string) =>
   (error: unknown): never => {
     throw new Failure(what, error);
   };
 
-/** For a report that any node of a cluster can give: names the next step if the alias's own node is down. */
+/**
+ * The Failure for a status request that any node of a cluster could answer. If the alias's node is down, it adds the
+ * advice to start that node or to use another one.
+ */
 export function statusFailure(what: string, error: unknown): Failure {
   if (!isNodeDown(error)) return new Failure(what, error);
   const step = 'Start that node, or point an alias at another node with `mts alias set`';
   return new Failure(what, new ConnectionError(`${error.message}. ${step}`, error.code, error.cause));
 }
 
-/** Replaces some server error messages with the familiar wording. */
+/** Replaces the server's messages for a missing bucket or object with the wording that mc prints. */
 function reasonOf(error: S3Error): { readonly message: string; readonly fields: object } {
   // Admin API errors have no BucketName field; they keep the server's message.
   if (error.code === 'NoSuchBucket' && error.fields.BucketName) {
@@ -103,13 +106,13 @@ export const parserMessage = (error: Error): string =>
 
 const dotted = (text: string): string => (text === '' || /[.!?]$/.test(text) ? text : `${text}.`);
 
-/** `Unable to list folder. Bucket `x` does not exist.` */
+/** What failed and why, as one line of text. For example: "Unable to list folder. Bucket `x` does not exist." */
 export function failureSentence(error: unknown): string {
   const { what, why } = describe(error);
   return [dotted(what), dotted(why)].filter((text) => text !== '').join(' ');
 }
 
-/** mc's error object. `fatal` ends the command; `error` is one item. */
+/** mc's JSON error object. `type` is `fatal` if the command ends, and `error` if only one item failed. */
 export function failureObject(error: unknown, type: 'fatal' | 'error'): object {
   const { what, why, fields } = describe(error);
   return { status: 'error', error: { message: what, cause: { message: why, error: fields }, type } };

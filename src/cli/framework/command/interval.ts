@@ -1,6 +1,6 @@
 import { parseDurationMs, UsageError } from '../../../shared/base/index.js';
 
-/** A timer cannot wait longer than 2^31 ms. */
+/** The maximum is 24 days, because a Node.js timer cannot wait 2^31 ms (about 24.8 days) or longer. */
 const INTERVAL_MS = { min: 10, max: 24 * 86_400_000 };
 
 /** Parses the value of a flag that sets a timer. As in rclone, a number means seconds, and 0 turns the timer off. */

@@ -6,7 +6,7 @@ import { terminalText } from '../../views/index.js';
 const PIECE_CHARACTERS = 32 * 1024;
 
 export class Output {
-  /** True if lines may contain the palette's colors. */
+  /** True if lines may contain mts's own color codes, which must then survive the escaping for a terminal. */
   hasColors = false;
   lineCount = 0;
   #held: string[] = [];
@@ -28,7 +28,7 @@ export class Output {
     this.#mustWait = !standardOutput().write(text);
   }
 
-  /** Resolves when the reader has caught up; for loops that print without end. */
+  /** Resolves when the reader of standard output has caught up. Await it in loops that print many lines. */
   async ready(): Promise<void> {
     if (!this.#mustWait) return;
     this.#mustWait = false;

@@ -19,9 +19,10 @@ export function targetArguments(count: Count = 'list'): Interfaces.ArgInput {
 const REPORTING_FLAGS = new WeakMap<object, readonly string[]>();
 
 /**
- * Declares the first argument of a command that can report on a server. If the argument is omitted, the default alias
- * is used, but only if every flag of the command's own that was given is in `reportingFlags`. A flag that changes the
- * server, including one that is added later, therefore requires the user to name the server.
+ * Declares the first argument of a command that can report on a server. If the user omits the argument, a default alias
+ * is used (see the help text below). `reportingFlags` lists the command's flags that change nothing on the server. Any
+ * other flag, apart from the global ones, requires the user to name the server. So a flag that is added later cannot
+ * change a default server by accident.
  */
 export function defaultAlias(
   reportingFlags: readonly string[] = [],

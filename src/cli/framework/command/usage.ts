@@ -12,7 +12,7 @@ interface Syntax {
 
 type Declared = Pick<typeof Command, 'usage' | 'strict' | 'args' | 'examples'>;
 
-/** `mirror [FLAGS] SOURCE TARGET` */
+/** The usage line of a command, such as `mirror [FLAGS] SOURCE TARGET`. */
 export function usageOf(words: string, { usage, strict, args }: Syntax): string {
   if (typeof usage === 'string') return usage;
   const names = Object.entries(args).map(([name, { required, multiple }]) => {
@@ -33,7 +33,7 @@ export function usageLines(words: string, command: Declared): string[] {
   ];
 }
 
-/** Surplus arguments are counted but not quoted, because one of them may be a secret. */
+/** The error for too few or too many arguments. It never prints surplus arguments, because one may be a secret. */
 export function argumentError(
   words: string,
   command: Declared,
@@ -46,7 +46,8 @@ export function argumentError(
   }
   const all = Object.entries(command.args).map(([name, declared]) => ({ name: name.toUpperCase(), declared }));
   const needed = all.filter(({ declared }) => isNeeded(declared));
-  // If more arguments are required than are declared as such, name the last one: an optional one, or a list.
+  // The caller may demand more arguments (`least`) than the command declares as required. Then also name the last
+  // declared argument as missing, which is an optional one or a list.
   const missing = [...new Set([...needed.slice(count, least), ...(least > needed.length ? all.slice(-1) : [])])];
   const wantsMore = least > needed.length && needed.length === all.length;
   const names = wantsMore

@@ -1,4 +1,4 @@
-/** What the commands share that inspect drives locally, through a server, or over SSH. */
+/** Flags and options for the commands that inspect drives locally, through a server, or over SSH. */
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import type { SourceAccess } from '../../offline/index.js';
@@ -55,8 +55,8 @@ export function sourceAccess(
 }
 
 /**
- * Loads the root credentials from the environment file of this machine's service. An unusable file is only a warning,
- * because the drives of other machines may still be readable over SSH.
+ * Loads the root credentials from the environment file of the server on this machine, such as /etc/default/mts. An
+ * unusable file causes only a warning, because the drives of other machines may still be readable over SSH.
  */
 async function loadService(command: AdminCommand): Promise<LocalService | undefined> {
   const service = await command.session

@@ -1,11 +1,14 @@
-/** What the commands on drive directories share: the drive arguments and the source that follows them. */
+/**
+ * Argument parsing for the commands that read drive directories without a server. Their arguments are the drives,
+ * followed by a source: the `BUCKET/PREFIX` to read from those drives.
+ */
 import { stat } from 'node:fs/promises';
 import { Flags } from '@oclif/core';
 import { UsageError } from '../../../shared/base/index.js';
 import { relativeName } from '../../operations/index.js';
 import type { ObjectCommand } from '../objects/object-command.js';
 
-/** `bucket/prefix`; no bucket stands for all. */
+/** A parsed `BUCKET/PREFIX`. An undefined bucket selects all buckets. */
 export interface RescueSource {
   readonly bucket: string | undefined;
   readonly prefix: string;
@@ -35,7 +38,7 @@ export function rescueSource(text: string): RescueSource {
   return { bucket, prefix: rest.join('/') };
 }
 
-/** The filter flags, applied to the keys below `source`. */
+/** A predicate that applies the filter flags to names relative to `source`; undefined if there are no filters. */
 export async function keyFilter(
   command: ObjectCommand,
   source: RescueSource,
@@ -45,7 +48,10 @@ export async function keyFilter(
   return filter && ((bucket, key) => filter.selects(relativeName(root, bucket, key)));
 }
 
-/** The drives, and the last argument as the source if it is not a directory. */
+/**
+ * Splits the arguments into drives and source. The last argument is a drive if it is the only one, contains a pattern
+ * such as `{1...4}`, or is an existing directory other than `/`. The source is then all buckets.
+ */
 export async function drivesAndSource(
   words: readonly string[],
 ): Promise<{ readonly drives: readonly string[]; readonly source: RescueSource }> {

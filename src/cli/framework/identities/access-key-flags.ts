@@ -79,7 +79,10 @@ export const keyListFlags = {
   'svcacc-only': Flags.boolean({ description: 'list only permanent access keys (service accounts)' }),
 };
 
-/** The owners and key type that the flags select. Default: all users, or the caller if it may not list others. */
+/**
+ * The users whose keys are listed, and the key type, as the arguments and flags select them. The default, `visible`,
+ * means all users, or only the caller if the caller may not list other users.
+ */
 export function keyChoice(
   names: readonly string[],
   flags: FlagValues<typeof keyListFlags>,

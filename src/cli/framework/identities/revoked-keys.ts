@@ -9,7 +9,10 @@ export const revokeFlags = {
   self: Flags.boolean({ description: 'revoke your own temporary credentials' }),
 };
 
-/** The token type to revoke; undefined for all. Throws a UsageError unless the flags select a user and a type. */
+/**
+ * The token type to revoke; undefined for all types. Throws a UsageError unless exactly one of a user and --self, and
+ * exactly one of --all and --token-type, are given.
+ */
 export function revokedType(
   user: string | undefined,
   { all, self, 'token-type': type }: FlagValues<typeof revokeFlags>,

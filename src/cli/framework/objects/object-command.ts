@@ -31,7 +31,8 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
   /** True if requests use the keys of the encryption flags and of the MC_ENC_* variables. */
   protected readonly usesEncryption: boolean = false;
   /**
-   * The content of the filter files that were pipes. A pipe can be read only once, but a retry command needs it again.
+   * The content of each filter file that was a pipe, such as `--files-from -`. A pipe can be read only once, and the
+   * content is needed again for the retry command line that is suggested after a failure.
    */
   protected readonly pipedInput = new Map<string, Uint8Array>();
   #patterns: Promise<NamePatterns | undefined> | undefined;
@@ -160,8 +161,8 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
   }
 
   /**
-   * Warns of the names in `--files-from` that matched nothing. As in rclone, that is no failure, unless a copy has
-   * matched none at all, as happens with a list of absolute paths.
+   * Warns of the names in `--files-from` that matched nothing. As in rclone, unmatched names do not fail the command.
+   * The exception is a copy or mirror in which no name matched at all, as happens with a list of absolute paths.
    */
   #reportUnmatchedNames(): void {
     const names = this.#names?.unmatched() ?? [];
@@ -173,7 +174,7 @@ export abstract class ObjectCommand<T extends typeof Command = typeof Command> e
     else this.warnOnce(message);
   }
 
-  /** Prints one warning for each topic. */
+  /** Prints a warning, unless one with the same `topic` has already been printed. */
   warnOnce(message: string, topic = message): void {
     if (this.#warned.has(topic)) return;
     this.#warned.add(topic);

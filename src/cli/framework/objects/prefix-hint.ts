@@ -8,9 +8,11 @@ import { commandText, type CommandLine } from '../command/command-line.js';
 import { filterFlags } from './object-flags.js';
 
 /**
- * Adds that command line to a PrefixOnlyError. Other errors are returned unchanged, and so is this one if the command
- * has filters of its own that would combine with the added ones.
- * @param line the flags of the command, and the arguments that follow the refused one
+ * Turns a PrefixOnlyError into an error that suggests a command line with a filter for the longer names. Other errors
+ * are returned unchanged. So is a PrefixOnlyError if the user gave a name filter other than --exclude, because that
+ * filter would interact with the suggested one.
+ *
+ * @param line the user's flags, and the arguments to put after the path that was not found, such as a copy's target
  */
 export function withPrefixCommand(error: unknown, words: string, line: CommandLine): unknown {
   if (!(error instanceof PrefixOnlyError) || line.flags.some(({ name }) => name in filterFlags && name !== 'exclude'))

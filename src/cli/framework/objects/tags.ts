@@ -23,7 +23,10 @@ export const tagFlags = {
   }),
 };
 
-/** Runs the work for everything that `target` and the flags select. An object that the server refuses stops no other. */
+/**
+ * Runs `work` for each bucket, object or version that `target` and the flags select. With --recursive or --versions, an
+ * S3 error for one object is reported, and the remaining objects are still processed.
+ */
 export async function forEachTaggable(
   command: ObjectCommand,
   flags: FlagValues<typeof tagFlags> & { readonly 'exclude-folders'?: boolean },

@@ -1,4 +1,4 @@
-/** What the commands that move data share: flags, their parsing, and the lines for each copy. */
+/** What the commands that transfer data share: flags, their parsing, and the output for each copied file. */
 import { Flags } from '@oclif/core';
 import { isErrno, monotonicMs } from '../../../shared/base/index.js';
 import { isTransient, RETRY_DEFAULT } from '../../../shared/client/index.js';
@@ -27,8 +27,8 @@ import type { ObjectCommand } from './object-command.js';
 /** The output lines of the copies that start within this time are written together, to save system calls. */
 const FLUSH_MS = 20;
 /**
- * The delay before the growth of V8's young generation is limited. A shorter transfer has used little memory, and is
- * spared the cost of setting the limit.
+ * A transfer that runs for this long limits the size of V8's young generation, to save memory. A shorter transfer uses
+ * little memory anyway, and is spared the time that setting the limit takes.
  */
 const LIMIT_HEAP_AFTER_MS = 500;
 
@@ -99,7 +99,7 @@ export const copyFlags = {
   }),
 };
 
-/** The values of those flags; a command may have only some of them. */
+/** The values of the flags above and of the global rate limits. A command may have only some of them. */
 interface TransferFlags {
   readonly attr?: readonly string[] | undefined;
   readonly tags?: readonly string[] | undefined;
@@ -117,9 +117,9 @@ interface TransferFlags {
 
 interface LineOptions {
   readonly verb: 'copy' | 'move' | 'download' | 'upload';
-  /** No line per object. */
+  /** True to print no line for each copied object. */
   readonly isSilent: boolean;
-  /** The lines of a mirror have more fields. */
+  /** True for `mirror`, whose JSON lines have additional fields. */
   readonly isMirror: boolean;
 }
 
@@ -220,8 +220,9 @@ export async function copyAll(
       const sources = copies.remainingSources;
       if (sources.length === 0) return undefined;
       const args = [...sources, target].map(({ text }) => text);
-      // The retry command gets a list of the remaining names, so that it does not copy the finished files again. It
-      // needs none if nothing was copied, or for a move, whose finished files are gone from the source.
+      // `remainder` builds the command line that is suggested for retrying after a failure or Ctrl-C. Give it a list of
+      // the remaining names, so that it does not copy the finished files again. No list is needed if nothing was
+      // copied, or for a move, whose finished files are gone from the source.
       const names = options.isMove || totals.doneCount === 0 ? undefined : copies.remainingNames;
       const list = names && saveRetryFile(command.session.aliases.dir, names.map((name) => `/${name}\0`).join(''));
       if (list === undefined) return { flags, args };
@@ -279,7 +280,7 @@ export async function copyListener(
   };
 }
 
-/** One step of a dry run. */
+/** Prints one transfer that a dry run would make. */
 export function sayPlanned(
   command: ProgressCommand,
   source: string,
