@@ -17,7 +17,7 @@ const FOREIGN: Readonly<Record<string, string>> = {
   check: 'Use `mts diff --exit-code`.',
 };
 
-/** What users type when they want a report on their server. */
+/** Maps words that users may type for a report on their server to the mts command that prints the report. */
 const REPORTS: Readonly<Record<string, string>> = {
   status: 'cluster status',
   health: 'cluster status',
@@ -34,7 +34,7 @@ const REPORTS: Readonly<Record<string, string>> = {
   trace: 'admin trace',
 };
 
-/** Command names that mc has retired. */
+/** Maps command names that mc has retired to their replacements. */
 const RENAMED: Readonly<Record<string, string>> = {
   policy: 'anonymous',
   'config host': 'alias',
@@ -77,13 +77,19 @@ function mistypedCommand(typed: string, names: readonly string[]): UsageError {
   return new UsageError(`\`${typed}\` is not a recognized command.`, hint);
 }
 
-/** The report or topic whose first words were left out, such as `admin user` for `user`. */
+/**
+ * The command to suggest: the entry of `REPORTS` for the typed words or, if the user left out `admin` before a topic (a
+ * group of commands), the full topic, such as `admin user` for `user`.
+ */
 function withTopic(typed: string, names: readonly string[]): string | undefined {
   if (Object.hasOwn(REPORTS, typed)) return REPORTS[typed];
   return names.some((name) => name.startsWith(`admin ${typed} `)) ? `admin ${typed}` : undefined;
 }
 
-/** The words that were meant as a command, without the arguments that follow: topics, and one more. */
+/**
+ * The words that were meant as a command, without its arguments: the leading words that name a topic (a group of
+ * commands), and the word after them. For `admin user lst myalias`, that is `admin user lst`.
+ */
 function commandWords(words: readonly string[], isTopic: (id: string) => boolean): string {
   let count = 1;
   while (count < words.length && isTopic(words.slice(0, count).join(':'))) count += 1;

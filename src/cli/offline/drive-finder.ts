@@ -1,11 +1,11 @@
-/** Prevents output from being written to the source drives. */
+/** Finds the drive that contains a directory, so that commands can refuse to write their output to a source drive. */
 import { realpath } from 'node:fs/promises';
 import { basename, dirname, join, resolve, sep } from 'node:path';
 import { expandLocations } from './format/observation.js';
 
 /**
  * Returns a function that finds the drive that is or contains a directory, following symlinks. The directory need not
- * exist; ranges are expanded.
+ * exist. Ranges in `drives`, such as `/data{1...4}`, are expanded.
  */
 export function driveFinder(drives: readonly string[]): (folder: string) => Promise<string | undefined> {
   const roots = Promise.all(

@@ -18,7 +18,9 @@ export { applyRebuild, prepareRebuild } from './rebuild/rebuild.js';
 export { candidateText } from './rebuild/slots.js';
 export type { DriveSlot, RebuildPlan, SlotCandidate } from './rebuild/types.js';
 export { completeArguments, verifyLayout, type VerifyReport } from './format/verify-layout.js';
-/** Loads the store, which only the `rescue` and `verify` commands need. */
+/**
+ * The rescue code is loaded on demand, because it imports the storage engine, and only `rescue` and `verify` use it.
+ */
 export const loadRescue = () => import('./rescue/index.js');
 export type * from './rescue/index.js';
 export { layoutArguments } from './format/server-setup.js';

@@ -4,7 +4,10 @@ import { fsFormatOf } from '../../engine/store/index.js';
 import { expandLocations } from './format/observation.js';
 import { loadServer } from './format/server-setup.js';
 
-/** A running server formats and heals the drives in its arguments itself, so they must not be changed under it. */
+/**
+ * Throws a UsageError if a running server uses one of these drives. A server formats and heals its drives itself, so an
+ * offline command must not change them at the same time.
+ */
 export async function refuseRunningServer(paths: readonly string[]): Promise<void> {
   const [use] = await (await loadServer()).findServers(paths);
   if (use !== undefined)
@@ -16,12 +19,13 @@ export async function refuseRunningServer(paths: readonly string[]): Promise<voi
 }
 
 /**
- * Refuses a source that a server can still change. A repeated conversion only adds to its target, so whatever the
- * server revokes or deletes meanwhile would stay on the target.
+ * Throws a UsageError if a running server can still change the source drives of `mts convert`. Running the conversion
+ * again would not catch up, because it only adds to its target: objects and credentials that the server deletes
+ * meanwhile would stay on the target.
  */
 export async function refuseChangingSource(sources: readonly string[]): Promise<void> {
   for (const { path, pid, isMinio, isReadOnly } of await (await loadServer()).findServers(expandLocations(sources)))
-    // Accept an mts server on an FS drive, which it always serves read-only.
+    // Accept an mts server that is read-only. It always is on an FS drive (MinIO's mode without erasure coding).
     if (isMinio || (!isReadOnly && (await fsFormatOf(path)) === undefined))
       throw new UsageError(
         `${path} is in use by a running server (process ${pid}), whose further changes would be missing on the target`,

@@ -22,7 +22,7 @@ import {
 } from '../../views/index.js';
 import { Repeats } from './repeats.js';
 
-/** A command that ends sooner does not load the display. */
+/** The progress display opens after this delay, so a command that ends sooner never loads it. */
 const DISPLAY_AFTER_MS = 200;
 const REPEATED_ERRORS_MAX = 5;
 
@@ -51,7 +51,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
   #display: ProgressDisplay | undefined;
   #displayTimer: NodeJS.Timeout | undefined;
   #statsTimer: NodeJS.Timeout | undefined;
-  /** The first errors, and the number of result lines before them. */
+  /** The first few error messages, and how many result lines had been printed when the first error occurred. */
   #errors: { readonly lineCount: number; readonly sentences: string[] } | undefined;
 
   readonly #repeats = new Repeats();
@@ -66,7 +66,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     return this.terminal.isTty && !this.flags.quiet && !this.flags.json;
   }
 
-  /** Shows the returned totals until the command ends. */
+  /** Returns the counters for the command to update. They are shown as its progress until the command ends. */
   startProgress(options: RunOptions): TransferTotals {
     const { isDryRun } = this;
     const statsMs = parseIntervalMs((this.flags as { stats?: string }).stats, '--stats') ?? 0;
@@ -136,7 +136,7 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     this.rememberError(failureSentence(new Failure(what, cause)));
   }
 
-  /** The summary repeats the first errors if results have pushed them off the screen. */
+  /** Keeps the first few errors. The summary repeats them if later result lines have pushed them off the screen. */
   protected rememberError(sentence: string): void {
     const { sentences } = (this.#errors ??= { lineCount: this.lineCount, sentences: [] });
     if (sentences.length < REPEATED_ERRORS_MAX) sentences.push(sentence);
@@ -182,7 +182,10 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
     });
   }
 
-  /** Scripts parse standard output, and cron mails standard error, so a successful run adds to neither unless asked. */
+  /**
+   * Scripts parse standard output, and cron mails standard error. So unless its output goes to a terminal, a successful
+   * run prints a summary only with --stats or as a dry run.
+   */
   #printSummary(run: Run & RunOptions, ending: Ending): void {
     const { kind, totals, remainder = (line: CommandLine) => line } = run;
     const isOnScreen = this.isInteractive && kind !== 'log';
@@ -207,8 +210,8 @@ export abstract class ProgressCommand<T extends typeof Command = typeof Command>
   }
 
   /**
-   * The text of the retry command. A filter list that came from a pipe is saved to a file, because the retry would
-   * select other names without it. Undefined if that file cannot be saved.
+   * The text of the retry command. If a flag such as --exclude-from read its list from a pipe, the list is saved to a
+   * file that the retry command names, because the pipe cannot be read again. Undefined if that file cannot be saved.
    */
   #pastable({ flags, args }: CommandLine): string | undefined {
     const saved: CommandLine['flags'][number][] = [];

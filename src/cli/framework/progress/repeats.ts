@@ -16,7 +16,10 @@ export class Repeats {
     return count <= PRINTED_MAX;
   }
 
-  /** Returns a line for each kind of which messages were left out, and starts counting again. */
+  /**
+   * Returns one line for each message that was repeated too often, with the number of repeats that were not printed.
+   * Resets the counts.
+   */
   take(): string[] {
     const lines = [...this.#counts]
       .filter(([, count]) => count > PRINTED_MAX)

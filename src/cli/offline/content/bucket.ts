@@ -1,7 +1,10 @@
-/** The bucket on a server that versions are sent to. */
+/** Creates the destination bucket for object versions that are copied from drives to a server. */
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
 
-/** Creates the bucket unless it exists. Returns true only if it certainly did not exist. */
+/**
+ * Creates the bucket unless it exists. Returns true only if the bucket is certainly new: HEAD returned 404, and the
+ * creation succeeded.
+ */
 export async function ensureBucket(s3: S3, bucket: string, withLock = false): Promise<boolean> {
   let isNew: boolean;
   try {

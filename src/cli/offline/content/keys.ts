@@ -8,7 +8,10 @@ export type KeysFor = (
   name: { readonly bucket: string; readonly key: string },
 ) => ContentKeys;
 
-/** Collects keys from MinIO's KMS variables, `given` and the comma-separated MC_ENC_C. Throws a UsageError. */
+/**
+ * Takes the KMS key from MinIO's environment variables, and the SSE-C keys from `given` (the values of --enc-c) and the
+ * comma-separated variable MC_ENC_C. Throws a UsageError if a key is invalid.
+ */
 export async function contentKeysFrom(
   environment: Readonly<Record<string, string | undefined>>,
   given: readonly string[] = [],
@@ -17,7 +20,10 @@ export async function contentKeysFrom(
   return keysFor(await openKms(kmsSettings(environment, [])), [...given, ...more]);
 }
 
-/** @param customer `BUCKET/PREFIX=KEY` each, the key in base64 or as 64 hexadecimal digits; the longest prefix wins */
+/**
+ * @param customer SSE-C keys, each as `BUCKET/PREFIX=KEY`, with KEY in base64 or as 64 hexadecimal digits. An object
+ * gets the key with the longest matching prefix.
+ */
 export function keysFor(kms: Kms | undefined, customer: readonly string[]): KeysFor {
   const keys = customer
     .map((text) => parseCustomerKey(text, 'BUCKET/PREFIX'))

@@ -8,7 +8,7 @@ import type { ByteRange } from '../../../engine/store/index.js';
 interface PlainObject {
   readonly key: string;
   readonly version: ObjectVersion;
-  /** Empty if the server is to compute it. */
+  /** The ETag that the copy should keep; empty if the destination server is to compute one. */
   readonly etag: string;
   readonly size: number;
   /** Undefined for a single PUT. */
@@ -28,7 +28,10 @@ export function headersWithKey({ alias }: S3, key: Uint8Array | undefined): Reco
   return key && customerKeyHeaders(key);
 }
 
-/** Returns its version ID on the server. Throws S3Error, ConnectionError, TransferRefusal, and what reading the object throws. */
+/**
+ * Uploads the decrypted and decompressed content, and returns the version ID that it has on the destination server.
+ * Throws S3Error, ConnectionError, TransferRefusal, and any error of `object.read`.
+ */
 export async function sendPlain(destination: Destination, object: PlainObject): Promise<string | undefined> {
   let end = 0;
   const parts = object.parts?.map(({ number, size }) => ({ number, start: (end += size) - size, length: size }));

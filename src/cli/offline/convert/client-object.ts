@@ -13,7 +13,7 @@ import { counted, type OnBytes } from '../content/counted.js';
 import type { KeysFor } from '../content/keys.js';
 import type { SourceStore } from './open-drives.js';
 
-/** Describes the original content. */
+/** Describes the content as the client uploaded it, before any compression or encryption. */
 interface ClientObject {
   readonly size: number;
   readonly parts: readonly { readonly number: number; readonly size: number }[];
@@ -24,7 +24,10 @@ interface ClientObject {
   readonly read: VersionSource['read'];
 }
 
-/** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt, and object-on-tier. */
+/**
+ * Throws a StorageError with the code kms-key-missing, customer-key-missing, key-wrong, content-unknown,
+ * content-corrupt or object-on-tier.
+ */
 export async function clientObject(
   source: SourceStore,
   bucket: string,

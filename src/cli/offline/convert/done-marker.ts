@@ -20,7 +20,11 @@ export async function completionOf(drives: readonly Drive[], fingerprint: string
   return undefined;
 }
 
-/** Like `completionOf`, without opening the drives: a dry run writes nothing. @param paths the drive directories */
+/**
+ * Like `completionOf`, but reads the marker file directly. This is for a dry run, because opening the drives could
+ * write to them.
+ * @param paths the drive directories
+ */
 export async function completionAt(paths: readonly string[], fingerprint: string): Promise<Date | undefined> {
   for (const path of paths) {
     const bytes = await readFile(join(path, SYSTEM_VOLUME, PATH)).catch(() => undefined);
@@ -30,13 +34,16 @@ export async function completionAt(paths: readonly string[], fingerprint: string
   return undefined;
 }
 
-/** Write failures are ignored: one copy is enough. */
+/** Writes the marker file to every drive. Failures are ignored, because a marker on one drive is enough. */
 export async function noteCompletion(drives: readonly Drive[], fingerprint: string, completed: Date): Promise<void> {
   const bytes = Buffer.from(JSON.stringify({ version: 1, source: fingerprint, completed: completed.toISOString() }));
   await Promise.allSettled(drives.map((drive) => drive.writeFile(SYSTEM_VOLUME, PATH, bytes)));
 }
 
-/** Undefined for a corrupted marker, so that everything is compared again. */
+/**
+ * The completion time in a marker file. Undefined if the marker is for another source or is corrupted, so that the
+ * conversion runs and compares every version again.
+ */
 function completedIn(bytes: Uint8Array, fingerprint: string): Date | undefined {
   try {
     const { source, completed } = JSON.parse(Buffer.from(bytes).toString()) as {

@@ -26,7 +26,10 @@ import {
   type SettingNote,
 } from './target.js';
 
-/** The most bytes in a batch of several versions, whose inline shards stay in memory until its commit. */
+/**
+ * The size limit of a batch, a group of versions of one key that are imported in one transaction. The shards of small
+ * versions, which are stored inline in xl.meta, stay in memory until the batch commits.
+ */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
 export function drivesTarget(source: SourceStore, target: Store): ConvertTarget {
@@ -59,7 +62,7 @@ interface Stores {
   readonly bucket: string;
 }
 
-/** Adds the readers of one key's versions: `from` reads them on the source, and `copies` on the target. */
+/** `Stores`, plus readers for the versions of one key: `from` reads the source, and `copies` reads the target. */
 interface KeyStores extends Stores {
   readonly from: Pick<ObjectStore, 'open'>;
   readonly copies: Pick<ObjectStore, 'stat' | 'open'>;
@@ -78,12 +81,16 @@ async function openKey(stores: Stores, versions: readonly VersionInfo[]): Promis
     return new KeyImport({ ...stores, from, copies }, missing);
   } catch (error) {
     if (!isStorageError(error)) throw error;
-    // Fall back to copying without batches. Each version then meets the error itself, and is reported as a failure.
+    // Fall back to copying without batches. If the error persists, each version fails with it and is reported
+    // separately.
     return new KeyImport({ ...stores, from: source, copies: target }, []);
   }
 }
 
-/** Imports the versions that the target lacks in batches, because each transaction rewrites the key's whole history. */
+/**
+ * Imports the versions of one key that the target lacks. It uses batches, because each transaction rewrites the xl.meta
+ * that lists all versions of the key.
+ */
 class KeyImport implements KeyTarget {
   readonly #imported = new Set<VersionInfo>();
   /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
@@ -102,8 +109,8 @@ class KeyImport implements KeyTarget {
   }
 
   /**
-   * Imports the oldest missing versions in one batch, which is halved while it fails. If only one version is left in
-   * it, that version is just taken off `missing`, and the caller copies it alone.
+   * Imports the oldest missing versions in one batch. After a failure, it retries with half as many. If the batch would
+   * have fewer than two versions, the oldest version is only removed from `missing`, and `take` copies it alone.
    */
   async #importBatch(): Promise<void> {
     for (let batch = this.#nextBatch(); batch.length > 1; batch = this.#nextBatch()) {
@@ -130,7 +137,10 @@ class KeyImport implements KeyTarget {
   }
 }
 
-/** Returns true if the version already existed. */
+/**
+ * Imports one version, unless the target already has it with the same metadata. In that case, it compares the data,
+ * throws if that differs, and returns true.
+ */
 async function takeVersion(version: VersionInfo, stores: KeyStores, onBytes: OnBytes): Promise<boolean> {
   const { from, copies, target, bucket } = stores;
   const found = await findCopy(copies, bucket, version);
@@ -155,7 +165,11 @@ function sourceOf(version: VersionInfo, { source, from, bucket }: KeyStores, onB
   return withEtagCheck({ ...stored, version, read }, source);
 }
 
-/** Fails the import before its commit if the bytes do not match the ETag. An import reads each range once, in order. */
+/**
+ * Makes the last read throw, so that the import fails before its commit, if the bytes do not match the ETag. A mismatch
+ * is accepted if the source's shards agree with their parity. The check relies on the import reading each range once,
+ * in order.
+ */
 function withEtagCheck(exported: VersionSource<ObjectInfo>, source: SourceStore): VersionSource<ObjectInfo> {
   const { bucket, key, version } = exported;
   const check = checkOf(version);
@@ -190,7 +204,10 @@ function hasSameMetadata(found: ObjectInfo, wanted: ObjectInfo): boolean {
   );
 }
 
-/** The target's copy of a version. Throws precondition-failed if another write has the same key and version ID. */
+/**
+ * The target's copy of a version: `'marker'` for a delete marker, undefined if there is none. Throws
+ * precondition-failed if the target has a different version under the same key and version ID.
+ */
 async function findCopy(
   target: Pick<ObjectStore, 'stat'>,
   bucket: string,

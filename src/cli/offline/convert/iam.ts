@@ -1,8 +1,8 @@
 /**
- * Copies users, groups, policies and access keys, stored as objects below `.minio.sys/config/iam/` since 2019. From
- * 2019 to early 2021 they were encrypted with the root credentials; those are written unencrypted, as later releases
- * store them. Files encrypted with a KMS key are copied unchanged. `config/config.json` is not copied, because it
- * configures the old server.
+ * Copies users, groups, policies and access keys, which MinIO has stored as objects below `.minio.sys/config/iam/`
+ * since 2019. Releases from 2019 to early 2021 encrypted these files with the root credentials. Such files are
+ * decrypted for the target, because later releases store them unencrypted. Files encrypted with a KMS key are copied
+ * unchanged. `config/config.json` is not copied, because it configures the old server.
  */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
@@ -14,7 +14,9 @@ import type { ConvertFailure } from './run.js';
 import type { SettingNote } from './target.js';
 
 const FOLDER = 'config/iam/';
-/** Holds only the layout version; every server recreates it. */
+/**
+ * This file holds only the version number of the IAM storage format. It is not copied, as every server recreates it.
+ */
 const LAYOUT_FILE = 'config/iam/format.json';
 
 /** The old server's root credentials as `USER:PASSWORD`; undefined if they are not set. */
@@ -27,7 +29,10 @@ export function rootCredential(environment: Readonly<Record<string, string | und
 interface IamOutcome {
   /** The files that could not be copied. */
   readonly notes: readonly SettingNote[];
-  /** The uncopied files that exist on the target with other content. They may grant what the source has revoked. */
+  /**
+   * The files in `notes` that have different content on the target than on the source. They count as failures, because
+   * the file on the target may grant permissions that were revoked on the source.
+   */
   readonly failures: readonly ConvertFailure[];
 }
 
@@ -77,7 +82,10 @@ export async function copyIam(files: Documents, target: Store, credential: strin
   return { notes, failures };
 }
 
-/** Returns plaintext, or KMS-encrypted bytes unchanged; undefined without the root credentials that encrypted it. */
+/**
+ * Returns the plaintext of a file, except that a KMS-encrypted file is returned unchanged. Undefined if the file is
+ * encrypted with root credentials, and `rootCredential` is missing or wrong.
+ */
 async function opened(
   bytes: Uint8Array,
   path: string,

@@ -30,12 +30,12 @@ interface ConvertOptions {
 
 export interface ConvertReport extends ConvertTotals {
   readonly isDryRun: boolean;
-  /** The target keeps ids, times and etags as they are. */
+  /** True if the target preserves version IDs, modification times and ETags. */
   readonly isExact: boolean;
   readonly failures: readonly ConvertFailure[];
   /** Number of versions that differ from the source, by attribute. */
   readonly differences: Readonly<Partial<Record<Difference, number>>>;
-  /** Bucket settings that the target did not accept. */
+  /** Bucket settings and IAM files that were not copied, each with the reason. */
   readonly notes: readonly SettingNote[];
   /** When an earlier run completed the conversion (ISO 8601); if set, nothing was done. */
   readonly completed?: string;

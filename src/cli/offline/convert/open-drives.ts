@@ -1,4 +1,7 @@
-/** Opens drives of any generation as a store, without a server. Source drives are opened read-only. */
+/**
+ * Opens drives in any of MinIO's on-disk formats as an object store, without a server. Source drives are opened
+ * read-only. An FS drive is a single drive of MinIO's FS mode, which has no erasure coding.
+ */
 import { resolve } from 'node:path';
 import { SystemClock, systemRandom, UsageError, type Log } from '../../../shared/base/index.js';
 import {
@@ -103,8 +106,10 @@ async function isConsistent(store: Store, bucket: string, key: string, versionId
 }
 
 /**
- * Derives MINIO_ERASURE_SET_DRIVE_COUNT from the drives. Undefined if pools differ; each then gets its set size from
- * its ranges. Throws a UsageError if the drives do not form complete sets.
+ * The number of drives per erasure set that the drives' format.json files record, as a value for
+ * MINIO_ERASURE_SET_DRIVE_COUNT. Undefined if no file records one, or if the pools differ in set size. Each pool's set
+ * size is then derived from its drive arguments, such as `/data{1...8}`. Throws a UsageError if the drives do not form
+ * complete sets.
  */
 async function setSizeOf(paths: readonly string[]): Promise<string | undefined> {
   const locations = expandLocations(paths);

@@ -13,7 +13,7 @@ interface PartSize {
   readonly size: number;
 }
 
-/** Reads a range, for the MD5 of guessed parts. */
+/** Reads a byte range of the object. It is used to compute the ETag that a guessed part size would give. */
 export type ReadRange = (start: number, length: number) => AsyncIterable<Uint8Array>;
 
 /**

@@ -44,7 +44,10 @@ export interface ConvertListener {
   onDifference(difference: ConvertDifference): void;
 }
 
-/** Small keys are copied concurrently, to share syncs and messages to the drives. Large ones gain nothing from that. */
+/**
+ * Many small keys are copied concurrently, so that their writes share fsync calls and messages to the drives. Keys
+ * whose versions total `LARGE_BYTES` or more gain nothing from that, so fewer of them are copied at once.
+ */
 const KEYS_AT_ONCE = 32;
 const LARGE_KEYS_AT_ONCE = 4;
 const LARGE_BYTES = 1024 * 1024;
@@ -83,7 +86,10 @@ interface ConvertOutcome {
   readonly notes: readonly SettingNote[];
 }
 
-/** Throws errors that affect a whole bucket, and aborted. */
+/**
+ * Reports the failure of a single version and continues. Throws if an error affects a whole bucket or the connection,
+ * and throws the StorageError `aborted` if `signal` aborts.
+ */
 export async function convert(
   source: SourceStore,
   target: ConvertTarget,
@@ -119,7 +125,10 @@ interface KeyWork {
   readonly outcome: { readonly failures: ConvertFailure[]; readonly differences: Map<Difference, number> };
 }
 
-/** The versions of one key, newest first. */
+/**
+ * Copies the versions of one key, oldest first.
+ * @param versions newest first
+ */
 async function convertKey(
   versions: readonly VersionInfo[],
   { target, bucket, settings, totals, listener, outcome }: KeyWork,
@@ -158,7 +167,7 @@ function stopIfAborted(signal: AbortSignal): void {
     throw new StorageError('aborted', 'The conversion was interrupted; run the same command again to resume');
 }
 
-/** All versions of each key in turn. */
+/** Yields one array per key of the bucket, with all versions of that key, newest first. */
 async function* keysOf(
   source: SourceStore,
   bucket: string,

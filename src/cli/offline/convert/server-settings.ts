@@ -6,7 +6,7 @@ import { isS3Error, S3Error, type S3 } from '../../../shared/client/index.js';
 import { ensureBucket } from '../content/bucket.js';
 import { ALREADY_CONFIGURED, type SettingNote } from './target.js';
 
-/** Maps a field of `.metadata.bin` to the S3 subresource that accepts the document. */
+/** Maps a field of `.metadata.bin`, the file with a bucket's settings, to the S3 subresource for that setting. */
 const RESOURCES: Readonly<Record<string, string>> = {
   PolicyConfigJSON: 'policy',
   LifecycleConfigXML: 'lifecycle',
@@ -25,7 +25,7 @@ const HAS_ENTRIES = /^\s*\{|<(?:Rule|Tag|(?:Queue|Topic|CloudFunction|EventBridg
 
 interface PreparedBucket {
   readonly notes: SettingNote[];
-  /** Versioning is enabled for the copy only, and must be suspended afterwards. */
+  /** True if versioning is enabled only while the versions are copied, and must be suspended afterwards. */
   readonly endsSuspended: boolean;
 }
 
@@ -56,7 +56,10 @@ export async function prepareBucket(s3: S3, bucket: string, settings: BucketSett
   return { notes, endsSuspended };
 }
 
-/** Returns the reason if the document was not applied. */
+/**
+ * Applies one configuration document, unless the bucket already has that setting. Returns undefined if the bucket ends
+ * up with this document, and otherwise the reason why it does not.
+ */
 async function bring(
   s3: S3,
   { bucket, resource, isNew }: { readonly bucket: string; readonly resource: string; readonly isNew: boolean },
@@ -75,7 +78,7 @@ async function bring(
   }
 }
 
-/** Empty if the bucket has none. */
+/** The bucket's configuration document for a subresource such as `policy`; empty if the bucket has none. */
 async function documentOn(s3: S3, bucket: string, resource: string): Promise<string> {
   try {
     return await text((await s3.request({ method: 'GET', bucket, query: { [resource]: '' } })).body);

@@ -50,7 +50,7 @@ export async function openServerTarget(
   const { s3 } = location;
   // All concurrent requests listen to this signal.
   setMaxListeners(0, signal);
-  // Wrong credentials fail here, before any drive is read.
+  // This ListBuckets request makes wrong credentials fail before anything is copied.
   await s3.request({ method: 'GET', signal });
   const isExact = await acceptsReplicas(s3, signal);
   const toSuspend = new Set<string>();
@@ -157,7 +157,7 @@ function markerOrMissing(error: unknown): 'marker' | undefined {
   throw error;
 }
 
-/** Sends it and reads it back; returns its ID at the target. */
+/** Uploads the version, reads it back to compare the bytes, and returns its version ID on the target. */
 async function writeChecked(
   work: Work,
   version: ObjectInfo,
@@ -178,7 +178,7 @@ async function writeChecked(
   return id;
 }
 
-/** Compares the bytes. */
+/** True if the target's version `versionId` has the same content as the source's `version`. */
 async function isSame(work: Work, version: ObjectInfo, versionId: string | undefined): Promise<boolean> {
   const { s3, bucket, key, signal } = work;
   const object = await clientObject(work.source, bucket, version, work.keysFor, work.onBytes);

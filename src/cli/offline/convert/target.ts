@@ -7,10 +7,10 @@ import type { OnBytes } from '../content/counted.js';
 /** An attribute of a version that differs from the source. */
 export type Difference = 'etag' | 'time' | 'version-id' | 'metadata';
 
-/** A bucket configuration document that the target did not accept. */
+/** A bucket configuration document or an IAM file that was not copied to the target. */
 export interface SettingNote {
   readonly bucket: string;
-  /** As in `.metadata.bin`, e.g. `PolicyConfigJSON`. */
+  /** The name of the field in the bucket's `.metadata.bin`, such as `PolicyConfigJSON`, or the path of the IAM file. */
   readonly document: string;
   readonly reason: string;
 }
@@ -32,9 +32,9 @@ export interface ConvertTarget {
   readonly passCount: number;
   /** Creates the bucket unless it exists, with its settings. Never overwrites a setting on the target. */
   beginBucket(bucket: string, settings: BucketSettings): Promise<readonly SettingNote[]>;
-  /** Called after all versions are copied. */
+  /** Called after all versions of the bucket are copied. */
   endBucket(bucket: string): Promise<void>;
-  /** @param versions all of the key, newest first */
+  /** @param versions all versions of one key, newest first */
   key(bucket: string, settings: BucketSettings, versions: readonly VersionInfo[]): KeyTarget | Promise<KeyTarget>;
 }
 

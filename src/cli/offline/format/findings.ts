@@ -6,7 +6,10 @@
 export type DriveCondition =
   /** Belongs to the reference deployment and agrees with the other drives of its pool. */
   | 'ok'
-  /** Belongs to the reference deployment, but its drive table, algorithm or generation differs from its pool's. */
+  /**
+   * Belongs to a pool of the reference deployment, but its format.json differs from that of the pool's other drives in
+   * the drive table, distribution algorithm, format version or deployment ID.
+   */
   | 'different'
   /** Belongs to another deployment. */
   | 'foreign'
@@ -19,19 +22,22 @@ export type DriveCondition =
   | 'missing'
   /** Its format.json is unreadable or invalid. */
   | 'unreadable'
-  /** Its node does not have the drive, or does not respond for it. */
+  /** The drive is on another machine, and could not be read through a server or over SSH. */
   | 'offline';
 
 export interface DriveFinding {
   readonly path: string;
   readonly condition: DriveCondition;
-  /** Details beyond the condition; empty for `ok`. */
+  /** Details beyond the condition. For `ok`, it is empty unless the drive is healing. */
   readonly remark: string;
-  /** Kind and version of the format: `xl 3` since 2018. */
+  /** The backend and version of format.json, such as `xl 3`, which MinIO has written since 2018. */
   readonly generation?: string;
   readonly deploymentId?: string;
   readonly driveId?: string;
-  /** From 0; undefined where the drive is not of the reference deployment. */
+  /**
+   * `pool`, `set` and `slot` count from 0. They are undefined if the drive has no known position in the reference
+   * deployment.
+   */
   readonly pool?: number;
   readonly set?: number;
   readonly slot?: number;
@@ -56,9 +62,7 @@ interface PoolFinding {
 export interface FormatReport {
   /** In the order of the arguments. */
   readonly drives: readonly DriveFinding[];
-  /**
-   * The ID of the reference deployment, the one that most drives name; empty if it has none or no drive is readable.
-   */
+  /** The ID of the reference deployment; empty if that deployment has no ID, or if no drive is readable. */
   readonly deploymentId: string;
   /** The pools of the reference deployment. */
   readonly pools: readonly PoolFinding[];

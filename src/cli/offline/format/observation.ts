@@ -16,7 +16,7 @@ import { RESIZE_TO } from '../../../engine/cluster/index.js';
 export interface FormatObservation {
   /** The drive's location: a directory, `host:folder`, or the URL that its server reports. */
   readonly path: string;
-  /** The host of the server that reported it. */
+  /** The host of the server that reported the drive, if it was inspected through a server. */
   readonly server?: string;
   readonly format?: FormatJson;
   /** The raw format.json, valid or not, if it could be read. */
@@ -47,7 +47,7 @@ export async function lookAt(path: string): Promise<FormatObservation> {
   }
 }
 
-/** `bytes`: of format.json; undefined where there is none. */
+/** @param bytes the content of format.json; undefined if the drive has no such file */
 export function observationOf(path: string, bytes: Uint8Array | undefined, isHealing = false): FormatObservation {
   if (bytes === undefined) return unseen(path, 'unformatted', `${SYSTEM_VOLUME}/format.json is missing`, isHealing);
   try {
@@ -72,18 +72,25 @@ async function isBeingHealed(path: string): Promise<boolean> {
 }
 
 /**
- * A key that all drives of one deployment share. Formats without a deployment ID are identified by their drive tables.
+ * A key that all drives of one deployment share. A format.json without a deployment ID is identified by its `tableKey`
+ * instead.
  */
 export function deploymentKey(format: FormatJson): string {
   return format.deploymentId === '' ? `no id ${tableKey(format)}` : format.deploymentId;
 }
 
-/** What all drives of a pool have in common besides the deployment. */
+/**
+ * A key that all drives of one pool share. It consists of the format version and mode, the drive IDs of each erasure
+ * set, and the distribution algorithm.
+ */
 export function tableKey({ generation, isSingle, sets, algorithm }: FormatJson): string {
   return JSON.stringify([generation, isSingle, sets, algorithm]);
 }
 
-/** Normalizes to host and directory, so that a drive has one key over SSH, through a server and in a layout. */
+/**
+ * Normalizes a drive's location to `host:directory`, so that its SSH form (`user@host:/data`) and its URL
+ * (`http://host:9000/data`) give the same key.
+ */
 export function locationKey(location: string): string {
   const url = /^[a-z]+:\/\/(?:[^/@]*@)?(\[[^\]]*\]|[^/:]*)(?::\d+)?(\/.*)$/.exec(location);
   const ssh =
@@ -119,8 +126,9 @@ export async function eachOnce(observations: readonly FormatObservation[]): Prom
 }
 
 /**
- * True if two observations from different sources are of one directory. Two paths from the same source never are,
- * because a server would take them for two drives.
+ * True if two observations are of one directory that was reached in two ways, such as locally and through a server. Two
+ * paths with the same host and the same reporting server (or none) always count as different, even if one links to the
+ * other, because a server would take them for two drives.
  */
 async function isSameDirectory(one: FormatObservation, other: FormatObservation): Promise<boolean> {
   const [a, b] = await Promise.all([resolved(one), resolved(other)]);
@@ -128,7 +136,10 @@ async function isSameDirectory(one: FormatObservation, other: FormatObservation)
   return a.path === b.path && a.addresses.some((address) => b.addresses.includes(address));
 }
 
-/** Resolves the host of an observation to its addresses. This machine gets the empty address. */
+/**
+ * Resolves the host of an observation to its addresses. If the host is this machine, the only address is `''`, and
+ * symlinks in the path are resolved too.
+ */
 async function resolved(observation: FormatObservation): Promise<{ host: string; path: string; addresses: string[] }> {
   const [, named = '', typed = ''] = /^(\[.*?\]|[^:]*):(.*)$/s.exec(locationKey(observation.path)) ?? [];
   const host = (named || (observation.server ?? '')).replace(/^\[|\]$/g, '');

@@ -10,8 +10,8 @@ import { deploymentKey, eachOnce, expandLocations, lookAt, tableKey, type Format
 import type { DriveCondition, DriveFinding, FormatReport, MissingDrive } from './findings.js';
 
 /**
- * Reads and compares each directory's format.json (`/data{1...4}` is expanded); with `access`, also on servers and
- * other machines. Throws a UsageError only for a malformed range.
+ * Reads and compares each directory's format.json (`/data{1...4}` is expanded). With `access`, `paths` may also name
+ * servers, and other machines to reach over SSH. Throws a UsageError only for a malformed range or location.
  */
 export async function inspectFormats(paths: readonly string[], access?: SourceAccess): Promise<FormatReport> {
   if (access === undefined) return compareFormats(await Promise.all(expandLocations(paths).map(lookAt)));
@@ -21,7 +21,7 @@ export async function inspectFormats(paths: readonly string[], access?: SourceAc
   );
 }
 
-/** The comparison alone, a pure function. */
+/** Compares the format.json files that were read. It does no I/O. */
 function compareFormats(observations: readonly FormatObservation[]): FormatReport {
   const formats = observations.flatMap(({ format }) => (format === undefined ? [] : [format]));
   const reference = mostFrequent(formats.map(deploymentKey));

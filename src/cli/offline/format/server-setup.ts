@@ -1,12 +1,13 @@
-/** How this machine's server is started, as the server itself reads its variables and files. */
+/** Finds the drives and settings of this machine's server, by reading the same variables and files as the server. */
 import type { ServerSetup } from '../../../server/main/index.js';
 import { findServiceFile, withEnvironmentFile, wordsOf, type Environment } from '../../../shared/service/index.js';
 
 export const loadServer = () => import('../../../server/main/index.js');
 
 /**
- * The setup from this command's environment. If that names no drives, the service's environment file supplies them,
- * along with the variables that the environment does not set.
+ * The server's drives and settings according to this command's environment variables. If they name no drives, the
+ * drives come from the environment file or unit file of the server's systemd service. That file then also supplies any
+ * variable that the environment does not set.
  */
 export async function ownSetup(environment: Environment): Promise<ServerSetup> {
   const { serverSetup } = await loadServer();

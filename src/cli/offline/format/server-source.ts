@@ -8,27 +8,36 @@ import { observationOf, unseen, type FormatObservation } from './observation.js'
 
 export interface ServerAccess {
   readonly session: Session;
-  /** Total for all requests. */
+  /** The time limit for all requests of `seeServer` together. Each call of `readCopies` gets the same limit again. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Reads one file from each of the drives in `paths` that has it. The paths are those of the drives' observations. */
+/** Reads one file from each of the drives in `paths` that has it. `paths` are values of `FormatObservation.path`. */
 export type ReadCopies = (paths: readonly string[], volume: string, file: string) => Promise<Uint8Array[]>;
 
 export interface SeenByServer {
-  /** Set for the drives of a server or another machine. */
+  /** Set if the drives were reached through a server or over SSH; absent for local directories. */
   readonly readCopies?: ReadCopies;
   readonly observations: readonly FormatObservation[];
-  /** Drives of each pool in slot order, if the server reported them. */
+  /**
+   * The drives of each pool, ordered by erasure set and position in the set, if the server reported their positions.
+   */
   readonly layout?: readonly (readonly string[])[] | undefined;
-  /** True if a node has several drives on one file system; undefined if no node reports the devices of two drives. */
+  /**
+   * True if a node has several drives on one file system. Undefined if that cannot be told, because no node reports
+   * device numbers for at least two of its drives.
+   */
   readonly sharesFileSystem?: boolean | undefined;
 }
 
 const FORMAT_FILE = `/${SYSTEM_VOLUME}/format.json`;
 
-/** `drive`: restricts the result to this directory. A failed request yields an observation with the reason. */
+/**
+ * Returns one observation (a drive's format.json, or the reason why there is none) for each drive that the server
+ * reports. If a request fails, the only observation gives the reason.
+ * @param drive if set, only the drives with this directory are returned
+ */
 export async function seeServer(
   alias: Alias,
   location: string,
@@ -118,7 +127,10 @@ function conditionOf(word: string | undefined): DriveCondition {
     : 'offline';
 }
 
-/** The drives of each pool, by set and slot; undefined unless the server reports every drive's position. */
+/**
+ * The drives of each pool, by erasure set and position in the set; undefined unless the server reports every drive's
+ * position.
+ */
 function layoutOf(drives: readonly WireDrive[]): readonly (readonly string[])[] | undefined {
   const pools: string[][] = [];
   for (const drive of [...drives].sort(

@@ -1,7 +1,8 @@
 /**
  * Sources of format.json: local directories, running servers (whose admin API returns it for all drives of the
- * deployment), and other machines over SSH. Each location yields observations; a failure yields an observation with the
- * reason.
+ * deployment), and other machines over SSH. Each location yields observations. An observation is one drive's
+ * format.json, or the reason why it could not be read. The layout is the server's drive arguments, and the service file
+ * is the environment file or unit file of the server's systemd service.
  */
 import { existsSync } from 'node:fs';
 import { connect } from 'node:tls';
@@ -127,7 +128,10 @@ async function seeSshUrl(location: string, access: Access): Promise<InspectedLoc
   return seeOverSsh(match[1] ?? '', folder === '' ? undefined : folder, location, access);
 }
 
-/** `HOST`, `HOST:PORT` or `user@HOST` alone. */
+/**
+ * Inspects a location without a directory. `HOST:PORT` is queried as a server, and `user@HOST` over SSH. `HOST` is
+ * tried as a server first, and over SSH if that yields no format.json.
+ */
 async function seeHost(location: string, access: Access): Promise<InspectedLocation> {
   const match = /^(\[[^\]]+\]|[^@:]+)(?::(\d{1,5}))?$/.exec(location);
   if (match === null) return seeOverSsh(location, undefined, location, access);
@@ -242,8 +246,9 @@ async function foldersOn(host: string, volumes: readonly string[]): Promise<stri
 }
 
 /**
- * The origin of a host's server. It is taken from an alias or from this machine's service file, or else found by
- * connecting. Undefined if no port was given, nothing listens on the default one, and no alias settles it.
+ * The URL origin of a host's server. It is taken from an alias or from this machine's service file, or else found by
+ * connecting. Undefined if no port was given, nothing listens on the default port, and the aliases do not name exactly
+ * one server on the host.
  */
 async function originOf(host: string, port: string | undefined, access: SourceAccess): Promise<string | undefined> {
   const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80');
@@ -264,12 +269,15 @@ async function originOf(host: string, port: string | undefined, access: SourceAc
   const scheme = await probe(host.replace(/^\[|\]$/g, ''), Number(tried));
   if (scheme !== undefined || port !== undefined)
     return `${model?.protocol === 'https:' ? 'https' : (scheme ?? 'http')}://${host}:${tried}`;
-  // Nothing listens there. Use an alias with another port only if it is the host's only one, because several servers on
-  // a host can belong to different deployments.
+  // Nothing listens on the default port. Use an alias with another port only if the aliases name just one server on
+  // this host, because several servers on a host can belong to different deployments.
   return new Set(ofHost.map(({ origin }) => origin)).size === 1 ? ofHost[0]?.origin : undefined;
 }
 
-/** Sends only a TLS handshake. The request that follows verifies the certificate with the session's settings. */
+/**
+ * Finds out whether a port speaks HTTPS or HTTP by trying a TLS handshake; undefined if nothing listens. An untrusted
+ * certificate also counts as HTTPS, because the caller's request verifies it with the session's TLS settings.
+ */
 async function probe(host: string, port: number): Promise<'http' | 'https' | undefined> {
   return new Promise((resolve) => {
     const socket = connect({ host, port, timeout: PROBE_MS });

@@ -43,7 +43,7 @@ function faults(drives: FormatReport['drives']): string[] {
   });
 }
 
-/** `1 pool of 2 sets of 4 drives`. */
+/** For example `2 sets of 4 drives`, or `a pool of 2 sets of 4 drives and a pool of 1 set of 8 drives`. */
 function shape(pools: FormatReport['pools']): string {
   return pools
     .map(

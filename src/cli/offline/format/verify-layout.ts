@@ -1,4 +1,6 @@
-/** Checks whether a server would start with these arguments, and reports its error if not. Changes nothing. */
+/**
+ * Checks whether a server would start with the given drive arguments, and reports its error if not. Changes nothing.
+ */
 import { resolve } from 'node:path';
 import { UsageError } from '../../../shared/base/index.js';
 import {
@@ -42,7 +44,7 @@ export interface VerifiedPool {
 
 export interface VerifyReport {
   readonly wouldStart: boolean;
-  /** The arguments are valid drives, but only some of their pool, such as those of one node. */
+  /** True if the arguments name valid drives, but only part of their pool, such as the drives of one node. */
   readonly isPartial: boolean;
   readonly pools: readonly VerifiedPool[];
   /** Why the server would not start; empty if it would. */
@@ -95,8 +97,7 @@ export async function completeArguments(
 }
 
 async function isPartOfPool(args: readonly string[]): Promise<boolean> {
-  // Ignore a malformed range here. The check of the layout reports it later, with the message that the server would
-  // give.
+  // Ignore a malformed range here. `verifyLayout` reports it, with the message that the server would give.
   const report = await inspectFormats(args).catch(() => undefined);
   return (
     report !== undefined && report.missing.length > 0 && report.drives.every(({ condition }) => condition === 'ok')

@@ -57,7 +57,7 @@ const STATES: Readonly<Record<DriveCondition, DriveState>> = {
   offline: 'offline',
 };
 
-/** As in MinIO, the last 1% is kept free. */
+/** A drive counts as full at 99% usage, because the server keeps the last 1% free, as MinIO does. */
 const FULL_FRACTION = 0.99;
 
 async function viewOf(drive: FormatReport['drives'][number]): Promise<DriveView> {

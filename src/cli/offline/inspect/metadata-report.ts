@@ -1,6 +1,6 @@
 /**
- * Decodes metadata files other than xl.meta, of every generation, for `mts inspect`. The file type is detected from the
- * name if possible, otherwise from the content.
+ * Decodes a drive's metadata files other than xl.meta, as written by any MinIO release, for `mts inspect`. The file
+ * type is detected from the name if possible, otherwise from the content.
  */
 import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -49,7 +49,10 @@ interface Decoder {
   readonly kind: MetadataKind;
   readonly name: RegExp;
   decode(bytes: Uint8Array): unknown;
-  /** For a file with an unrecognized name: undefined if the bytes decode but yield nothing meaningful. */
+  /**
+   * Like `decode`, but for a file whose name matches no decoder. Returns undefined if the result lacks an essential
+   * field, which suggests that the file is of another type.
+   */
   guess(bytes: Uint8Array): unknown;
 }
 
@@ -122,7 +125,7 @@ function isIamFormat(json: unknown): boolean {
   return typeof json === 'object' && json !== null && Object.keys(json).join() === 'version';
 }
 
-/** An xl.json under another name. */
+/** True if the JSON is the content of an xl.json, the object metadata file of old MinIO releases. */
 function isOldObject(json: unknown): boolean {
   return typeof json === 'object' && json !== null && 'erasure' in json && 'stat' in json;
 }

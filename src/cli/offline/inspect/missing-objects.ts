@@ -1,10 +1,14 @@
-/** Finds what the drives of a stopped server are missing, from the heal journal and bucket directories alone. */
+/**
+ * Finds the writes and buckets that the drives of a stopped server lack, without reading any object. It compares the
+ * bucket directories, and counts the entries of the heal journal: in `.minio.sys/mts/missed/SLOT`, the other drives of
+ * an erasure set record each write that the drive at position SLOT missed.
+ */
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isBucketName } from '../../../shared/bucket/index.js';
 import type { DriveView } from '../../operations/index.js';
 
-/** Annotates the drives of one set with what they are missing. */
+/** Annotates the drives of one erasure set with the writes or the bucket directory that they lack. */
 export async function withMissingObjects(drives: readonly DriveView[]): Promise<DriveView[]> {
   const buckets = await Promise.all(
     drives.map(async ({ path }) => new Set((await namesIn(path)).filter((name) => isBucketName(name)))),

@@ -53,9 +53,9 @@ export interface VersionReport {
   readonly modTime: Date;
   readonly modTimeNs: bigint;
   readonly signature: string;
-  /** Set if the version's record could not be decoded; `writtenBy` and `object` are then absent. */
+  /** The error, if the version's record in xl.meta could not be decoded; `writtenBy` and `object` are then absent. */
   readonly fault?: string;
-  /** The date of the server release that wrote the record. */
+  /** The date of the server release that wrote this version's record in xl.meta. */
   readonly writtenBy?: Date | undefined;
   readonly object?: ObjectSummary;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
@@ -74,9 +74,9 @@ export interface ObjectSummary {
   readonly parts: readonly PartReport[];
   readonly metaUser: ReadonlyMap<string, string>;
   readonly checksums: readonly ChecksumRecord[];
-  /** Where the shard is: in xl.meta, in part files, or nowhere, as the data is on a tier. */
+  /** Where this drive's shard is: `inline` in xl.meta, `files` in part files, `remote` if only a tier has the data. */
   readonly place: 'inline' | 'files' | 'remote';
-  /** The tier that has the data; with another place than `remote` the drives have a restored copy. */
+  /** The remote tier that has the data. If this is set and `place` is not `remote`, the drives hold a restored copy. */
   readonly tier?: string;
   readonly inline?: { readonly size: number; readonly frames: number };
   /** What is wrong with the data on this drive; empty where nothing is. */
@@ -109,7 +109,8 @@ export async function inspectObject(path: string): Promise<ObjectReport> {
   const meta = parseXlMeta(bytes);
   const inspected = await Promise.all(meta.versions.map((entry) => inspectVersion(entry, meta, dirname(file))));
   const fileVersion = xlMetaFileVersion(bytes);
-  // A record converted from xl.json names a current release, so the date is taken from the original file.
+  // `parseXlMeta` converts an xl.json to an xl.meta record, and that record does not name the release that wrote the
+  // file. So take the release date from the xl.json itself.
   const versions = fileVersion.startsWith('xl.json')
     ? inspected.map((version) => ({ ...version, writtenBy: releaseDate(decodeXlJson(bytes).release) }))
     : inspected;
@@ -206,8 +207,9 @@ function keptAs(version: ObjectVersion, faults: string[]): Pick<ObjectSummary, '
 }
 
 /**
- * Compares actual and expected part file sizes. Part files from the time of xl.json are in `legacy/` or in the object's
- * directory. They may or may not contain bitrot hashes, so both sizes are accepted for them.
+ * Compares actual and expected part file sizes. The part files of an object that was written with xl.json (the
+ * predecessor of xl.meta) are in `legacy/` or directly in the object's directory. They may or may not contain bitrot
+ * hashes, so both sizes are accepted for them.
  */
 async function inspectParts(version: ObjectVersion, folder: string, faults: string[]): Promise<PartReport[]> {
   const { dataDir, erasure, parts } = version;
@@ -228,7 +230,9 @@ async function inspectParts(version: ObjectVersion, folder: string, faults: stri
   );
 }
 
-/** Verifies the inline shard and returns its number of frames. */
+/**
+ * Verifies the inline shard and returns its number of frames. A frame is one block of the shard with its bitrot hash.
+ */
 function checkInline({ size, erasure }: ObjectVersion, inline: Uint8Array | undefined, faults: string[]): number {
   if (inline === undefined) {
     faults.push('inline data is missing');
@@ -286,5 +290,5 @@ async function statIfThere(path: string): Promise<Stats | undefined> {
   }
 }
 
-/** Bytes of a file; -1 where there is none. */
+/** The size of a file in bytes; -1 if it does not exist. */
 const sizeOf = async (path: string): Promise<number> => (await statIfThere(path))?.size ?? -1;

@@ -6,8 +6,12 @@ import { slotText } from './slots.js';
 import type { LostDrive, OpenSlot, RebuildPlan } from './types.js';
 
 /**
- * Assigns slots, starting with drives that have one candidate. Returns an OpenSlot for the first drive that still has
- * several. `locations` maps drive IDs to their names in the layout.
+ * Gives each drive that has only one candidate slot that slot, removes the slot from the other drives' candidates, and
+ * repeats. If a drive still has several candidates, returns an OpenSlot for the first such drive, so that the operator
+ * can choose.
+ * @param options the candidate slots of each drive in `lost`
+ * @param locations maps drive IDs to the drives' names in the server's drive arguments
+ * @param silent the other drives of the deployment that could not be read
  */
 export function assign(
   lost: readonly LostDrive[],

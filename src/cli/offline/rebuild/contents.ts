@@ -1,6 +1,7 @@
 /**
  * Before a drive gets a new format.json, checks as the server would that any data on it belongs to its erasure set. The
- * data is compared with that on witnesses, which are other drives that still have their format.json.
+ * data is compared with the data on witnesses. These are chosen from the peers, the other drives that still have their
+ * format.json.
  */
 import { getOrInsert, orUndefined } from '../../../shared/base/index.js';
 import { refuseOccupied, witnessOf, type Witness } from '../../../engine/cluster/index.js';
@@ -34,21 +35,22 @@ export async function checkContents(
     for (const { path, driveId, pool, set: setIndex } of drives) {
       const format = tables.find(({ sets }) => sets[setIndex]?.includes(driveId)) ?? fail();
       const ids = format.sets[setIndex] ?? fail();
-      // A peer is in this drive's erasure set if the set lists its ID. A peer whose ID was erased is in it too, because
-      // only deployments of 2017 have such drives, and they have only one set.
+      // A peer is in this drive's erasure set if the set lists its ID. A peer with an empty drive ID is in the set too:
+      // only deployments created by a MinIO of 2017 can have such drives, and they have only one set.
       const isMate = (peer: FormatObservation): boolean =>
         peer.format !== undefined && (peer.format.driveId === '' || ids.includes(peer.format.driveId));
       const witnesses = seen.flatMap((location) => witnessesAt(location, location.observations.filter(isMate), open));
       const hasSource = peers.some((peer) => isMate(peer) && !peer.isHealing);
-      // Every erasure set has all buckets, so if this set has no complete drive, compare with the drives of other sets.
+      // Every erasure set has all buckets. So if all peers in this set are absent or healing, compare the buckets with
+      // the drives of other sets.
       const sources = hasSource ? witnesses : localSources(seen, open);
       const { shared, extra } = await compareBuckets(open(path), sources);
       const companions = drives
         .filter((other) => other.path !== path && other.pool === pool && other.set === setIndex)
         .map((other) => open(other.path));
-      // If no drive of this set is complete, the drives being rebuilt may vouch for each other's data. That is allowed
-      // only if the other sets have all of this drive's buckets, because healing would remove the buckets that they
-      // lack.
+      // If all peers in this set are absent or healing, the drives being rebuilt (`companions`) may serve as witnesses
+      // for each other. That is allowed only if the other sets have all of this drive's buckets, because healing would
+      // remove a bucket that the other sets lack.
       const mayBeWholeSet = !hasSource && extra.length === 0 && (shared.length > 0 || format.sets.length === 1);
       const set = { size: ids.length, witnesses, place: { format, setIndex }, ...(mayBeWholeSet && { companions }) };
       await refuseOccupied(open(path), { deploymentId: format.deploymentId, nested: nestedDrives(path), set });

@@ -2,7 +2,11 @@
 import { systemHosts } from '../../../shared/net/index.js';
 import type { FormatObservation } from '../format/observation.js';
 
-/** True if a server failed to read a drive whose URL refers to one of these local `folders`. */
+/**
+ * True if the observation is a server's report of a drive that it could not read, and the drive's URL refers to one of
+ * `folders` on this machine.
+ * @param host this machine's name in the layout, if the operator gave it
+ */
 export async function isMissedHere(
   { path, failure }: FormatObservation,
   folders: readonly string[],
@@ -12,7 +16,11 @@ export async function isMissedHere(
   return host === undefined ? (await isThisMachine(hostOf(path))) === true : hostOf(path) === host.toLowerCase();
 }
 
-/** Finds the drive's name in the layout by path and, if several hosts have that path, by this machine's host. */
+/**
+ * Finds a local drive among `names`, the drives of the layout, by its path: `typed` as the operator gave it, or `real`
+ * with symlinks resolved. If `host` is given, the name must have that host. Otherwise, among several names with the
+ * path, the one whose host is this machine is chosen. Undefined unless exactly one name fits.
+ */
 export async function nameInLayout(
   real: string,
   typed: string,
@@ -30,7 +38,7 @@ function trimmed(path: string): string {
   return path.replace(/(.)\/+$/, '$1');
 }
 
-/** `name`: URL or path. */
+/** The directory of a drive whose `name` is a URL or a path. */
 export function folderOf(name: string): string {
   return trimmed(URL.canParse(name) ? decodeURIComponent(new URL(name).pathname) : name);
 }
@@ -39,7 +47,7 @@ export function hostOf(name: string): string {
   return URL.canParse(name) ? new URL(name).hostname.replace(/^\[|\]$/g, '') : '';
 }
 
-/** Undefined if the name does not resolve. */
+/** True if `host` resolves to an address of this machine; undefined if it does not resolve. */
 export async function isThisMachine(host: string): Promise<boolean | undefined> {
   const addresses = await systemHosts.addressesOf(host).catch(() => undefined);
   return addresses?.some((address) => systemHosts.isOwnAddress(address));

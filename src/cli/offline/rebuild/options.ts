@@ -13,7 +13,7 @@ import type { FreeSlot, LostDrive, RebuildPlan } from './types.js';
 
 interface Known {
   readonly tables: readonly FormatJson[];
-  /** Pool of each table, from 0. */
+  /** The pool index, from 0, of each entry of `tables`, which holds one format.json per pool. */
   readonly pools: readonly number[];
   readonly free: readonly FreeSlot[];
   readonly claims: ReadonlyMap<string, string>;
@@ -88,8 +88,8 @@ export function optionsOf(
         'specify the directory of the lost drive, and drives of the same deployment with --from',
       );
     const [quiet] = silent;
-    // Each peer that could not be read has one of the slots that look free. Refuse if that could account for all of
-    // them.
+    // A slot looks free if no readable peer has it, so the slots of unreadable peers (`silent`) look free too. Refuse
+    // if there are so many unreadable peers that every slot that looks free could be theirs.
     if (quiet !== undefined && free.length <= silent.length) {
       throw new UsageError(
         `cannot determine the slot of ${path}: ${quiet.path} could not be read (${quiet.remark}), and ` +

@@ -1,6 +1,7 @@
 /**
- * Finds this machine's unformatted drives in a layout (the cluster's drive URLs) when the operator has named none. Any
- * doubt is a UsageError that asks the operator to name them.
+ * Finds this machine's unformatted drives in a layout (the cluster's drive URLs) when the operator has named no drives
+ * for `mts format rebuild`. Any doubt is a UsageError that asks the operator to name them. Peers are the other nodes,
+ * and their drives, that the operator gave with --from.
  */
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,7 +28,10 @@ interface OwnDrives {
   readonly paths: readonly string[];
   /** Their URLs in the layout. */
   readonly names: readonly string[];
-  /** This machine's formatted drives, under their URLs. No peer reports them, but their slots are taken. */
+  /**
+   * This machine's formatted drives, each with its URL as `path`. The peers cannot read them while this machine's
+   * server is stopped, but their positions in the erasure sets must not be given to another drive.
+   */
   readonly formatted: readonly FormatObservation[];
 }
 
@@ -75,8 +79,8 @@ export async function findOwnDrives(search: Search): Promise<OwnDrives> {
 
 /** The URLs whose host is this machine. */
 async function ownNames({ layout, host }: Search, observations: readonly FormatObservation[]): Promise<string[]> {
-  // An old server reports its drives without their positions, so the layout is empty. Use the reported drive names
-  // then.
+  // An old MinIO server reports its drives without their positions in the erasure sets, which leaves `layout` empty. In
+  // that case, use the drive names that the server reported.
   const all = layout.flat().length > 0 ? layout.flat() : observations.map(({ path }) => path);
   const urls = distinct(all.filter(isUrl));
   if (urls.length === 0) throw unsure('the peers do not name the host of each drive');

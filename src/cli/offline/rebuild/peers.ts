@@ -11,10 +11,13 @@ import { fail } from './fail.js';
 import { slotsOf } from './slots.js';
 import type { FreeSlot, RebuildRequest } from './types.js';
 
-/** One format per pool among the peers, in the order seen (see poolsOf). Throws if the peers disagree. */
+/**
+ * One format.json per pool, in the order in which the peers were seen. Each is called a table here, after the drive IDs
+ * that it lists. `poolsOf` finds their pool indexes. Throws if the peers disagree.
+ */
 export function peerTables(peers: readonly FormatObservation[]): readonly FormatJson[] {
   const readable = peers.flatMap(({ path, format }) => (format === undefined ? [] : [{ path, format }]));
-  // Among 2017 drives, prefer those whose ID was not erased by a 2025 release.
+  // A MinIO of 2025 erases the drive ID in a format.json of 2017. Prefer the peers that still have their ID.
   const named = readable.filter(({ format }) => format.driveId !== '');
   const formatted = named.length > 0 ? named : readable;
   const [first] = formatted;
@@ -56,9 +59,9 @@ export function peerTables(peers: readonly FormatObservation[]): readonly Format
 }
 
 /**
- * The pool index of each table, from 0, which format.json does not record. It is the layout's pool that contains the
- * table's peers or, without a multi-pool layout, the order seen. Throws if a multi-pool layout has none of a table's
- * peers.
+ * The pool index of each table, from 0, which format.json does not record. If the layout has several pools, a table
+ * gets the index of the pool that contains its peers, and it is an error if no pool does, or if two tables get the same
+ * pool. Otherwise the tables are numbered in the order given.
  */
 export function poolsOf({ layout, peers }: RebuildRequest, tables: readonly FormatJson[]): readonly number[] {
   if (layout.length < 2) return tables.map((_, index) => index);
@@ -129,8 +132,8 @@ export function slotsByLocation(
       if (given.length !== slots.length || (layout.length > 1 && given !== layout[pools[index] ?? fail()])) continue;
       const orders = isOld ? [[...given].sort(), given] : [given];
       const witnesses = given.filter((name) => slots.some(({ driveId }) => driveId === seen.get(locationKey(name))));
-      // With several pools, an equal number of drives does not identify the pool. One of its drives must have been
-      // seen.
+      // With several pools, an equal number of drives does not prove that this pool of the layout belongs to this
+      // table. At least one of the pool's drives must be a peer whose ID is in the table.
       if (witnesses.length === 0 && tables.length > 1) continue;
       const order = orders.find((names) =>
         witnesses.every((name) => slots[names.indexOf(name)]?.driveId === seen.get(locationKey(name))),
@@ -144,7 +147,7 @@ export function slotsByLocation(
   return locations;
 }
 
-/** True if a MinIO of 2025 was started on these drives of 2017, which erases every drive ID. */
+/** True if a MinIO of 2025 was started on this drive of 2017. That rewrites format.json with an empty drive ID. */
 export function hasErasedIds(format: FormatJson): boolean {
   return format.generation === 'xl 3' && format.deploymentId === '' && format.driveId === '';
 }

@@ -40,17 +40,17 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
       observation.format?.driveId === slot.driveId &&
       observation.bytes !== undefined &&
       Buffer.compare(observation.bytes, bytes) === 0;
-    // A healing tracker (.healing.bin) marks a drive as incomplete. MinIO heals a drive only while half of its set has
-    // no tracker. If too few peers are without one, a drive that still has its data gets none, so that it counts toward
-    // that half.
+    // A rebuilt drive normally gets a healing tracker (.healing.bin), which marks it as incomplete so that the server
+    // heals it. But MinIO heals a drive only while at least half of the drives in its set have no tracker. So if too
+    // few peers are without a tracker, a drive that still has its data gets none, and counts toward that half.
     const mates = table.sets[slot.set] ?? [];
     const sources = peers.filter(({ format, isHealing }) => !isHealing && mates.includes(format?.driveId ?? ''));
     const isSource = hasData === true && sources.length < halfOf(mates.length);
     const hasTracker = table.generation === 'xl 3' && table.deploymentId !== '' && !isSource;
     return { path: observation.path, ...slot, bytes, replaces: observation.bytes, because, hasTracker, isDone };
   });
-  // Warn that an unverified slot may belong to a healthy drive that was not seen. That cannot happen if there are no
-  // more free slots than lost drives.
+  // A slot is unverified if only the operator's choice indicates it. Warn that it may belong to a healthy drive that
+  // was not among the peers. That cannot happen if there are no more free slots than lost drives.
   const warnings = chosen.flatMap(({ slot, isUnverified }, index) => {
     if (isUnverified !== true || free.length <= lost.length) return [];
     const name = names.get(slot.driveId);
@@ -70,7 +70,8 @@ export function planRebuild(request: RebuildRequest): RebuildPlan | OpenSlot {
 }
 
 function bytesFor(table: FormatJson, peers: readonly FormatObservation[], driveId: string): Uint8Array {
-  // No release can use a 2017 format as rewritten by a 2025 release, so the original 2017 format is restored.
+  // A MinIO of 2025 rewrites a format.json of 2017 with an empty drive ID, and no release can use the result. So write
+  // the original format of 2017 instead of copying the file of such a peer.
   if (hasErasedIds(table)) return encodeXl1(driveId, table.sets.flat());
   const witness = peers.find(({ format }) => format !== undefined && tableKey(format) === tableKey(table));
   return withDriveId(witness?.bytes ?? fail(), driveId);

@@ -40,10 +40,10 @@ import { eachOnce, expandLocations, lookAt, type FormatObservation } from '../fo
 import { writeIdentities, type WrittenIdentity } from './write-identity.js';
 
 export interface RebuildOptions {
-  /** Empty to find this machine's unformatted drives in the layout. */
+  /** The directories of the drives to rebuild. If empty, this machine's unformatted drives are found in the layout. */
   readonly drives: readonly string[];
   readonly from: readonly string[];
-  /** One for each drive, `POOL/SET/DRIVE` from 1, or none. */
+  /** The values of --slot: either none, or one `POOL/SET/DRIVE` (numbered from 1) for each of `drives`. */
   readonly slots: readonly string[];
   /** The server's drive arguments; empty to discover them. */
   readonly layout: readonly string[];
@@ -141,8 +141,9 @@ async function refuseUnusable(paths: readonly string[]): Promise<void> {
 }
 
 /**
- * The drives of each pool: from `--layout`, this machine's settings, or the peers. If no drives were named, the peers
- * come before this machine's settings, which on a new machine may still be the example that the package installed.
+ * The drives of each pool, from the first source that has them: `--layout`, this machine's server settings, the peers.
+ * If the operator named no drives to rebuild, the peers take precedence over this machine's settings, because on a new
+ * machine those settings may still be the example that the package installed.
  */
 function layoutOf(
   { drives, layout }: RebuildOptions,
@@ -219,8 +220,10 @@ async function evidenceOf(peers: readonly FormatObservation[]): Promise<Map<Form
 }
 
 /**
- * Applies the server's guard against formatting an empty mount point, and throws a UsageError if it objects. For a
- * drive on the root file system, it returns a warning if no formatted local drive shows whether that is intended.
+ * Throws a UsageError if a lost drive looks like a mount point whose disk is not mounted, by the same check that the
+ * server makes before it formats a drive. Returns a warning for each lost drive on the root file system, unless root
+ * drives are allowed or there is a formatted neighbor to compare it with.
+ * @param neighbors the directories of the deployment's drives that exist on this machine
  */
 async function checkMounts(
   lost: readonly string[],

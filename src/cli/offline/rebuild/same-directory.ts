@@ -2,7 +2,10 @@
 import { UsageError } from '../../../shared/base/index.js';
 import { identityOf } from '../../../shared/platform/index.js';
 
-/** Throws a UsageError, because the format.json written for the second path would replace that of the first. */
+/**
+ * Throws a UsageError if two paths are the same directory, because the format.json written for the second path would
+ * replace that of the first.
+ */
 export async function refuseSameDirectory(paths: readonly string[]): Promise<void> {
   const pathsByIdentity = new Map<string, string>();
   for (const path of new Set(paths)) {

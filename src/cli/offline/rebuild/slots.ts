@@ -1,4 +1,7 @@
-/** Lists, parses and formats the drive slots of a deployment. */
+/**
+ * Lists, parses and formats slots. A slot is the position of a drive in a deployment: its pool, its erasure set, and
+ * its index in that set.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import type { FormatJson } from '../../../shared/format/index.js';
 import type { DriveSlot, FreeSlot, OpenSlot, SlotCandidate } from './types.js';
@@ -7,7 +10,7 @@ export function slotsOf(table: FormatJson, pool: number): FreeSlot[] {
   return table.sets.flatMap((ids, set) => ids.map((driveId, slot) => ({ pool, set, slot, driveId })));
 }
 
-/** Numbered from 1, as in --slot. */
+/** Formats a slot as `POOL/SET/DRIVE`, numbered from 1, as in --slot. */
 export function slotText({ pool, set, slot }: DriveSlot): string {
   return `${pool + 1}/${set + 1}/${slot + 1}`;
 }

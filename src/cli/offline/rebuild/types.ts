@@ -5,7 +5,7 @@
 import type { SlotEvidence } from '../../../engine/cluster/index.js';
 import type { FormatObservation } from '../format/observation.js';
 
-/** A slot in a deployment; all from 0. */
+/** A slot in a deployment. All three numbers count from 0. */
 export interface DriveSlot {
   readonly pool: number;
   readonly set: number;
@@ -16,7 +16,10 @@ export interface LostDrive {
   readonly observation: FormatObservation;
   /** The slot that the operator specified. */
   readonly wanted?: DriveSlot | undefined;
-  /** For each pool's drive table, in the order of `peerTables`: the slot that the drive's objects indicate, if any. */
+  /**
+   * One entry per pool, in the order in which `peerTables` (peers.ts) returns the pools: the slot in that pool that the
+   * objects on the drive indicate, if any.
+   */
   readonly evidence?: readonly (SlotEvidence | undefined)[];
   /** True if the drive has lost only its format.json, not its objects. */
   readonly hasData?: boolean;
@@ -38,7 +41,7 @@ export interface RebuiltDrive extends DriveSlot {
   readonly driveId: string;
   /** The new format.json. */
   readonly bytes: Uint8Array;
-  /** The previous content; undefined if there was no file. */
+  /** The previous content of format.json; undefined if there was no such file. */
   readonly replaces: Uint8Array | undefined;
   /** How the slot was determined, for messages, such as "derived from the layout". */
   readonly because: string;
@@ -70,7 +73,7 @@ export interface SlotCandidate extends FreeSlot {
 
 /** A lost drive with several candidate slots, among which the operator must choose. */
 export interface OpenSlot {
-  /** Index into `lost`. */
+  /** The drive's index in `RebuildRequest.lost`. */
   readonly index: number;
   readonly path: string;
   readonly candidates: readonly SlotCandidate[];

@@ -12,7 +12,7 @@ import { lookAt } from '../format/observation.js';
 import type { RebuiltDrive } from './types.js';
 
 export interface NewIdentity extends Pick<RebuiltDrive, 'path' | 'driveId' | 'bytes' | 'replaces' | 'isDone'> {
-  /** The content of .healing.bin, which makes a server heal the drive. It is written before the identity. */
+  /** The healing tracker: the content of .healing.bin, which makes a server heal the drive. */
   readonly tracker?: Uint8Array | undefined;
 }
 
@@ -63,7 +63,8 @@ async function writeClaimed(
       : join(system, `format.json.mts-${new Date(nowMs).toISOString().replace(/[-:]|\.\d+/g, '')}`);
   if (backup !== undefined && replaces !== undefined) await writeAtomically(backup, replaces, owner);
   if (tracker !== undefined) {
-    // The tracker is written first: a drive with an identity but no tracker would appear healthy.
+    // The tracker is written before format.json. Otherwise a crash between the two would leave an incomplete drive that
+    // appears healthy.
     await makeFolder(join(system, 'buckets'), owner);
     await writeAtomically(join(system, 'buckets', '.healing.bin'), tracker, owner);
   }

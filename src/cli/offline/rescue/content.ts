@@ -24,7 +24,10 @@ export interface RescueRead extends StoredVersion {
   readonly onBytes?: OnBytes;
 }
 
-/** Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt. */
+/**
+ * Prepares to decrypt and decompress a stored version. Throws a StorageError with the code kms-key-missing,
+ * customer-key-missing, key-wrong, content-unknown or content-corrupt.
+ */
 export async function clientRead(
   read: StoredVersion,
   name: { readonly bucket: string; readonly key: string },
@@ -37,7 +40,10 @@ export async function clientRead(
   return { ...read, content, customerKey: keys.customer, size: content.size, parts: content.parts };
 }
 
-/** Each buffer is valid until the next is requested. Throws read-quorum, content-corrupt, aborted. */
+/**
+ * Yields the original content. Each buffer is valid until the next is requested. Throws a StorageError with the code
+ * read-quorum, content-corrupt or aborted.
+ */
 export function clientBytes(
   read: RescueRead,
   options: {
@@ -54,8 +60,8 @@ export function clientBytes(
 }
 
 /**
- * Passes each buffer to `take` (valid until that resolves) and returns whether the content is intact. Throws
- * read-quorum, aborted.
+ * Passes each buffer of the content to `take`, and returns whether the content is intact. A buffer is valid only until
+ * `take` has finished with it. Throws a StorageError with the code read-quorum or aborted.
  */
 export async function readChecked(
   read: RescueRead,
@@ -77,10 +83,11 @@ export async function readChecked(
 }
 
 /**
- * For content that has failed its check: returns a read that verifies, by leaving out one drive, then two. (A drive
- * that holds another drive's shards passes the bitrot check, but gives wrong content.) If none verifies but all shards
- * agree with their parity, the content is accepted: its ETag is then no MD5, as with MinIO's --no-compat. Otherwise it
- * throws checksum-mismatch.
+ * Call this after `readChecked` has returned false. It reads the content again from other selections of shards, such as
+ * all but one or all but two, and returns the first read that passes the check. (A drive that holds another drive's
+ * shards passes the bitrot check, but gives wrong content.) If no read passes but all shards agree with their parity,
+ * the original read is returned: its ETag is then not an MD5, as happens with MinIO's --no-compat. Otherwise it throws
+ * checksum-mismatch.
  */
 export async function readAround(read: RescueRead, signal?: AbortSignal): Promise<RescueRead> {
   for (const shards of alternativeShards(read)) {

@@ -1,6 +1,7 @@
 /**
- * Copies objects from offline drives: the best readable version of each key, or all versions. A leftover is a version
- * of which only remains exist, because its write was incomplete or it was overwritten or deleted. It is not a loss.
+ * Copies objects from the drives of a stopped server: the newest readable version of each key, or all versions. A
+ * leftover is a version of which only remains exist, because its write was incomplete or it was overwritten or deleted.
+ * It does not count as lost. A hole is a byte range of an object that the drives cannot supply.
  */
 import { isStorageError, mapInOrder, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { nsToMs, withoutTier, type ObjectVersion } from '../../../shared/format/index.js';
@@ -51,7 +52,9 @@ export interface CopySink {
   writeMarker?(bucket: string, key: string): Promise<string>;
 }
 
-/** Changes nothing. The holes of a partial object are not determined. */
+/**
+ * Wraps a sink so that nothing is written. A partial object is reported without its holes, which are not determined.
+ */
 export const dryRunSink = (sink: CopySink): CopySink => ({
   passCount: sink.passCount,
   write: (job) => sink.predict(job),
@@ -77,7 +80,7 @@ export interface CopyResult {
   readonly metaUser: ReadonlyMap<string, string>;
   readonly target: string;
   readonly holes: readonly Hole[];
-  /** The reason for an outcome other than `copied`; otherwise empty. */
+  /** The reason for the outcomes `older`, `partial`, `lost` and `failed`; otherwise empty. */
   readonly why: string;
 }
 
@@ -90,10 +93,10 @@ export interface CopyOptions extends Omit<KeysOptions, 'scan'> {
   readonly progress: TransferTotals;
 }
 
-/** Objects being saved at once. */
+/** The number of keys that are copied concurrently. */
 const UNDER_WAY = 16;
 
-/** Results in the order of the keys. Throws aborted. */
+/** Yields the results in the order of the keys. Throws the StorageError `aborted` if `options.signal` aborts. */
 export async function* copyBucket(
   rescue: Rescue,
   bucket: string,
@@ -117,7 +120,10 @@ export async function* copyBucket(
     yield* results;
 }
 
-/** The versions that `copyBucket` tries first, to count them. */
+/**
+ * Yields the size of each version that `copyBucket` would set out to copy, for the totals of the progress display.
+ * Older versions that it would fall back to are not included.
+ */
 export async function* plannedVersions(
   rescue: Rescue,
   buckets: readonly string[],
@@ -159,7 +165,8 @@ async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResu
   if (latest?.salvaged.version.kind === 'delete-marker') return [];
   const objects = objectsOf(key);
   const [newest] = objects;
-  // Nothing to copy. `unreadable` reports a loss only if no drive can read the key's metadata, not if it has leftovers.
+  // There is nothing to copy. `unreadable` reports the key as lost if no drive can read its metadata, and returns no
+  // result for a key that has only leftovers.
   if (newest === undefined || isLeftover(newest)) return unreadable(key);
   let first: CopyResult | undefined;
   for (const candidate of objects) {
@@ -209,7 +216,7 @@ async function copyVersions(key: RescuedKey, options: CopyOptions): Promise<Copy
   return results;
 }
 
-/** No result if the sink has no delete markers. */
+/** Copies a delete marker. Returns no result if the sink does not support delete markers. */
 async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<CopyResult[]> {
   const info = await infoOf(candidate, options);
   try {
@@ -221,8 +228,8 @@ async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<C
 }
 
 /**
- * Refuses a key that another deployment's drives also have, because copying it would overwrite that object in the
- * target.
+ * Reports a key as failed instead of copying it. This is for drives of several deployments that were given together and
+ * have the same key: the second object would overwrite the first in the target.
  */
 async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
   const latest = latestOf(key);
@@ -298,7 +305,7 @@ async function lost(candidate: Candidate, options: CopyOptions): Promise<CopyRes
   return unsaved(await infoOf(candidate, options), 'lost', damageOf(candidate));
 }
 
-/** A key whose metadata no drive can read. */
+/** Returns a `lost` result if no drive can read the key's metadata, and otherwise no result. */
 function unreadable({ bucket, key, copies }: RescuedKey): CopyResult[] {
   const faults = copies.flatMap(({ faults: all, versions, set }) =>
     versions.length > 0
@@ -340,7 +347,7 @@ function timeOf({ entry }: SalvagedVersion): Date {
   return new Date(nsToMs(entry.header.modTimeNs));
 }
 
-/** The version's attributes as clients see them, as far as the available keys allow. */
+/** The version's attributes as clients see them, as far as the available encryption keys allow. */
 async function infoOf({ keyInSet: { bucket, key }, salvaged }: Candidate, { keysFor }: CopyOptions): Promise<CopyInfo> {
   const { version } = salvaged;
   const info = { bucket, key, versionId: version.versionId, modTime: timeOf(salvaged) };

@@ -1,6 +1,6 @@
 /**
- * A drives-by-objects matrix for any number of objects, in bounded memory. Each column starts as one object; adjacent
- * columns are merged whenever there are too many.
+ * A matrix that shows where the damage is, with a row for each drive and the object versions along the columns. Each
+ * column starts as one version. To bound memory, adjacent columns are merged whenever there are too many.
  */
 import type { SalvageState } from '../../../engine/store/index.js';
 
@@ -12,7 +12,7 @@ export interface DamageMapColumn {
   degraded: number;
   /** For each drive (row): how many of this column's versions are intact on it. */
   readonly good: number[];
-  /** For each drive (row): how many of this column's versions belong to its erasure set. */
+  /** For each drive (row): how many of this column's versions belong to the drive's erasure set. */
   readonly seen: number[];
 }
 
@@ -30,7 +30,8 @@ export class DamageMap {
   }
 
   /**
-   * Adds a version. `states` has its state on each drive of its set, and `firstRow` is the row of the first of them.
+   * Adds a version. `states` has the version's state on each drive of its erasure set, and `firstRow` is the row of
+   * that set's first drive.
    */
   add(name: string, verdict: 'whole' | 'degraded' | 'lost', firstRow: number, states: readonly SalvageState[]): void {
     const column = this.#column(name);

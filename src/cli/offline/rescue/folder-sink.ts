@@ -12,7 +12,7 @@ import { clientBytes, readAround, readChecked } from './content.js';
 import { writeOpened } from './partial-content.js';
 import type { CopyJob, CopySink, Hole } from './copy.js';
 
-/** Objects up to this are held in memory, checked, and written at once. */
+/** Objects up to this size are read into memory, checked, and then written in one call. */
 const SMALL_BYTES_MAX = 1024 * 1024;
 
 export interface FolderSinkOptions {
@@ -20,7 +20,8 @@ export interface FolderSinkOptions {
   /** Put each bucket into a folder of its own. */
   readonly withBucket: boolean;
   /**
-   * The source drives. A bucket name or key can turn a path below `folder` into one on a drive; that write is refused.
+   * The source drives. If one of them lies below `folder`, a bucket name or key could lead into it. Such a write is
+   * refused.
    */
   readonly drives: readonly string[];
 }
@@ -96,7 +97,10 @@ export function folderSink({ folder, withBucket, drives }: FolderSinkOptions): C
   };
 }
 
-/** True if an earlier run wrote the file: it gets the object's mtime only once it is complete. */
+/**
+ * True if the file has the object's size and modification time. That indicates that an earlier run completed it,
+ * because the time is set only after all data is written.
+ */
 async function isThere(path: string, { read, modTime }: CopyJob): Promise<boolean> {
   try {
     const found = await lstat(path);
@@ -154,7 +158,10 @@ async function writeContent(file: FileHandle, job: CopyJob): Promise<void> {
   await write(right);
 }
 
-/** A small object's bytes, checked. Throws read-quorum, checksum-mismatch. */
+/**
+ * Reads a small object into memory and verifies it. Throws a StorageError with the code read-quorum or
+ * checksum-mismatch.
+ */
 export async function smallContent({ read, signal }: CopyJob): Promise<Uint8Array> {
   const collect = async (from: CopyJob['read']): Promise<{ readonly bytes: Uint8Array; readonly isFine: boolean }> => {
     const chunks: Uint8Array[] = [];
@@ -167,7 +174,7 @@ export async function smallContent({ read, signal }: CopyJob): Promise<Uint8Arra
 }
 
 /**
- * Writes the readable ranges of a lost object as a sparse file, and returns the missing ones, which read as zeros.
+ * Writes the readable ranges of a damaged object as a sparse file, and returns the missing ranges, which read as zeros.
  * Encrypted or compressed bytes are first collected in the temporary file `storedPath`, and decoded from there.
  */
 async function writeRanges(file: FileHandle, storedPath: string, job: CopyJob): Promise<Hole[]> {

@@ -33,7 +33,7 @@ export interface FormatPlan {
 
 export interface FormatPlanOptions {
   readonly sets: readonly IdentifiedSet[];
-  /** The ID recorded on the drives; empty if there is none. */
+  /** The deployment ID recorded on the drives; empty if there is none. */
   readonly deploymentId: string;
   /** The deployment ID that the operator specified. */
   readonly knownId?: string | undefined;
@@ -112,7 +112,8 @@ function identityOf(
   const { format } = observation;
   const isDone =
     format?.driveId === driveId && format.deploymentId === table.deploymentId && tableKey(format) === tableKey(table);
-  // Reusing a peer's file with a different drive ID preserves the other fields that its release wrote.
+  // If another drive of the set still has a matching format.json, copy that file and change only the drive ID. This
+  // preserves any other fields that the MinIO release wrote into it.
   const peer = drives.find(
     (other) =>
       other.observation.bytes !== undefined &&

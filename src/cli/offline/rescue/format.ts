@@ -1,4 +1,4 @@
-/** Restores a missing or wrong format.json. This is the only part of rescue that writes to a drive. */
+/** Restores a missing or wrong format.json. Of the `mts rescue` commands, only this one writes to a drive. */
 import type { Confirmed } from '../../../shared/base/index.js';
 import { realpath } from 'node:fs/promises';
 import { refuseRunningServer } from '../running-server.js';

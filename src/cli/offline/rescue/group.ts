@@ -1,4 +1,7 @@
-/** Groups drives into erasure sets: drives of one set have shards of the same versions. */
+/**
+ * Groups drives into erasure sets: drives of one set have shards of the same versions. A drive's samples are the first
+ * object versions that were found on it.
+ */
 import { groupBy, orUndefined } from '../../../shared/base/index.js';
 import type { Drive } from '../../../engine/drive/index.js';
 import { samplesOf, type Samples } from './samples.js';
@@ -8,12 +11,15 @@ export interface SampledDrive {
   readonly samples: Samples;
 }
 
-/** Minimum fraction of shared samples, so that a few objects copied to the wrong drive do not merge two sets. */
+/**
+ * Two drives are in one set if they share at least this fraction of their samples. The threshold keeps a few objects
+ * that were copied to the wrong drive from merging two sets.
+ */
 const SHARED_MIN_FRACTION = 0.1;
 /** Number of versions looked up by name if the samples of two drives do not overlap. */
 const PROBES = 32;
 
-/** Returns groups of indexes; a drive without usable objects forms its own group. */
+/** Returns one group of indexes into `drives` per erasure set. A drive without samples forms its own group. */
 export async function groupDrives(drives: readonly SampledDrive[]): Promise<number[][]> {
   const groups = new Groups(drives.length);
   const pairs = allPairs(drives.length)

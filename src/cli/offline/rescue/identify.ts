@@ -1,7 +1,7 @@
 /**
  * Identifies the erasure set and slot (position in the set) of each directory, even without format.json. A sample of
- * the objects shows which drives belong together and in which slots. Any remaining format.json supplies the deployment
- * and the pool's table of drive IDs.
+ * the objects shows which drives belong together (a group) and in which slots. Any remaining format.json supplies the
+ * deployment and the pool's table of drive IDs.
  */
 import { setChooser } from '../../../engine/cluster/index.js';
 import type { Drive } from '../../../engine/drive/index.js';
@@ -15,7 +15,7 @@ export interface IdentifiedDrive {
   readonly path: string;
   readonly drive: Drive;
   readonly observation: FormatObservation;
-  /** From 0; undefined if unknown. */
+  /** The drive's position in its set, from 0; undefined if unknown. */
   readonly slot: number | undefined;
   /** Objects looked at, and how many of them agree on the slot. */
   readonly sampled: number;
@@ -25,7 +25,9 @@ export interface IdentifiedDrive {
 }
 
 export interface IdentifiedSet {
-  /** From 0, if a format.json or the object names determine it. */
+  /**
+   * `pool` and `set` count from 0. They are undefined unless a format.json or the hashes of the keys determine them.
+   */
   readonly pool: number | undefined;
   readonly set: number | undefined;
   readonly size: number;
@@ -35,7 +37,7 @@ export interface IdentifiedSet {
   readonly table: FormatJson | undefined;
   /** True if the set holds objects in the xl.json format of releases before 2021. */
   readonly isLegacy: boolean;
-  /** A remark, set if its drives belong to a different deployment than most of the given drives. */
+  /** A message for the operator if this set belongs to a different deployment than most of the given drives. */
   readonly foreign: string | undefined;
   /** Sampled object paths within their buckets, for verifying the set number. */
   readonly sampleKeys: readonly string[];
@@ -45,7 +47,7 @@ export interface Identified {
   readonly sets: readonly IdentifiedSet[];
   /** Drives that could not be identified. */
   readonly strays: readonly IdentifiedDrive[];
-  /** Empty if no drive records it. */
+  /** The ID of the deployment that most drives name; empty if no drive records one. */
   readonly deploymentId: string;
 }
 
@@ -63,7 +65,7 @@ export async function identify(drives: readonly GivenDrive[]): Promise<Identifie
   const sets: IdentifiedSet[] = [];
   const strays: IdentifiedDrive[] = [];
   const isNamed = (group: readonly number[]): boolean => group.some((i) => looked[i]?.observation.format !== undefined);
-  // Each position is given out only once, so let the groups that have a format.json claim theirs first.
+  // Only one group can get a given pool and set number, so let the groups that have a format.json choose first.
   for (const group of groups.sort((a, b) => Number(isNamed(b)) - Number(isNamed(a)) || b.length - a.length)) {
     const members = group.flatMap((i) => looked[i] ?? []);
     const foreign = foreignOf(members, tables);
@@ -148,8 +150,10 @@ function foreignOf(members: readonly Looked[], [table]: readonly FormatJson[]): 
 }
 
 /**
- * Finds a group's pool and set, and adds that position to `taken`. The pool is the one that most of its format.json
- * files name, or without any the first that fits and has the set free. The set is the one that its keys hash to.
+ * Finds a group's pool and set number, and adds them to `taken`. The pool is the one that most of the group's
+ * format.json files name. If they name none, it is the first pool that has the group's set size and in which the set
+ * number is not yet taken. The set number is the one that most sampled keys hash to or, without samples, the one in
+ * format.json.
  */
 function positionOf(members: readonly Looked[], tables: readonly FormatJson[], taken: Set<string>): SetPosition {
   const named = mostFrequent(
@@ -197,8 +201,9 @@ function setOf(
         : table.sets[set]?.indexOf(member.observation.format?.driveId ?? '');
     const found = identified(
       member,
-      // Each sample votes twice for the slot that follows from its shard index, and once for `slotInPlace`, which is
-      // right only for the rare records that MinIO has updated in place.
+      // Each sample votes twice for `slot`, which follows from the shard index in its xl.meta, and once for
+      // `slotInPlace`. The latter is right only in the rare case that MinIO has updated the object's metadata in place,
+      // which stores the slot where the shard index belongs.
       mostFrequent([...member.samples.values()].flatMap(({ slot, slotInPlace }) => [slot, slot, slotInPlace])),
       formatSlot === -1 ? undefined : formatSlot,
     );
@@ -262,10 +267,13 @@ function joinRemarks(one: string, other: string): string {
   return [one, other].filter((text) => text !== '').join('; ');
 }
 
-/** The fewest keys from which the order of sets is derived. Fewer could hash to the same sets by chance. */
+/** The fewest sampled keys from which the order of the sets is derived. Fewer keys could fit an order by chance. */
 const CRC_KEYS_MIN = 16;
 
-/** Before 2021, the CRC of the key selected the set, so the objects alone determine the order of the sets. */
+/**
+ * Numbers the sets if no drive has a format.json. In deployments created before 2021, the CRC of a key alone selects
+ * its set, so the sampled keys reveal the order of the sets. The sets stay unnumbered if the keys do not fit that rule.
+ */
 function numberByCrc(sets: readonly IdentifiedSet[]): IdentifiedSet[] {
   const isKnown = sets.some(({ table }) => table !== undefined);
   if (isKnown || sets.length === 0) return [...sets];

@@ -7,7 +7,7 @@ import type { Rescue, RescueSet } from './open.js';
 export interface KeysOptions {
   readonly prefix: string;
   readonly selects?: ((bucket: string, key: string) => boolean) | undefined;
-  /** `deep` checks every bitrot hash of part files too. */
+  /** `deep` also reads the part files and verifies every bitrot hash in them. */
   readonly scan: 'normal' | 'deep';
   readonly signal?: AbortSignal | undefined;
   /** Called once for a drive whose listing fails. */
@@ -48,7 +48,7 @@ export async function bucketsOf({ sets }: Rescue): Promise<string[]> {
 /** Prefixes of system data that a server cannot recreate: users, policies and bucket settings. */
 const SYSTEM_PREFIXES = ['buckets/', 'config/'] as const;
 
-/** Throws aborted. */
+/** Yields the keys of a bucket in order. Throws the StorageError `aborted` if `options.signal` aborts. */
 export async function* rescuedKeys(
   { sets }: Rescue,
   bucket: string,
@@ -96,7 +96,10 @@ export async function* rescuedKeys(
   }
 }
 
-/** Groups by deployment, the majority's first: a newer version supersedes an older one only within a deployment. */
+/**
+ * Groups the copies of a key by deployment, starting with the deployment that most drives belong to. They are kept
+ * apart because a newer version supersedes an older one only within a deployment.
+ */
 function byDeployment(copies: readonly KeyInSet[]): KeyInSet[][] {
   const others = [...new Set(copies.flatMap(({ set }) => set.foreign ?? []))];
   return [undefined, ...others]
@@ -155,7 +158,10 @@ function newestOf({ versions }: KeyInSet): number {
   return latest === undefined ? 0 : Number(latest.entry.header.modTimeNs / 1_000_000n);
 }
 
-/** The version that a read of the key should return, and its location; undefined if none can be read. */
+/**
+ * The newest readable version of the key, which may be a delete marker, and the set that has it. Undefined if no
+ * version can be read.
+ */
 export function latestOf({
   copies,
 }: RescuedKey): { readonly keyInSet: KeyInSet; readonly salvaged: SalvagedVersion } | undefined {

@@ -1,12 +1,12 @@
-/** One object by its name: what `rescue cat` reads. */
+/** Finds one object on the drives by its bucket and key, for `mts rescue cat`. */
 import { StorageError } from '../../../shared/base/index.js';
 import { salvagedKey, type StoredVersion } from '../../../engine/store/index.js';
 import { explainDamage } from './scan.js';
 import type { Rescue } from './open.js';
 
 /**
- * Finds the version to read; without an ID, the newest that can be read. Throws object-not-found, version-not-found,
- * delete-marker or read-quorum.
+ * Finds the version to read; without a version ID, the newest that can be read. Throws a StorageError with the code
+ * object-not-found, version-not-found, delete-marker or read-quorum.
  */
 export async function findObject(
   { sets }: Rescue,
@@ -22,7 +22,7 @@ export async function findObject(
   const everywhere = all.filter(({ salvaged }) =>
     versionId === undefined ? salvaged.verdict !== 'leftover' : salvaged.version.versionId === versionId,
   );
-  // Objects of the majority deployment take precedence over those of other deployments.
+  // The given drives may come from several deployments. Prefer the deployment that most of them belong to.
   const ofMost = everywhere.filter(({ set }) => set.foreign === undefined);
   const wanted = ofMost.length > 0 ? ofMost : everywhere;
   const chosen = wanted.find(({ salvaged: { good, needed } }) => good >= needed) ?? wanted[0];

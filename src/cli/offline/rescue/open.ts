@@ -7,7 +7,7 @@ import { expandLocations, lookAt } from '../format/observation.js';
 import { identify, type Identified, type IdentifiedDrive, type IdentifiedSet } from './identify.js';
 
 export interface RescueSet extends IdentifiedSet {
-  /** `pool 1, set 2`; `set A` if its number is unknown. */
+  /** The name for messages, such as `pool 1, set 2`. A set whose number is unknown gets a letter, as in `set A`. */
   readonly name: string;
   readonly salvage: SalvageSet;
 }
@@ -27,7 +27,7 @@ export interface Rescue {
  */
 const DEADLINE_MS = 300_000;
 
-/** More threads would be no faster, and sixteen use 300 MB at startup. */
+/** The drives share this many worker threads. More would be no faster, and sixteen would use 300 MB at startup. */
 const THREADS_MAX = 4;
 
 /** Expands ranges such as `/data{1...4}`. Throws a UsageError if a directory does not exist or is given twice. */

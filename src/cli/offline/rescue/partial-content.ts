@@ -1,7 +1,7 @@
 /**
- * Recovers the readable ranges of a lost encrypted or compressed object. A hole is a range that no drive can supply.
- * Encrypted packages of 64 KiB decrypt independently. A compressed part is read up to its first hole, and beyond that
- * only if the part has a compression index, which allows seeking.
+ * Recovers the readable ranges of a damaged encrypted or compressed object. A hole is a range that no drive can supply.
+ * MinIO encrypts data in packages of 64 KiB, which decrypt independently. A compressed part is read up to its first
+ * hole, and beyond that only if the part has a compression index, which allows seeking.
  */
 import type { FileHandle } from 'node:fs/promises';
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
@@ -16,9 +16,9 @@ const RETRY_BYTES = 1024 * 1024;
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Writes the decodable content at its original offsets and returns the ranges that are not decodable. Throws aborted.
- *
- * @param stored the stored bytes, with zeros in `storedHoles`
+ * Writes the decodable content to `file` at its original offsets, and returns the ranges that are not decodable. Throws
+ * the StorageError `aborted` if `signal` aborts.
+ * @param stored a file with the encrypted or compressed bytes, with zeros in `storedHoles`
  */
 export async function writeOpened(
   file: FileHandle,
@@ -58,7 +58,7 @@ export async function writeOpened(
   return holes;
 }
 
-/** Returns the offset at which it stopped. */
+/** Decodes `range` of the content into `file` until it meets missing or corrupted data. Returns the offset reached. */
 async function writeUntilHole(
   file: FileHandle,
   content: Content,
@@ -77,7 +77,7 @@ async function writeUntilHole(
   return at;
 }
 
-/** Up to the first hole. Throws read-quorum there. */
+/** Yields a range of the stored bytes. If the range meets a hole, it throws the StorageError `read-quorum` there. */
 async function* storedBytes(
   stored: FileHandle,
   holes: readonly Hole[],

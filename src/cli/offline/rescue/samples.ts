@@ -1,6 +1,7 @@
 /**
- * Samples the first objects on a drive. Their shard indexes and distributions give the drive's slot; versions shared
- * with other drives show which drives form a set.
+ * Samples the first objects on a drive. Each version's record in xl.meta has the index of this drive's shard, and the
+ * distribution, which lists the shard index for each slot (position in the erasure set). Together they give the drive's
+ * slot. Versions shared with other drives show which drives form a set.
  */
 import { StorageError, unlessStorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../../engine/drive/index.js';
@@ -22,14 +23,18 @@ export interface Sample {
   /** The drive's slot in its set, from 0: the position of the record's shard index in the version's distribution. */
   readonly slot: number;
   /**
-   * The slot if MinIO updated the object's metadata in place: such a record holds the slot instead of the shard index.
+   * The drive's slot on the assumption that MinIO has updated the object's metadata in place. Such an update stores the
+   * slot, counted from 1, in the field for the shard index.
    */
   readonly slotInPlace: number;
-  /** True for a record of before 2021. */
+  /** True if the version was written in the xl.json format of MinIO releases before 2021. */
   readonly isLegacy: boolean;
 }
 
-/** Samples by a fingerprint of the version, which is equal on all drives of its set and found on no others. */
+/**
+ * Maps a version's fingerprint to its sample. The fingerprint is the same on all drives of the version's set, and
+ * occurs in no other set.
+ */
 export type Samples = ReadonlyMap<string, Sample>;
 
 /** Enough to outvote objects that were copied to the wrong drive, and few enough to read in about a second. */

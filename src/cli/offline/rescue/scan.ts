@@ -1,4 +1,6 @@
-/** Counts every version of every object in all sets by its state. */
+/**
+ * `mts rescue scan`: counts how many object versions on the drives are intact, degraded or lost, in all erasure sets.
+ */
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { describeTier, type SalvageState, type SalvagedVersion } from '../../../engine/store/index.js';
 import { bucketsOf, rescuedKeys, type KeyInSet } from './keys.js';
@@ -59,7 +61,7 @@ export interface ScanOptions {
   readonly onKey?: () => void;
 }
 
-/** Throws aborted. */
+/** Throws the StorageError `aborted` if `options.signal` aborts. */
 export async function scanDrives(rescue: Rescue, options: ScanOptions): Promise<ScanReport> {
   const firstRows = new Map(
     rescue.sets.map(

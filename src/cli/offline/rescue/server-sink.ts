@@ -11,10 +11,10 @@ import { clientBytes, readAround, readChecked, type RescueRead } from './content
 import type { CopyJob, CopySink } from './copy.js';
 import { smallContent } from './folder-sink.js';
 
-/** Objects up to this are held in memory while they are sent. */
+/** Single-part objects up to this size are held in memory while they are sent. */
 const SMALL_BYTES_MAX = 8 * 1024 * 1024;
 
-/** @param keepsVersions several versions of a key are written, and must not replace each other */
+/** @param keepsVersions true if several versions of a key may be written, so the target bucket needs versioning */
 export function serverSink(target: RemoteLocation, { keepsVersions = false } = {}): CopySink {
   /** Maps buckets to whether this run created them. */
   const buckets = new Map<string, Promise<boolean>>();

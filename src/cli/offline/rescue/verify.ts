@@ -1,6 +1,6 @@
 /**
- * Verifies every shard against its hash and every stripe against its parity, and reports the faults of each drive.
- * One pass over the bytes; nothing is written.
+ * Verifies every shard against its bitrot hash and every stripe (the shards of one erasure block) against its parity,
+ * and reports the faults of each drive. It reads the data once, and writes nothing.
  */
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import {
@@ -33,7 +33,7 @@ export interface VerifySummary {
   readonly bytes: number;
   /** Versions without redundant shards: their hashes are valid, but their parity could not be checked. */
   readonly unproven: number;
-  /** Versions whose data is on a tier: only their records were checked. */
+  /** Versions whose data is on a remote tier: only their metadata was checked. */
   readonly tiered: number;
   readonly drives: readonly {
     readonly path: string;
@@ -54,7 +54,7 @@ export interface VerifyOptions {
   readonly onFailure: (path: string, error: unknown) => void;
 }
 
-/** Throws aborted. */
+/** Throws the StorageError `aborted` if `options.signal` aborts. */
 export async function verifyDrives(rescue: Rescue, options: VerifyOptions): Promise<VerifySummary> {
   const states = new Map<string, Partial<Record<VerifiedState, number>>>();
   const sum = { versions: 0, wrongVersions: 0, bytes: 0, unproven: 0, tiered: 0 };

@@ -1,4 +1,4 @@
-/** `cluster space DRIVE...`: counts the space of drives without a server, and writes nothing. */
+/** `cluster space DRIVE...`: measures what uses the space on drives, without a server. Writes nothing. */
 import { realpath } from 'node:fs/promises';
 import { LocalDrive } from '../../../engine/drive/index.js';
 import { countDrive } from '../../../engine/store/index.js';

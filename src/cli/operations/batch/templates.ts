@@ -1,4 +1,4 @@
-/** Job definitions to start from. Optional fields are commented out, so that none applies by accident. */
+/** YAML templates for batch job definitions. Optional fields are commented out, so that none applies by accident. */
 const FILTER = `    # filter:                       # all given conditions must hold
     #   newerThan: 7d               # age below this
     #   olderThan: 12h              # age above this

@@ -35,11 +35,11 @@ export interface BucketDetails {
   readonly tags: Readonly<Record<string, string>> | undefined | Unknown;
   readonly lifecycle: readonly LifecycleRule[] | undefined | Unknown;
   readonly notification: Omit<NotificationConfiguration, 'EventBridgeConfiguration'> | undefined | Unknown;
-  /** Undefined if the server does not report it to this user. */
+  /** Undefined if the server does not report the bucket's usage to this user, or if the request has failed. */
   readonly usage: BucketUsage | undefined;
 }
 
-/** As of the server's last scan. */
+/** A bucket's size and object counts, as of the server's last scan. */
 export interface BucketUsage {
   readonly size: number;
   readonly objectsCount: number;
