@@ -1,7 +1,7 @@
 /**
- * operations: the logic of the commands that work against a server: aliases, listings, transfers, mirroring, bucket
- * configuration and cluster status. It reaches servers only through `client` and prints nothing. Large parts are loaded
- * on demand, so that small commands start quickly.
+ * The logic of the commands that work against a server: aliases, listings, transfers, mirroring, bucket configuration
+ * and cluster status. It reaches S3 servers only through `shared/client` and prints nothing. Large parts are loaded on
+ * demand, so that small commands start quickly.
  */
 export { defaultConfigDir, SERVICE_ALIAS } from './session/alias-config.js';
 export type { LocalService } from './session/local-service.js';
@@ -37,7 +37,6 @@ export { selectionBelow, type NamePatterns, type Selection } from './filter/name
 export type { SelectionUse } from './filter/selection.js';
 export type { NameList } from './filter/name-list.js';
 export { PrefixOnlyError, relativeName } from './transfer/location.js';
-/** Modules that only one command needs. */
 export const loadDiskUsage = () => import('./objects/disk-usage.js');
 export const loadFolderSizes = () => import('./objects/folder-sizes.js');
 export type { Folder, FolderEntry, Tally } from './objects/folder-sizes.js';
@@ -53,7 +52,7 @@ export const loadShare = () => import('./objects/share.js');
 export { ShareLinks, timeLeftMs, type ShareLink } from './objects/share-links.js';
 export const loadStat = () => import('./objects/stat.js');
 export type { ObjectStat } from './objects/stat.js';
-/** Loads the AWS SDK. */
+/** A bucket's full configuration, for `stat`. Loading this module also loads the AWS SDK. */
 export const loadBucketDetails = () => import('./buckets/bucket-details.js');
 export type { BucketDetails } from './buckets/bucket-details.js';
 export { checkArchivePath, saveArchive } from './cluster/archive-file.js';

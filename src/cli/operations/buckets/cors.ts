@@ -35,7 +35,7 @@ export function readCorsFile(file: string): Promise<string> {
   });
 }
 
-/** As mc shows it. */
+/** Converts the XML document into the object that mc prints for `cors get --json`. */
 export function corsObject(document: string): object {
   const [Space, Local] = ['http://s3.amazonaws.com/doc/2006-03-01/', 'CORSConfiguration'];
   return {

@@ -34,7 +34,8 @@ export async function createLike(source: S3, target: S3, bucket: string, region:
     if (lock !== undefined && lock !== 'none') await putObjectLock(target, bucket, lock);
     if (policy !== undefined) await putBucketPolicy(target, bucket, JSON.stringify(policy));
   } catch (error) {
-    // Remove the half-configured bucket, which the next run would otherwise skip. This fails if it is no longer empty.
+    // Remove the half-configured bucket, or the next run would find that it exists and never configure it. The removal
+    // fails, and the bucket stays, if an object has been written to it meanwhile.
     await target.deleteBucket(bucket).catch(() => undefined);
     throw error;
   }

@@ -13,7 +13,7 @@ import { readDocumentFile } from '../input/document-file.js';
 
 const query = { website: '' };
 
-/** In the JSON form; undefined if the bucket is not a website. */
+/** Returns the configuration in the JSON form of the AWS CLI, or undefined if the bucket is not a website. */
 export async function getBucketWebsite(s3: S3, bucket: string): Promise<unknown> {
   try {
     const root = parseResponse(await readText((await s3.request({ method: 'GET', bucket, query })).body));
@@ -40,7 +40,7 @@ interface WebsiteFlags {
   readonly redirect?: string | undefined;
 }
 
-/** The server validates the values. */
+/** Builds the configuration without validating the values, because the server does that. */
 export function websiteOfFlags({ index = 'index.html', error, redirect }: WebsiteFlags): Website {
   if (redirect === undefined) return { indexSuffix: index, errorKey: error, rules: [] };
   const [, protocol, hostName] = /^(?:(\w+):\/\/)?(.*?)\/?$/s.exec(redirect) ?? [];

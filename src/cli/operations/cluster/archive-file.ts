@@ -1,4 +1,4 @@
-/** Saves archives that contain secrets: readable only by the owner, and never overwriting an older archive. */
+/** Saves archives that contain secrets, in files that only their owner can read. */
 import { access, constants, lstat, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { rename } from '../../../shared/platform/index.js';
@@ -13,7 +13,10 @@ export async function checkArchivePath(file: string): Promise<void> {
   await access(isReplaced ? dirname(file) : file, constants.W_OK);
 }
 
-/** Writes atomically. An existing file is renamed with a timestamp suffix; pipes and devices are written directly. */
+/**
+ * Writes atomically. An existing regular file is kept: it is renamed with a timestamp suffix. Anything else at the
+ * path, such as a pipe, a device or a symbolic link, is written to directly.
+ */
 export async function saveArchive(file: string, bytes: Uint8Array): Promise<void> {
   const there = await lstat(file).catch(() => undefined);
   if (there !== undefined && !there.isFile()) return writeFile(file, bytes);

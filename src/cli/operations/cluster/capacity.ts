@@ -1,5 +1,6 @@
 /**
- * The space for objects, and how it changed in the last hour. That is too short for a forecast, so none is made here.
+ * Measures a cluster's used and free space for objects, and keeps the samples of the last hour. An hour is too short to
+ * forecast when the cluster will be full, so no forecast is made here.
  */
 import { groupBy, sum } from '../../../shared/base/index.js';
 import type { ServerInfo } from '../../../shared/client/index.js';
@@ -33,8 +34,8 @@ export class CapacityMeter {
         drives: drives.filter(({ state, totalBytes = 0 }) => state !== 'offline' && totalBytes > 0),
       }));
     if (measured.length === 0 || measured.some(({ drives }) => drives.length === 0)) return undefined;
-    // Each drive takes an equal part of every object, so the fullest one limits its set. A missing size means 0, which
-    // MinIO omits.
+    // Each drive of an erasure set stores an equal part of every object, so the fullest drive limits the set. The sizes
+    // default to 0, because MinIO omits a field whose value is 0.
     const sample = {
       atMs,
       usedBytes: sum(

@@ -3,11 +3,11 @@ import { groupBy, sum } from '../../../shared/base/index.js';
 import type { Admin, TraceLine } from '../../../shared/client/index.js';
 
 export interface ClientLoad {
-  /** The user on mts, the access key on MinIO; empty without credentials. */
+  /** The user name on mts, or the access key on MinIO. Empty for anonymous requests. */
   readonly user: string;
   readonly address: string;
   readonly requestsPerSecond: number;
-  /** Received and sent. */
+  /** The sum of the received and the sent bytes. */
   readonly bytesPerSecond: number;
   /** The client's most frequent operation. */
   readonly operation: string;
@@ -16,7 +16,7 @@ export interface ClientLoad {
 export const SAMPLE_MS = 4000;
 const SAMPLE_REQUESTS_MAX = 500;
 
-/** Busiest first, by their shares of the requests and of the bytes. */
+/** Returns the busiest client first, ranked by its share of all requests plus its share of all bytes. */
 export async function sampleClients(
   admin: Pick<Admin, 'trace'>,
   signal: AbortSignal,

@@ -43,7 +43,7 @@ export interface BucketSize {
 }
 
 export interface DashboardValue {
-  /** When it was polled. */
+  /** The time of the last successful poll. Before the first one, the time when the feed was created. */
   readonly atMs: number;
   /** Why the last poll failed, in which case the other fields are stale; empty on success. */
   readonly failure: string;
@@ -169,8 +169,8 @@ export class DashboardFeed {
       if (hasBuckets) this.#usageAtMs = startedMs;
       const atMs = this.#now();
       const cluster = clusterState({ info, storage, background, nowMs: atMs });
-      // If the counts have changed, a scan cycle has ended or buckets were changed. Read the usage again at the next
-      // poll.
+      // If the number of objects or buckets has changed, a scan cycle has ended or a bucket was created or removed.
+      // Then read the usage again at the next poll.
       const { objects, buckets } = this.#value.cluster ?? cluster;
       if (objects !== cluster.objects || buckets !== cluster.buckets) this.#usageAtMs = -Infinity;
       const servers = info.servers ?? [];
@@ -217,7 +217,10 @@ export class DashboardFeed {
     return this.#value;
   }
 
-  /** Lists the background jobs. MinIO needs several calls for that, so it is asked only when the usage is due too. */
+  /**
+   * Lists the background jobs. On MinIO that takes several requests, so it is done only in the polls that also read the
+   * data usage. The other polls get undefined.
+   */
   async #listJobs(nowMs: number, signal: AbortSignal): Promise<readonly JobSummary[] | undefined> {
     if (this.#jobs?.isMinio === true && nowMs - this.#usageAtMs < USAGE_EVERY_MS) return undefined;
     this.#jobs ??= new (await loadAdmin()).JobsClient(this.#admin.s3);
@@ -268,11 +271,12 @@ export class DashboardFeed {
 function isDoctorProbe({ funcname, path, http }: TraceLine): boolean {
   if (http?.request.headers?.['User-Agent']?.[0] !== DOCTOR_USER_AGENT) return false;
   const status = http.response.statuscode;
-  // ListBuckets with the default credentials is known by its path, because mts traces it as `s3.Rejected`.
+  // The login is a ListBuckets request. It is recognized by its path, because mts traces the refused login as
+  // `s3.Rejected` instead of under the name of its API.
   return (status === 403 && path === '/') || (status === 404 && funcname === 's3.GetBucketPolicy');
 }
 
-/** A traced S3 request as it is shown. */
+/** Reduces a traced S3 request to the fields that are displayed. */
 export function seenRequest({ time, funcname, path, dur, nodename, http, error }: TraceLine): SeenRequest {
   return {
     atMs: Date.parse(time),

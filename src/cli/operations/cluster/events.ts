@@ -1,13 +1,14 @@
 /**
- * Selects events of the cluster's history by key prefix, and finds what is new in repeated responses. The server sums
- * up similar events, such as one user's deletions in a folder, into one event whose `count` grows: a sum.
+ * Selects events of the cluster's history by key prefix, and finds what is new when the history is polled repeatedly.
+ * The server combines similar events, such as one user's deletions in a folder, into one event whose `count` grows.
+ * This file calls such a combined event a sum.
  */
 import { groupBy } from '../../../shared/base/index.js';
 import type { HistoryEvent } from '../../../shared/history/index.js';
 
 /**
- * True if the event may concern keys that start with the prefix. A deletion that is summed under `a/` may include
- * `a/b/`, and a change to the whole bucket, such as a lifecycle rule, concerns every key.
+ * True if the event may concern keys that start with `wanted`. For example, a sum of deletions with the prefix `a/` may
+ * include keys below `a/b/`. A change to the whole bucket, such as a lifecycle rule, concerns every key.
  */
 export function mayConcern(event: HistoryEvent, wanted: string): boolean {
   const { prefix = '', count } = event;
@@ -31,7 +32,8 @@ export class ShownEvents {
     );
     return events.flatMap((event) => {
       // An event that is merged from several nodes has the ID of the first node's entry, so its ID changes while that
-      // node is down. Recognize it then by its series and time.
+      // node is down. It is then recognized as a shown event that is missing from this response, has the same
+      // `seriesOf` key, and overlaps it in time.
       const before = this.#shown.get(event.id) ?? vanished.get(seriesOf(event))?.find((old) => overlap(old, event));
       const news = before === undefined ? event : changeOf(before, event);
       if (before !== undefined) this.#shown.delete(before.id);
@@ -42,7 +44,10 @@ export class ShownEvents {
     });
   }
 
-  /** Limits the memory. The caller must no longer request events that ended before this time. */
+  /**
+   * Forgets the events that ended before `sinceMs`, to limit memory use. The caller must stop requesting those events,
+   * or they would be reported as new again.
+   */
   forgetBefore(sinceMs: number): void {
     for (const [id, event] of this.#shown) if (lastMs(event) < sinceMs) this.#shown.delete(id);
   }
@@ -54,8 +59,8 @@ const overlap = (a: HistoryEvent, b: HistoryEvent): boolean => a.startMs <= last
 const folderOf = (prefix = ''): string => prefix.slice(0, prefix.lastIndexOf('/') + 1);
 
 /**
- * A key for the events about the same thing, such as one check of one drive. They never overlap in time, so two events
- * with the same key that do overlap are the same event.
+ * A key that is equal for events about the same thing, such as one health check of one drive. Different events about
+ * the same thing never overlap in time, so two with the same key that do overlap are the same event.
  */
 function seriesOf(event: HistoryEvent): string {
   if (event.kind === 'problem') return JSON.stringify([event.check, event.subject, event.severity]);

@@ -1,12 +1,22 @@
 /**
- * Takes a resize through its steps while the operator restarts the nodes. Each step follows from the server's stage, so
- * the caller can end at any time and begin again.
+ * Takes a resize through its steps while the operator restarts the nodes. A resize moves all data from one layout of
+ * nodes and drives to another. The server reports its stage:
+ *
+ * - `planned`: it runs with the old layout. The step is to reserve the new drives.
+ * - `ready`: it was restarted with both layouts. The step is to start moving the data.
+ * - `moving`, `failed`, `moved`: the move is running, has failed, or has emptied the old layout.
+ * - `done`: it was restarted with only the new layout.
+ *
+ * The next step depends only on the stage, so the caller can exit at any time and run again.
  */
 import { errorMessage, isRejectionStatus, isTransientCode, monotonicMs } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error, type PoolsClient } from '../../../shared/client/index.js';
 import type { ResizeStatus } from '../../../shared/health/index.js';
 
-/** How long the nodes of a restart may take to bring all drives online, before the plan decides without them. */
+/**
+ * How long to wait after a restart for all drives to come online. After this time, the move is started anyway, unless
+ * the server reports a problem.
+ */
 const SETTLE_MS = 120_000;
 
 type ResizeEvent =
@@ -20,7 +30,7 @@ interface FollowOptions {
   readonly pause: () => Promise<void>;
 }
 
-/** A server that is stopped or starting. */
+/** True for the errors that occur while a server is stopped or starting. */
 const isTemporary = (error: unknown): boolean =>
   isS3Error(error)
     ? !isRejectionStatus(error.status, error.code)
@@ -28,8 +38,8 @@ const isTemporary = (error: unknown): boolean =>
 
 /**
  * Polls the resize and starts each step when it is possible. The last status is `done`, or one that needs the operator:
- * it has problems, the move has failed, or the stage is `ready` again because the operator has reversed the resize.
- * Throws the errors that waiting does not resolve.
+ * it has problems, the move has failed, or the stage is `ready` again because the operator has reversed the resize. A
+ * temporary error is yielded as `waiting`; any other error is thrown.
  */
 export async function* followResize(
   client: Pick<PoolsClient, 'list' | 'resize'>,

@@ -22,11 +22,14 @@ export interface HealRun {
 }
 
 export interface HealEnd {
-  /** Why it stopped; empty only if it has finished. */
+  /** Why the heal ended early; empty only if it has finished. */
   readonly detail: string;
 }
 
-/** Starts a heal, or joins the one running on this path. Empty batches serve as heartbeats. */
+/**
+ * Starts a heal, or joins the one that is running on this path. `items` yields one batch per poll, even an empty one,
+ * so that the caller sees that the heal is still running.
+ */
 export async function runHeal(
   admin: Admin,
   path: string,

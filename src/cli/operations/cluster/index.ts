@@ -1,4 +1,4 @@
-/** What the admin commands and the dashboard compute from admin API responses. */
+/** Computes the data of the admin commands and the dashboard from admin API responses. */
 export type { Capacity } from './capacity.js';
 export type { ClientLoad } from './client-load.js';
 export { clusterState, setView, summarize } from '../../../shared/health/status/cluster-state.js';

@@ -1,4 +1,4 @@
-/** Reads the server's list of lost versions. */
+/** Reads the server's list of lost object versions, which are those that no heal can recover. */
 import type { Admin } from '../../../shared/client/index.js';
 import type { LostVersion } from '../../../shared/health/index.js';
 
@@ -11,8 +11,9 @@ export function lossesAt(path: string, versions: readonly LostVersion[]): LostVe
 }
 
 /**
- * Every page of the list, sorted by name. `deleted` selects the remains of versions that were probably deleted on
- * purpose. MinIO has no such list, and rejects the request.
+ * Reads all pages of the list, and sorts the versions by `bucket/key`. The kind `deleted` selects the entries that are
+ * probably only the leftovers of an intended deletion, and `lost` selects all others. MinIO has no such list, and
+ * rejects the request.
  */
 export async function readLosses(admin: Admin, kind: 'lost' | 'deleted'): Promise<LostVersion[]> {
   const byId = new Map<string, LostVersion>();

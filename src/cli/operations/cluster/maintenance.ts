@@ -1,4 +1,7 @@
-/** Plans and makes the changes of `drive offline|online` and `node cordon|uncordon`, also for the dashboard. */
+/**
+ * Plans and applies the changes of `drive offline|online` and `node cordon|uncordon`, which take a drive or node out of
+ * service or return it to service. The commands and the dashboard both use this module.
+ */
 import { UsageError, type Confirmed } from '../../../shared/base/index.js';
 import {
   isUnknownAdminCall,
@@ -18,19 +21,22 @@ export interface WantedChange {
   readonly action: MaintenanceRequest['action'];
   /** The drive or node, as the user named it. */
   readonly name: string;
-  /** Only for `cordon`. */
+  /** How long the node's absence raises no alert. Only `cordon` uses it. */
   readonly forMs?: number | undefined;
 }
 
 export interface PlannedChange extends MaintenancePlan {
   readonly request: MaintenanceRequest;
-  /** The drive or node, as the status names it. */
+  /** The name of the drive or node in the cluster status. */
   readonly name: string;
   /** The device, model and serial number of a drive, as far as they are known; otherwise empty. */
   readonly disk: string;
 }
 
-/** Changes nothing. Throws a UsageError for an unknown or ambiguous name, and for a server without these calls. */
+/**
+ * Asks the server what the change would do, without applying it. Throws a UsageError for an unknown or ambiguous name,
+ * and for a server without the maintenance API.
+ */
 export async function planChange(admin: Admin, wanted: WantedChange, signal: AbortSignal): Promise<PlannedChange> {
   const state = clusterState({ info: await admin.info(signal), nowMs: Date.now() });
   if (isMinio(state))
@@ -60,7 +66,7 @@ function subjectOf(state: ClusterState, wanted: WantedChange): Omit<PlannedChang
   return { request: action === 'cordon' ? { action, node, forMs } : { action, node }, name: node, disk: '' };
 }
 
-/** The server decides again, so a plan that has become unsafe since it was shown is refused. */
+/** Applies the change. The server checks it again, and refuses it if it has become unsafe since the plan was shown. */
 export async function makeChange(
   admin: Admin,
   { request }: Confirmed<PlannedChange>,

@@ -5,11 +5,17 @@ import type { ClusterState, DriveView, NodeView } from '../../../shared/health/s
 
 const CANDIDATES_SHOWN = 16;
 
-/** The drives that the server has listed, without the placeholders that the state has for the others. */
+/**
+ * The drives that the server has reported. The state fills each remaining slot of an erasure set with a placeholder
+ * that has no endpoint, and those are left out.
+ */
 export const listedDrives = (state: ClusterState): DriveView[] =>
   allDrives(state).filter(({ endpoint }) => endpoint !== '');
 
-/** `store1.example.net:9000`, `store1.example.net` and `store1`. An IP address has no short form. */
+/**
+ * The names by which a user may refer to a node, such as `store1.example.net:9000`, `store1.example.net` and `store1`.
+ * An IP address is not shortened at its first dot.
+ */
 function hostNames(node: string): string[] {
   const host = node.replace(/:\d+$/, '');
   return [node, host, ...(/^[\d.]+$|^\[/.test(host) ? [] : [host.replace(/\..*/, '')])];

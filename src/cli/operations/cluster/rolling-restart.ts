@@ -11,13 +11,16 @@ export type RestartEvent =
   | { readonly event: 'restarted'; readonly node: string; readonly durationMs: number };
 
 export interface RestartOptions {
-  /** Limits the wait for a node's turn, and the wait for its return. */
+  /** Applies separately to the wait until a node can be stopped safely, and to the wait until it is back online. */
   readonly timeoutMs: number;
   readonly signal: AbortSignal;
 }
 
 const POLL_MS = 500;
-/** The time limit for `info`, in which the nodes wait up to three seconds for each other's reports. */
+/**
+ * The time limit for one server info request. It allows for the nodes waiting up to three seconds for the reports of
+ * the other nodes.
+ */
 const INFO_MS = 15_000;
 
 /**
@@ -38,7 +41,8 @@ export function restartPlan(info: ServerInfo): StopDecision[] {
   for (const { node, obstacles } of maintenance) {
     if (obstacles[0]?.kind === 'layout')
       throw new UsageError(`The cluster cannot serve without ${node}: ${obstacles[0].reason}.`, together);
-    // Only an operator ends a cordon or brings a drive back, so waiting for this node's turn would not help.
+    // An operator has taken a node (cordon) or a drive out of service. Only an operator can reverse that, so waiting
+    // until this node can be stopped would not help.
     const announced = obstacles.find(({ kind }) => kind === 'maintenance');
     if (announced !== undefined)
       throw new UsageError(`${node} cannot be stopped: ${announced.reason}.`, 'End that maintenance first.');
@@ -72,7 +76,10 @@ export async function* rollingRestart(
   }
 }
 
-/** Waits for the node's turn and has it restarted. Returns its start time before that. */
+/**
+ * Waits until the node can be stopped safely, and requests its restart. Returns the start time that the node reported
+ * before the restart.
+ */
 async function* requestRestart(
   admin: Admin,
   node: string,
@@ -140,7 +147,7 @@ function decisionOn(info: ServerInfo, node: string): StopDecision | undefined {
   return clusterState({ info, nowMs: Date.now() }).maintenance?.find((decision) => decision.node === node);
 }
 
-/** undefined unless the node is online. */
+/** The node's start time; undefined unless the node is online. */
 function startOf({ servers = [] }: ServerInfo, node: string): string | undefined {
   return servers.find(({ endpoint, state }) => endpoint === node && state === 'online')?.mts?.started;
 }

@@ -5,14 +5,14 @@ import type { TraceLine } from '../../../shared/client/index.js';
 export interface TraceFilter {
   readonly statusCodes?: readonly number[] | undefined;
   readonly methods?: readonly string[] | undefined;
-  /** With or without `s3.`; wildcards allowed. */
+  /** API names, with or without a prefix such as `s3.`. They may contain wildcards. */
   readonly functions?: readonly string[] | undefined;
-  /** Wildcards allowed; a path without one matches as a prefix. */
+  /** Paths may contain wildcards. A path without a wildcard matches as a prefix. */
   readonly paths?: readonly string[] | undefined;
   readonly nodes?: readonly string[] | undefined;
-  /** `name:value`, the value a wildcard. */
+  /** Each is `name:value`. The value may contain wildcards. */
   readonly requestHeaders?: readonly string[] | undefined;
-  /** `name=value`, the value a wildcard. */
+  /** Each is `name=value`. The value may contain wildcards. */
   readonly requestQueries?: readonly string[] | undefined;
 }
 

@@ -14,8 +14,10 @@ export class TrafficMeter {
   #rates: TrafficRates | undefined;
 
   /**
-   * Takes the current `cluster` metrics and returns the rates since they last changed, or undefined on the first call.
-   * Counters unchanged for less than `countsEveryMs` may be cached, so the previous rates are returned.
+   * Takes the server's current Prometheus `cluster` metrics, and returns the rates since the last stored sample, or
+   * undefined until there are two samples. `countsEveryMs` is how long the server caches its counters. If they are
+   * unchanged within that time, they may come from the cache, so the previous rates are returned and no sample is
+   * stored.
    */
   add(metrics: string, atMs: number, countsEveryMs: number): TrafficRates | undefined {
     const now = trafficSample(metrics, atMs);

@@ -12,7 +12,7 @@ export interface ApiUse {
   readonly sentBytes: number;
 }
 
-/** Traces S3 requests for a while. Most frequent first. */
+/** Traces S3 requests for `durationMs`, and returns the totals of each API, the most frequently called first. */
 export async function topApis(admin: Admin, durationMs: number, signal: AbortSignal): Promise<ApiUse[]> {
   const uses = new Map<string, ApiUse>();
   for await (const { funcname, dur, http } of admin.trace({ types: ['s3'], durationMs, signal })) {
@@ -35,13 +35,13 @@ export async function topApis(admin: Admin, durationMs: number, signal: AbortSig
 export interface DriveUse {
   readonly endpoint: string;
   readonly state: string;
-  /** In the last minute. */
+  /** `calls` and `busyMs` cover the last minute. */
   readonly calls: number;
   readonly busyMs: number;
   readonly waiting: number;
 }
 
-/** Most time spent in calls first. */
+/** Sorts the drives by the time that they spent in I/O calls, the busiest first. */
 export function topDrives({ Disks: drives = [] }: StorageInfo): DriveUse[] {
   return drives
     .map(({ endpoint, state, metrics }) => {

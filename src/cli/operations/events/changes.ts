@@ -7,7 +7,7 @@
 const SETTLE_MS = 300;
 /** A file that is never idle, such as a log, is compared after this time. */
 const DELAY_MS_MAX = 5_000;
-/** Beyond this, everything is compared instead. Bounds memory. */
+/** If more names than this are waiting, a gap is recorded instead of the new name. This bounds memory use. */
 const NAMES_MAX = 10_000;
 
 export class Changes {

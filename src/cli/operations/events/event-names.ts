@@ -18,7 +18,7 @@ const ALL_EVENTS: typeof OBJECT_EVENTS = {
   'bucket-removal': ['s3:BucketRemoved:*'],
 };
 
-/** `put,delete` -> the events of a rule. Throws a UsageError. */
+/** Converts a list such as `put,delete` into the S3 event types for a notification rule. Throws a UsageError. */
 export const ruleEvents = (words: string): readonly string[] => named(words, OBJECT_EVENTS);
 /** Like `ruleEvents`, for live listeners. */
 export const listenEvents = (words: string): readonly string[] => named(words, ALL_EVENTS);

@@ -10,8 +10,9 @@ import { walkTree } from '../transfer/walk.js';
 const POLL_MS = 100;
 
 /**
- * Resolves when the directory is watched, and rejects if it cannot be read. The names are relative to it; that of a
- * deleted directory stands for its contents. `onMissed` is called if changes may go unreported.
+ * Resolves when the directory is watched, and rejects if it cannot be read. The result yields the names of changed
+ * files, relative to `root`. For a deleted directory, it may yield only the name of the directory instead of each file
+ * that was in it. `onMissed` is called if changes may go unreported.
  */
 export async function watchFiles(
   root: string,

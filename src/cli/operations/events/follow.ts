@@ -6,7 +6,10 @@ import { EventStream, type ListenOptions, type RemoteEvent } from './listen.js';
 
 const RETRY_MS = 2000;
 
-/** Resolves when the server sends events, and rejects if it does not. `onDisconnect` is called before each later attempt. */
+/**
+ * Resolves when the server has opened the notification stream, and rejects if this first attempt fails. Afterwards, the
+ * stream is reopened whenever it ends or breaks, and `onDisconnect` is called before each such attempt.
+ */
 export async function followEvents(
   s3: S3,
   options: ListenOptions,

@@ -2,7 +2,7 @@
 import { isS3Error, type S3 } from '../../../shared/client/index.js';
 
 export interface ListenOptions {
-  /** Empty: all. */
+  /** An empty name selects all buckets. */
   readonly bucket: string;
   readonly prefix: string;
   readonly suffix: string;
@@ -20,7 +20,8 @@ export interface RemoteEvent {
 }
 
 /**
- * Keep-alive interval. MinIO buffers several kilobytes of output, including headers, so frequent pings flush it sooner.
+ * How often the server is asked to send a keep-alive ping. MinIO holds its output, including the response headers, in a
+ * buffer of several kilobytes. Frequent pings make it flush that buffer sooner.
  */
 const PING_SECONDS = 1;
 const LINE_LENGTH_MAX = 1024 * 1024;
@@ -35,7 +36,8 @@ export class EventStream {
   /**
    * Resolves when the server starts responding, or to undefined if it does not support notification streams.
    *
-   * @param timeoutMs a server that is silent this long is treated as not supporting them; some never respond
+   * @param timeoutMs a server that is silent this long is treated as not supporting notification streams, because
+   * some servers never respond to this request
    */
   static async open(
     s3: S3,
@@ -72,7 +74,7 @@ export class EventStream {
     this.stop.abort();
   }
 
-  /** Calls `onEvent` for each; resolves when the stream ends, rejects when it breaks. */
+  /** Calls `onEvent` for each event. Resolves when the stream ends, and rejects when it breaks. */
   async run(onEvent: (event: RemoteEvent) => void): Promise<void> {
     for await (const event of this.events()) onEvent(event);
   }

@@ -16,7 +16,10 @@ const WAITING_MAX = 100_000;
 /** Is called if writes may go unreported. */
 type OnMissed = (message: string, reason?: Error) => void;
 
-/** Receives the events even while nobody iterates, because a server drops those that its client does not read. */
+/**
+ * A queue of writes. It keeps reading events even while the caller is not iterating, because a server drops the events
+ * that its client does not read.
+ */
 export class NewEntries implements AsyncIterable<Listed> {
   /** The latest write of each name. */
   readonly #waiting = new Map<string, Listed>();

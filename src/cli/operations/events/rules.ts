@@ -28,7 +28,7 @@ const KINDS: Readonly<Record<string, readonly [rule: string, arn: string]>> = {
 
 interface Rules {
   readonly rules: readonly EventRule[];
-  /** On AWS, all events are also sent to EventBridge. */
+  /** True if the bucket also sends all events to Amazon EventBridge. */
   readonly hasBridge: boolean;
 }
 

@@ -9,7 +9,10 @@ import { isTemporary } from '../transfer/sink/temporary-files.js';
 import type { DirectoryFilter } from '../transfer/walk.js';
 
 interface FolderListener {
-  /** A created, changed or deleted file, or a directory with everything in it. The name has no trailing slash. */
+  /**
+   * Reports a created, changed or deleted file or directory. For a directory, everything in it may have changed too.
+   * The name has no trailing slash.
+   */
   onChange(name: string): void;
   /** The system has run out of watches, so some changes are not reported. Called once. */
   onShortage(reason: Error): void;

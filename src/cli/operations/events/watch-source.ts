@@ -11,7 +11,7 @@ import type { Changes } from './changes.js';
 import { FolderWatch } from './watch-local.js';
 
 const EVENTS = ['s3:ObjectCreated:*', 's3:ObjectRemoved:*'];
-/** A server that has not opened the notification stream by then is polled. */
+/** If the server has not opened the notification stream within this time, the mirror polls it by listing instead. */
 const OPEN_MS_MAX = 4_000;
 /** How long a server without notifications is polled before they are requested again. */
 const RESUBSCRIBE_MS = 300_000;
@@ -21,12 +21,15 @@ export interface WatchedSource {
   readonly needsPolling: boolean;
   /** Replaces the subscription, which may have failed unnoticed. */
   subscribe(): Promise<void>;
-  /** Throws if the source is not the one that was first subscribed to. */
+  /** Throws if the source has been replaced since the first `subscribe`, for example by an unmount. */
   confirm(): Promise<void>;
   close(): void;
 }
 
-/** Ends the watch if the source directory was unmounted or replaced: mirroring the new one could empty the target. */
+/**
+ * Thrown to end the watch if the source directory was unmounted or replaced. The directory that is then at its path may
+ * be empty, and mirroring it could empty the target.
+ */
 export class SourceReplaced extends Error {
   override readonly name = 'SourceReplaced';
 }

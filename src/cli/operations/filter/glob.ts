@@ -1,4 +1,7 @@
-/** rclone's pattern syntax. Functions throw SyntaxError with the reason. */
+/**
+ * Translates rclone's filter patterns into regular expressions. An invalid pattern throws a SyntaxError with the
+ * reason.
+ */
 
 /** An escape, a regular expression, a set of characters, stars, or one character. */
 const TOKEN = /\\.?|\{\{.*?\}\}+|\[(?:\[:\w+:\]|\\.|[^\]\\])*\]|\*+|./gsu;
@@ -69,7 +72,10 @@ export function compileGlob(pattern: string): RegExp {
   const isAnchored = pattern.startsWith('/');
   const pieces = [isAnchored ? '^' : '(?:^|/)'];
   let depth = 0;
-  /** The last star, if only single characters have followed it. */
+  /**
+   * The last `*` or `**` and its index in `pieces`. It is reset by braces, a comma, a set or an escape, so only plain
+   * characters and `?` have followed it.
+   */
   let star: { readonly token: string; readonly at: number } | undefined;
   for (const { 0: token, index } of pattern.slice(isAnchored ? 1 : 0).matchAll(TOKEN)) {
     if (token.startsWith('*')) {
@@ -101,7 +107,10 @@ function translate(token: string, isInBraces: boolean): string {
   return token.startsWith('\\') ? escapeSequence(token) : literal(token);
 }
 
-/** The patterns of the directories that rclone enters to find the matches of a pattern. */
+/**
+ * The patterns of the directories that rclone enters to find the matches of a pattern. For example, `a/b/*.txt` gives
+ * `a/` and `a/b/`. The result `**` stands for all directories.
+ */
 export function parentGlobs(pattern: string): string[] {
   const parents: string[] = [];
   let [text, depth] = ['', 0];

@@ -1,25 +1,30 @@
 /**
  * `--include` and `--exclude`. A pattern matches the whole name relative to the source directory or prefix; `*` and `?`
  * also match slashes. A name is selected if it matches no exclude pattern and, if there are include patterns, one of
- * those. Commands refuse an order of the flags in which the AWS CLI would select other names.
+ * those. The order of the flags has no effect here, but in the AWS CLI the last matching flag decides. Commands
+ * therefore refuse an order for which the two tools would select different names.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { withoutLinkSuffix } from '../transfer/location.js';
 
 /** Names are relative to the walked directory or prefix. */
 export interface Selection {
-  /** Without a size, only the name decides. NaN is the size of an entry that has none, which no size limit selects. */
+  /**
+   * If `sizeBytes` is omitted, only the name decides. Pass NaN for an entry that has no size, such as a delete marker:
+   * it is not selected if a size limit is set.
+   */
   selects(name: string, sizeBytes?: number): boolean;
   /** True if neither `directory`, which ends with a slash, nor any name below it can be selected. */
   skipsDirectory(directory: string): boolean;
   /**
-   * True if a selected name must not be removed, which is then reported as a failure. Call it after all other tests, so
-   * that a name that stays anyway, as for its age, is no failure.
+   * True if a selected name must not be removed, because an exclude pattern was probably meant to protect it. Such a
+   * name is reported as a failure. Call this after all other tests, so that no failure is reported for a name that
+   * would be kept anyway, for example because of its age.
    */
   spares?(name: string): boolean;
 }
 
-/** The same selection, for a walk that starts in one of its directories. */
+/** Adapts a selection to a walk that starts in `directory`, and whose names are therefore relative to `directory`. */
 export const selectionBelow = (selection: Selection | undefined, directory: string): Selection | undefined =>
   selection && {
     selects: (name, sizeBytes) => selection.selects(directory + name, sizeBytes),
@@ -29,9 +34,11 @@ export const selectionBelow = (selection: Selection | undefined, directory: stri
 export interface NamePatterns {
   readonly include?: readonly string[] | undefined;
   readonly exclude?: readonly string[] | undefined;
-  /** Ordered rules or a list of names, which must select a name too. */
+  /**
+   * The rules of flags such as --filter, or the list of --files-from. A name must pass these as well as the patterns.
+   */
   readonly rules?: Selection | undefined;
-  /** Both limits are included. */
+  /** The size limits in bytes, both inclusive. */
   readonly sizes?: { readonly min: number; readonly max: number } | undefined;
   /** True with --links. A symbolic link is then stored as the object NAME.rclonelink, but matched as NAME. */
   readonly keepsLinks?: boolean | undefined;
@@ -68,7 +75,7 @@ export class NameFilter implements Selection {
 
   /**
    * @param onSpared pass it if the command removes every selected name. `spares` then calls it for each name that must
-   * stay, and `selects` throws like `requireRemovable`.
+   * not be removed, and `selects` calls `requireRemovable`, which can throw.
    */
   constructor(
     private readonly patterns: NamePatterns,

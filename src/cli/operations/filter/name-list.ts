@@ -1,4 +1,7 @@
-/** `--files-from`: selects the listed names. It only narrows a walk, so no name can lead out of the walked tree. */
+/**
+ * Selects the names that `--files-from` lists. The list only filters the names that a directory walk or a listing
+ * finds, so an entry such as `../x` cannot reach a file outside the walked tree.
+ */
 import { withSlashes } from '../../../shared/platform/index.js';
 import { withoutLinkSuffix } from '../transfer/location.js';
 import type { Selection } from './name-filter.js';
@@ -11,8 +14,8 @@ export class NameList implements Selection {
   /** The parents of the listed names. */
   readonly #directories = new Set<string>();
   /**
-   * The directories that the list names without any of their contents, although the walk has found some. Naming a
-   * directory does not select its contents, so `unmatched` reports them.
+   * The directories that are listed without any of their contents, although the walk has found entries in them. Listing
+   * a directory does not select its contents, so `unmatched` reports these directories.
    */
   readonly #hollow = new Set<string>();
 

@@ -9,10 +9,16 @@ import { FilterRules } from './rules.js';
 const FILE_MIB_MAX = { filter: 4, list: 256 };
 const LINE_LENGTH_MAX = 4096;
 
-/** `text` has comments, and its lines are trimmed. */
+/**
+ * In `text`, lines are trimmed, and those that start with `#` or `;` are comments. `raw` has one name per line, without
+ * trimming or comments. `nul` has NUL-separated names.
+ */
 type Format = 'text' | 'raw' | 'nul';
 
-/** Receives the content of the files that cannot be read twice. */
+/**
+ * A map from file name to content, to which each input that cannot be read twice, such as standard input, is added. A
+ * command needs that content to suggest a retry with the same filters.
+ */
 type PipedInput = Map<string, Uint8Array>;
 
 type Values<Flag extends string> = Readonly<Partial<Record<Flag, readonly string[] | undefined>>>;
@@ -22,7 +28,10 @@ interface RuleChecks {
   readonly onEmptyFile?: (name: string) => void;
 }
 
-/** The rules apply in rclone's order of the flags, wherever they are on the command line. Throws UsageError. */
+/**
+ * As in rclone, the rules apply in the order --exclude-from, --filter, --filter-from, wherever these flags are on the
+ * command line. Throws UsageError.
+ */
 export async function readRules(
   flags: Values<'exclude-from' | 'filter' | 'filter-from'>,
   piped?: PipedInput,
@@ -84,7 +93,7 @@ async function readLines(
   } catch {
     if (format === 'text') throw invalid('it is not UTF-8 text');
     // A raw list, such as the output of `find`, may have names that are not UTF-8. Escape them as the directory walk
-    // does, so that it reports those files and the rest of the list is still used.
+    // does, instead of refusing the whole list. The walk then reports those files, and the other names are still used.
     text = Buffer.from(bytes)
       .toString('latin1')
       .replace(format === 'nul' ? /[^/\0]+/g : /[^/\n]+/g, (element) => {

@@ -1,4 +1,4 @@
-/** Ordered filter rules, as in rclone: the first rule that matches decides, and a name without one is included. */
+/** Ordered filter rules, as in rclone: the first rule that matches decides. A name that matches no rule is included. */
 import { compileGlob, parentGlobs } from './glob.js';
 import type { Selection } from './name-filter.js';
 
@@ -17,7 +17,10 @@ export class FilterRules implements Selection {
   /** The rules that decide whether a directory is entered. */
   #directories: Rule[] = [];
   #count = 0;
-  /** Caches the last directory that was entered. Names arrive in order, so the next one is usually in or near it. */
+  /**
+   * The last directory that the rules allowed. It and its parents need not be checked again, which saves most checks,
+   * because names arrive in sorted order.
+   */
   #lastEntered = '';
 
   /** Adds `+ PATTERN` or `- PATTERN`; `!` clears the list. Throws SyntaxError. */
@@ -49,7 +52,10 @@ export class FilterRules implements Selection {
     return !this.skipsDirectory(name.slice(0, name.lastIndexOf('/') + 1)) && includes(this.#files, name);
   }
 
-  /** Checks the parents too, because a bucket is listed without entering them one by one. */
+  /**
+   * Also true if a parent of `directory` is excluded. A recursive listing of a bucket returns deep keys without
+   * visiting their parents first, so the parents may not have been checked yet.
+   */
   skipsDirectory(directory: string): boolean {
     for (let end = directory.indexOf('/'); end >= 0; end = directory.indexOf('/', end + 1)) {
       const parent = directory.slice(0, end + 1);

@@ -13,7 +13,10 @@ type Flags = { readonly [Name in NameFlag]?: readonly string[] | undefined } & {
   readonly [Name in 'min-size' | 'max-size']?: string | undefined;
 } & { readonly [Name in 'stdin' | 'links']?: boolean | undefined };
 
-/** What a command does with the selected names. `sync` copies them, and removes those that the source lacks. */
+/**
+ * What a command does with the selected names. `look` only reads or lists them. `sync` copies them, and removes from
+ * the target those that the source lacks.
+ */
 export type SelectionUse = 'look' | 'copy' | 'sync' | 'remove';
 
 interface SelectionInput {
@@ -22,7 +25,10 @@ interface SelectionInput {
   readonly given: readonly GivenFlag[];
   /** The command's arguments. */
   readonly paths: readonly string[];
-  /** Receives the content of the files that cannot be read twice. */
+  /**
+   * A map from file name to content, to which each input that cannot be read twice, such as standard input, is added. A
+   * command needs that content to suggest a retry with the same filters.
+   */
   readonly piped: Map<string, Uint8Array>;
 }
 
@@ -34,8 +40,9 @@ export async function readSelection(flags: Flags, input: SelectionInput): Promis
   refuseAmbiguousFilters(input.given, input.paths);
   for (const flag of PATTERN_FLAGS)
     for (const pattern of flags[flag] ?? []) {
-      // `*/` matches folder objects, and is allowed unless it excludes from a removal: rclone and rsync users would
-      // expect it to protect the folders' contents too.
+      // `*/` is a valid pattern: it matches folder objects, whose keys end with a slash. It is not accepted as it is
+      // for --exclude in a command that removes, because rclone and rsync users would expect it to protect the
+      // folders' contents too.
       if (pattern === '*/' && (flag === 'include' || !removes(input))) continue;
       const meant = respelledPatterns(pattern, input.paths) ?? [];
       if (meant.every((each) => flags[flag]?.includes(each))) continue;

@@ -57,7 +57,8 @@ export function refuseAmbiguousFilters(flags: readonly GivenFlag[], paths: reado
  */
 function belowArgument(pattern: string, paths: readonly string[]): string | undefined {
   const [first = ''] = pattern.replace(/^\.?\//, '').split('/');
-  // The pattern is meant as written if the tree has a subdirectory of its own name, as in `data/data`.
+  // If an argument has an entry with the pattern's first path element as its name, the pattern is meant as written. For
+  // example, `data/a.tmp` is correct for the argument `data` if `data/data` exists.
   if (paths.some((path) => existsSync(resolve(path, first)))) return undefined;
   const roots = paths.flatMap((path) =>
     existsSync(path) ? [path, normalize(path), resolve(path)] : /\/./.test(path) ? [path] : [],
@@ -79,7 +80,10 @@ export function respelledPatterns(pattern: string, paths: readonly string[]): st
   return plain === pattern ? undefined : [plain];
 }
 
-/** Like `respelledPatterns`, for the pattern of a filter rule. */
+/**
+ * Corrects the pattern of a filter rule that starts with `./` or with the path of an argument. For the argument
+ * `/data`, both `./a` and `/data/a` give `/a`. Undefined if the pattern needs no change.
+ */
 export function respelledRule(pattern: string, paths: readonly string[]): string | undefined {
   const below = /^\.?\//.test(pattern) ? belowArgument(pattern, paths) : undefined;
   return below === undefined ? (pattern.startsWith('./') ? pattern.slice(1) : undefined) : `/${below}`;

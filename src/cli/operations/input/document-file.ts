@@ -9,10 +9,10 @@ export { sourceName };
 const DOCUMENT_MIB_MAX = 4;
 
 /**
- * Reads a file, a pipe, or standard input for `-`, in UTF-8 or UTF-16, and gives its text to `parse`. Throws UsageError,
- * also for the SchemaError and StorageError of `parse`.
+ * Reads a file, a pipe, or standard input for `-`, in UTF-8 or UTF-16, and gives its text to `parse`. Throws UsageError
+ * if the file cannot be read, or if `parse` throws a SchemaError or StorageError.
  *
- * @param kind what the file should be, for messages: "policy"
+ * @param kind what the file should contain, for error messages, such as "policy"
  */
 export async function readDocumentFile<T>(file: string, kind: string, parse: (text: string) => T): Promise<T> {
   const bytes = await readInputFile(file, kind, DOCUMENT_MIB_MAX);

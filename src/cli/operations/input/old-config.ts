@@ -1,4 +1,4 @@
-/** Converts a `config.json` from 2015 to 2019 into configuration lines for current servers. */
+/** Converts the `config.json` of a MinIO server from 2015 to 2019 into configuration lines for current servers. */
 import { join } from 'node:path';
 import { statSync } from 'node:fs';
 import { UsageError } from '../../../shared/base/index.js';
@@ -13,11 +13,11 @@ import { readSettings } from './settings-file.js';
 
 export interface OldConfig extends ConfigJson {
   readonly file: string;
-  /** The settings in the file, one line per target. */
+  /** The settings in the file, with one line per subsystem or named target, such as `notify_webhook:1`. */
   readonly lines: readonly string[];
 }
 
-/** @param location the file, or the folder that it is in. Throws a UsageError. */
+/** `location` is the file, or the directory that contains it. Throws a UsageError. */
 export function readOldConfig(location: string): OldConfig {
   const isFolder = statSync(location, { throwIfNoEntry: false })?.isDirectory() === true;
   const file = isFolder ? join(location, 'config.json') : location;

@@ -1,4 +1,7 @@
-/** Policy files are checked for JSON syntax before they are sent, because other servers do not report the line. */
+/**
+ * Reads policy files. Their JSON syntax is checked before they are sent, because servers other than mts do not report
+ * the line of a syntax error.
+ */
 import { parseJson, SchemaError } from '../../../shared/encoding/index.js';
 import { readDocumentFile } from './document-file.js';
 

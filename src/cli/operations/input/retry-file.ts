@@ -1,4 +1,7 @@
-/** Stores the input of a retry command: the names that remain to be copied, or filters that came from a pipe. */
+/**
+ * After a failure, the CLI suggests a command that retries the work. This module stores the input for that command in a
+ * file: the names that remain to be copied, or filters that were read from a pipe.
+ */
 import { hash } from 'node:crypto';
 import { mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join, resolve } from '../../../shared/platform/index.js';

@@ -13,7 +13,8 @@ const HOW_TO_WRITE =
  * `2006-01-02 15:04:05 UTC`; without a zone it is local time. Throws UsageError.
  */
 export function parseRewind(given: string, nowMs: number): Date {
-  // A listing omits fractions of a second. A time copied from it means the end of that second, to include its version.
+  // A listing omits fractions of a second. So a time in its format means the end of that second, or the version whose
+  // time the user copied would be too new to be selected.
   return new Date(parsePast(given, nowMs).getTime() + (/\d \d\d:\d\d:\d\d(?!\.)/.test(given) ? 999 : 0));
 }
 
@@ -24,8 +25,8 @@ function parsePast(given: string, nowMs: number): Date {
 }
 
 /**
- * Parses an end time: a duration from now, or any time that `parseRewind` accepts. Throws UsageError if it is in the
- * past.
+ * Parses an end time: a duration forward from now, or a date or timestamp as for `parseRewind`. Throws UsageError if
+ * the time is in the past.
  */
 export function parseEnd(given: string, nowMs: number): Date {
   const text = given.trim();

@@ -8,7 +8,10 @@ const DAY_MS = 86_400_000;
 
 const known = new WeakMap<S3, Map<string, Promise<BucketRules | 'denied'>>>();
 
-/** Requests the rules of a bucket once for each client. A server without lifecycle support has none. */
+/**
+ * Returns a bucket's lifecycle rules, or `denied` if the user may not read them. The result is cached for each client
+ * and bucket. A server without lifecycle support has no rules.
+ */
 export function rulesOf(s3: S3, bucket: string): Promise<BucketRules | 'denied'> {
   const ofServer = known.get(s3) ?? new Map<string, Promise<BucketRules | 'denied'>>();
   known.set(s3, ofServer);
@@ -25,7 +28,7 @@ interface History {
   readonly key: string;
   /** The number of versions and delete markers that the key has now. */
   readonly count: number;
-  /** True if one of those versions is from the requested time or before. */
+  /** True if one of those versions was written at or before `atMs`, the time that `expiringRule` is asked about. */
   readonly hasOlder: boolean;
 }
 
@@ -36,13 +39,14 @@ export function expiringRule(
   atMs: number,
   nowMs: number,
 ): LifecycleRule | undefined {
-  // The version of `atMs` became noncurrent at some later time, so a rule's days cannot have begun before `atMs`.
+  // A rule counts its days from the time when a version became noncurrent. For the version that was current at `atMs`,
+  // that was later than `atMs`, so it cannot have expired until at least those days have passed since `atMs`.
   const haveElapsed = (days = 0): boolean => nowMs - atMs >= days * DAY_MS;
   const areUnchanged = Date.parse(updatedAt ?? '') + 1000 <= atMs;
   return rules.find(({ isEnabled, filter, noncurrent, expiration, deleteMarkerDays }) => {
     if ((!isEnabled && areUnchanged) || !key.startsWith(filter.prefix ?? '')) return false;
-    // Versions expire oldest first. So if an older version still exists, the rule has not removed the one of `atMs`,
-    // unless it selects only some versions, by tag or size.
+    // Versions expire oldest first. So if a version from `atMs` or before still exists, the rule cannot have removed a
+    // newer one that was current at `atMs`. That does not hold for a rule that selects versions by tag or size.
     const isSelective = filter.tags.length > 0 || (filter.sizeAbove ?? filter.sizeBelow) !== undefined;
     if (noncurrent !== undefined && (isSelective || !hasOlder))
       if (haveElapsed(noncurrent.days) && count > (noncurrent.newerVersions || -1)) return true;

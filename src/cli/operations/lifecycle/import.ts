@@ -2,7 +2,7 @@
 import { checkLifecycle, lifecycleFromJson, type Lifecycle } from '../../../shared/bucket/index.js';
 import { readDocumentFile } from '../input/document-file.js';
 
-/** The validated rules, which may be none. Throws UsageError. */
+/** Returns the validated rules. A file with an empty list of rules is valid. Throws UsageError. */
 export function readLifecycleFile(file: string): Promise<Lifecycle> {
   return readDocumentFile(file, 'lifecycle configuration', (text) => {
     const lifecycle = lifecycleFromJson(text);

@@ -4,7 +4,9 @@ import { backoffMs } from '../../../shared/base/index.js';
 import { isS3Error, md5Header } from '../../../shared/client/index.js';
 import type { RemoteLocation } from '../transfer/location.js';
 
-/** Restores that are requested before the oldest is waited for. */
+/**
+ * At most this many requested restores are left pending. Beyond that, the oldest must finish before the next request.
+ */
 const OUTSTANDING_MAX = 1000;
 const POLLING = { firstMs: 100, maxMs: 5000 };
 
@@ -12,7 +14,7 @@ type Version = RemoteLocation & { readonly versionId: string | undefined };
 
 interface RestoreOptions {
   readonly days: number;
-  /** Ignore objects that are not on a tier. */
+  /** If true, an object that is not on a remote tier is skipped instead of being reported as a failure. */
   readonly skipsLocal: boolean;
   readonly signal: AbortSignal;
   readonly onFailure: (version: Version, error: unknown) => void;

@@ -3,7 +3,7 @@ import { lifecycleDocument, parseLifecycle, type Lifecycle } from '../../../shar
 import { isS3Error, md5Header, readText, type S3 } from '../../../shared/client/index.js';
 
 export interface BucketRules extends Lifecycle {
-  /** Reported by mts and MinIO. */
+  /** When the rules last changed, in ISO 8601. Only mts and MinIO report it. */
   readonly updatedAt: string | undefined;
 }
 
@@ -26,7 +26,7 @@ const updatedAtOf = (headers: Readonly<Record<string, unknown>>): string | undef
     '$1-$2-$3:$4:$5',
   );
 
-/** Without rules the document is removed. */
+/** If `lifecycle` has no rules, the bucket's lifecycle configuration is deleted. */
 export async function putLifecycle(s3: S3, bucket: string, lifecycle: Lifecycle): Promise<void> {
   const query = { lifecycle: '' };
   const document = Buffer.from(lifecycleDocument(lifecycle));

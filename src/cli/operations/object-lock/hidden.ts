@@ -15,7 +15,8 @@ type Visibility = 'none' | 'visible' | 'hidden' | 'unknown';
 const known = new WeakMap<S3, Map<string, Promise<Visibility>>>();
 
 /**
- * Whether a bucket can have locks, and whether this user sees them. The result for its first object is used for all.
+ * Whether the object's bucket can have locks, and whether this user may read them. Only the first object that is passed
+ * for a bucket is tested, and the result is reused for the bucket's other objects.
  */
 export function lockVisibility(object: LockedObject): Promise<Visibility> {
   const ofServer = known.get(object.s3) ?? new Map<string, Promise<Visibility>>();

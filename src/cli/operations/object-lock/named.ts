@@ -1,4 +1,4 @@
-/** Selects the object versions that a target and its flags refer to. */
+/** Selects the object versions that a command's target argument and flags refer to. */
 import type { Selection } from '../filter/name-filter.js';
 import { list } from '../objects/list.js';
 import { namedKeys, relativeName, type RemoteLocation } from '../transfer/location.js';
@@ -19,7 +19,7 @@ export interface NamedVersion {
   readonly versionId: string | undefined;
 }
 
-/** Without delete markers, which cannot be locked. */
+/** Yields the selected versions. Delete markers in a listing are skipped, because they cannot be locked. */
 export async function* selectedVersions(
   location: RemoteLocation,
   wanted: VersionSelection,
@@ -31,7 +31,8 @@ export async function* selectedVersions(
   }
   const isNamed = namedKeys(location, isRecursive);
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // The named key is listed before all longer keys that start with it, so its versions end at the first other key.
+    // Without --recursive, only the exact key is wanted. It is listed before all longer keys that start with it, so
+    // stop at the first other key.
     if (!isRecursive && !isNamed(entry.key)) return;
     const name = relativeName(location, location.bucket, entry.key);
     if (wanted.filter?.selects(name) === false || wanted.filter?.spares?.(name) === true) continue;

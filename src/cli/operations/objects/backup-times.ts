@@ -1,7 +1,10 @@
 /**
- * The age of a file in a local `--backup-dir` counts from the time of its backup, although the file keeps its
- * modification time. A hidden directory (the mark) identifies a backup directory, and a file in it records when each
- * backup was made. A file without a record, as in the backups of 0.5.0, counts from its ctime.
+ * A file that is moved into a local `--backup-dir` keeps its modification time, but its age (as for `--older-than`)
+ * must count from the time of its backup. This module stores and finds those times.
+ *
+ * A hidden subdirectory, called the mark, identifies a backup directory. The records file in the mark has one line per
+ * backed-up file, with the time of its backup. A file without a record, as in the backups that mts 0.5.0 made, counts
+ * from its ctime.
  */
 import { hash } from 'node:crypto';
 import { appendFile, constants, lstat, readFile, rm } from 'node:fs/promises';
@@ -28,7 +31,10 @@ const append = (root: string, line: string): Promise<void> =>
     flag: constants.O_WRONLY | constants.O_CREAT | constants.O_APPEND | constants.O_NOFOLLOW,
   });
 
-/** Call it before a file with this modification time arrives as `name` in the backup directory `root`. */
+/**
+ * Records the time of a backup. Call it before the file is put into the backup directory `root` as `name`. `modifiedMs`
+ * is the modification time that the file will have there.
+ */
 export async function recordBackup(root: string, name: string, modifiedMs = NaN, atMs = Date.now()): Promise<void> {
   await new TargetTree(root).enter(MARK);
   await append(root, `${idOf(name, modifiedMs)} ${new Date(atMs).toISOString()}`);
@@ -47,7 +53,10 @@ export class BackupTimes {
   #records: { readonly root: string; readonly times: Promise<ReadonlyMap<string, number>> } | undefined;
   readonly #roots = new Set<string>();
 
-  /** The time from which the age of a file counts, or that of a directory if `path` ends with a slash. */
+  /**
+   * The time from which the age of a file counts, or that of a directory if `path` ends with a slash. It is the backup
+   * time inside a backup directory, and `modifiedMs` anywhere else.
+   */
   async of(path: string, modifiedMs: number): Promise<number> {
     return (await this.#find(path))?.atMs ?? modifiedMs;
   }
@@ -81,8 +90,9 @@ export class BackupTimes {
   }
 
   /**
-   * Removes the mark of each visited backup directory that has no files and no record since `beforeMs`. Any other mark
-   * gets a records file if it has none. 0.5.0 left its marks empty, and a removal of empty directories would take them.
+   * Removes the mark of each backup directory that this instance has seen, if the directory has no files and no record
+   * at or after `beforeMs`. Every other mark gets a records file if it has none: mts 0.5.0 left its marks empty, so a
+   * command that removes empty directories would delete them.
    */
   async tidy(beforeMs: number, signal: AbortSignal): Promise<void> {
     for (const root of this.#roots) {

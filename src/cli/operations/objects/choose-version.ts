@@ -5,7 +5,7 @@ import { list } from './list.js';
 
 interface VersionChoice {
   readonly versionId?: string | undefined;
-  /** The version that was current then. */
+  /** Selects the version that was current at this time. */
   readonly rewindTo?: Date | undefined;
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,4 +1,8 @@
-/** Headers that describe the bytes of an object, and are therefore wrong for a file that was edited after its download. */
+/**
+ * A download can save an object's headers, so that a later upload of the file restores them. Some of those headers
+ * describe the object's bytes: checksums, modification times and Content-Encoding. This module drops them if the file
+ * was edited in between.
+ */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -45,8 +49,8 @@ export async function contentOf(path: string, headers: Headers): Promise<Content
 /**
  * The saved headers that still apply to the file at `path`. An edited file loses the checksums and times, and keeps
  * Content-Encoding only if its bytes still have that encoding.
- * @param content the result of `contentOf` at the download. 0.5.0 stored none, so for its files only the encoding is
- * checked.
+ * @param content the result of `contentOf` at the time of the download. mts 0.5.0 did not save that, so for the files
+ * that it downloaded, only the encoding is checked.
  */
 export async function applicableHeaders(path: string, headers: Headers, content: unknown): Promise<Headers> {
   const { ctime, sha256 } = (content ?? {}) as Partial<Content>;

@@ -2,7 +2,7 @@
 import { isFolderObject, type Listed } from './list.js';
 
 export interface Usage {
-  /** Folder relative to where the listing began, without a final slash; empty for the top. */
+  /** The folder's path relative to the listed location, without a final slash; empty for that location itself. */
   readonly path: string;
   readonly sizeBytes: number;
   readonly count: number;
@@ -16,7 +16,7 @@ interface Open {
 
 /**
  * Yields each folder once it is complete: children before their parents, the root last.
- * @param depthMax levels shown, 1 is the top alone; Infinity for all
+ * @param depthMax how many levels of folders are yielded: 1 for only the root, Infinity for all
  */
 export async function* sumFolders(entries: AsyncIterable<Listed>, depthMax: number): AsyncGenerator<Usage> {
   const open: Open[] = [{ path: '', sizeBytes: 0, count: 0 }];
@@ -39,7 +39,7 @@ export async function* sumFolders(entries: AsyncIterable<Listed>, depthMax: numb
 
 const isWithin = (path: string, folder: string): boolean => path === folder || path.startsWith(`${folder}/`);
 
-/** Ends the innermost folder and adds it to the one around it. */
+/** Removes the innermost open folder from the stack, and adds its totals to its parent. */
 function close(open: Open[]): Usage {
   const done = open.pop() ?? { path: '', sizeBytes: 0, count: 0 };
   const parent = open.at(-1);

@@ -18,7 +18,8 @@ export interface SearchRoot {
   /** How a pattern for the full path begins: `ALIAS/BUCKET/`, or `/` for local files. */
   readonly anchor: string;
   /**
-   * True if mc matches patterns against `/a.txt` instead of `a.txt` for this target, so that they may expect the slash.
+   * True if, for this target, mc matches patterns against a relative path with a leading slash: `/a.txt` instead of
+   * `a.txt`. A pattern that was written for mc, such as a wildcard followed by `/a.txt`, may then rely on that slash.
    */
   readonly hasLeadingSlash: boolean;
 }
@@ -39,7 +40,7 @@ function ignoreTest(pattern: string): PathTest {
   return (full, relative) => ![relative, full, full.replace(/\/$/, '')].some((text) => matchesWildcard(pattern, text));
 }
 
-/** The last path element matches the shell pattern, or any element equals it. */
+/** The test passes if the last path element matches the shell pattern, or if any element below the target equals it. */
 function nameTest(pattern: string): PathTest {
   const wildcard = /[[\\]/.test(pattern) ? compileShellPattern(pattern) : undefined;
   return (full, relative) =>
@@ -58,7 +59,7 @@ function regexTest(text: string, { anchor, hasLeadingSlash }: SearchRoot): PathT
   const start = text.replace(/^(?:\(\?[ims]+\)|\(\?:|\\A|[(^])+/, '').replaceAll('\\', '');
   const isAnchored = start.startsWith(anchor) && (anchor !== '/' || /^\(*\^/.test(text));
   if (isAnchored) return (full) => regex.test(full);
-  // A negative lookaround excludes paths, so it must hold for both forms.
+  // A negative lookaround excludes paths, so the expression must match both the full and the relative path.
   if (/\(\?<?!/.test(text)) return (full, relative) => regex.test(full) && regex.test(relative);
   const allowsSlash = hasLeadingSlash && /^(?:\.\*)?\//.test(start);
   return (_full, relative) => regex.test(allowsSlash ? `/${relative}` : relative);
@@ -66,7 +67,7 @@ function regexTest(text: string, { anchor, hasLeadingSlash }: SearchRoot): PathT
 
 const escapeRegex = (text: string): string => text.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
 
-/** `*`, `?`, `[a-z]`, `[^a-z]` and backslash escapes. */
+/** Compiles a shell pattern with `*`, `?`, `[a-z]`, `[^a-z]` and backslash escapes. */
 function compileShellPattern(pattern: string): RegExp {
   const source = pattern.replace(
     /\\(.)|\[(\^?)((?:\\.|[^\]\\])+)\]|./gsu,

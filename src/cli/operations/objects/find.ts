@@ -20,14 +20,14 @@ export interface FindFilter extends PathPatterns {
 }
 
 export interface Found {
-  /** `alias/bucket/key`, or the path below what was given. */
+  /** The full path of the match: `alias/bucket/key`, or a local path inside the searched directory. */
   readonly key: string;
   readonly entry: Listed;
   readonly metadata?: Readonly<Record<string, string>>;
   readonly tags?: Readonly<Record<string, string>>;
 }
 
-/** A test for `key` and its entry. Throws UsageError for a broken regular expression. */
+/** Returns a function that tests an entry, given its full path as `key`. Throws UsageError for an invalid pattern. */
 export function makeFilter(filter: FindFilter, root: SearchRoot): (key: string, entry: Listed) => boolean {
   const { largerThan, smallerThan, before, after } = filter;
   const matchesPath = makePathTest(filter, root);
@@ -40,7 +40,10 @@ export function makeFilter(filter: FindFilter, root: SearchRoot): (key: string, 
   };
 }
 
-/** Returns the function that gives a local entry in a backup directory the time of its backup, as in `rm`. */
+/**
+ * Returns a function that replaces the `modifiedAt` of a local entry with the time of its backup, if the entry is
+ * inside a `--backup-dir` directory. The age filters then count from the backup, as they do in `rm`.
+ */
 export function makeDating(): (entry: Listed) => Promise<Listed> {
   const times = new BackupTimes();
   return async (entry) => {
@@ -52,9 +55,10 @@ export function makeDating(): (entry: Listed) => Promise<Listed> {
 }
 
 /**
- * Omits each folder object (`NAME/`) that has objects below it. Its own age or size says nothing about theirs, so it
- * must not match an age or size filter for them.
- * @param isComplete false if a filter may have removed the contents from `entries`; all folder objects are then omitted
+ * Omits each folder object (`NAME/`) that has objects below it. Otherwise an old folder object would match
+ * `--older-than` although the objects below it are new, and an `--exec` command for its path could affect them.
+ * @param isComplete false if a filter may have removed objects from `entries`. A folder object can then look empty
+ * although it is not, so all folder objects are omitted.
  */
 export async function* withoutFilledFolders(
   entries: AsyncIterable<Listed>,
@@ -100,8 +104,9 @@ export async function* withDetails(
   const detail = async (item: Found): Promise<Found> => {
     const { bucket, key, versionId } = item.entry;
     const head = await location.s3.head(bucket, key, { versionId });
-    // HEAD omits the tag count for an object without tags, but also on some services and for callers who may not read
-    // tags. So request the tags anyway if a test would accept an object without them, which could then match wrongly.
+    // A HEAD response without a tag count usually means that the object has no tags, which saves a request. But some
+    // services never send the count, and it is also omitted for callers who may not read tags. So if a test accepts a
+    // missing tag, request the tags anyway, or an object that has the tag could match.
     const isUntagged =
       head.headers['x-amz-tagging-count'] === undefined && !wanted.tags.some(([, test]) => test(undefined));
     const unlessTested = (error: unknown): Record<string, string> => {

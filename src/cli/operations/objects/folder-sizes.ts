@@ -23,9 +23,9 @@ export interface Folder {
   readonly path: string;
   readonly entries: readonly FolderEntry[];
   readonly total: Tally | undefined;
-  /** `limited`: counting stopped at the limit. */
+  /** `limited` means that counting stopped early, after about `objectsMax` objects. */
   readonly status: 'listing' | 'counting' | 'limited' | 'done';
-  /** True if the folder has more entries than are kept. */
+  /** True if the listing stopped at about ENTRIES_MAX entries, so that `entries` is incomplete. */
   readonly isTruncated: boolean;
   /** The first error; empty if there was none. */
   readonly failure: string;
@@ -35,13 +35,19 @@ interface CountOptions {
   readonly signal: AbortSignal;
   /** Counting stops after about this many objects. */
   readonly objectsMax: number;
-  /** A cache of tallies by path. These paths are not counted again, and completed counts at any depth are added. */
+  /**
+   * A cache of tallies by path. A subfolder that is in it need not be counted again. Completed counts of folders at any
+   * depth are added to it.
+   */
   readonly known: Map<string, Tally>;
 }
 
 const ENTRIES_MAX = 50_000;
 const KNOWN_MAX = 50_000;
-/** With more folders, one listing of their parent takes fewer requests than one for each. */
+/**
+ * Up to this many subfolders are counted with one recursive listing each. For more, a single recursive listing of their
+ * parent is used, which usually takes fewer requests.
+ */
 const SEPARATE_MAX = 100;
 const CONCURRENCY = 4;
 const NOTHING: Tally = { bytes: 0, objects: 0, accuracy: 'exact' };
@@ -108,7 +114,10 @@ export class FolderCount {
     this.#isListed = true;
   }
 
-  /** Takes over the known tallies, and returns the paths to list for the others. */
+  /**
+   * Copies the subfolders' cached tallies from `known`, and returns the paths that need a recursive listing: either the
+   * remaining subfolders, or this folder itself if they are too many or were not all listed.
+   */
   #uncounted(): string[] {
     const folders = [...this.#folders];
     for (const path of folders) {

@@ -1,4 +1,7 @@
-/** Listings in the byte order that S3 documents, also from servers that sort differently. A comparison depends on it. */
+/**
+ * Listings in the byte order that S3 documents, also from servers that sort differently. Commands such as `mirror`
+ * compare two listings side by side, which works only if both have the same order.
+ */
 import { compareKeys, groupByKey, LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { isAscending, pages, type Marker, type ObjectEntry, type Page } from '../../../shared/client/index.js';
 import type { S3, VersionEntry } from '../../../shared/client/index.js';
@@ -11,7 +14,10 @@ interface Listing {
   readonly signal: AbortSignal;
 }
 
-/** The objects below a prefix. Omits most pages of the directories for which `skips` returns true. */
+/**
+ * The objects below a prefix. If a page ends inside a directory for which `skips` returns true, the rest of that
+ * directory is skipped where the server allows it. The caller can therefore still receive objects of such a directory.
+ */
 export async function* objectsInOrder(
   listing: Listing,
   skips?: (directory: string) => boolean,
@@ -86,7 +92,7 @@ async function* inOrder<T>(
   call: 'listObjects' | 'listVersions',
 ): AsyncGenerator<readonly T[]> {
   let held: T[] = [];
-  /** Set once the listing is known to be unsorted. */
+  /** The keys in `held`, to detect duplicates. Undefined until the listing is known to be unsorted. */
   let seen: Set<string> | undefined;
   let [passedKey, lastKey] = ['', ''];
   for await (const batch of batches) {
@@ -114,7 +120,10 @@ async function* inOrder<T>(
   yield seen === undefined ? held : held.sort((a, b) => compareKeys(keyOf(a), keyOf(b)));
 }
 
-/** True if the server lists `site/` before a sibling such as `site.tar`, as SeaweedFS does, which sorts each directory. */
+/**
+ * True if the server lists the contents of `directory` too early. For example, `site.tar` precedes `site/a` in byte
+ * order, but SeaweedFS sorts each directory by itself, and so lists everything in `site/` first.
+ */
 async function isListedEarly(
   directory: string,
   { s3, bucket, signal }: Listing,

@@ -1,6 +1,6 @@
 /**
  * Streams listings of local directories and S3 in the order that mc shows them. Names are relative to the listed
- * directory or prefix, so views need not know where an entry came from.
+ * directory or prefix, so the code that displays an entry need not know where it came from.
  */
 // Node.js loads `fs.promises` only when that property is first read, which here happens only for local paths. Importing
 // `node:fs/promises` instead would slow the start-up of `mts ls ALIAS`.
@@ -14,14 +14,14 @@ import { pagesAhead } from './pages-ahead.js';
 
 export interface Listed {
   readonly type: 'file' | 'folder';
-  /** Relative to the location's folder; a folder's ends with `/`. */
+  /** The path relative to the location's folder. The name of a folder ends with `/`. */
   readonly name: string;
   /** Full key in its bucket, or the path of a local file. */
   readonly key: string;
   /** Empty for local files. */
   readonly bucket: string;
   readonly sizeBytes: number;
-  /** Undefined where none is known: prefixes have none. */
+  /** Undefined if the entry has no modification time, like an S3 prefix. */
   readonly modifiedAt: Date | undefined;
   readonly etag: string;
   readonly storageClass: string;
@@ -37,11 +37,11 @@ export const isFolderObject = ({ key, sizeBytes }: Pick<Listed, 'key' | 'sizeByt
   key.endsWith('/') && sizeBytes === 0;
 
 export interface ListingOptions {
-  /** All levels; without it folders are entries of their own. */
+  /** Lists all levels. Otherwise only one level is listed, with each subfolder as a single entry. */
   readonly isRecursive?: boolean;
   /** All versions and delete markers, newest first. */
   readonly withVersions?: boolean;
-  /** The state at that time. With versions: those created up to that time. */
+  /** Lists the versions that were current at this time. With `withVersions`, lists all versions created up to then. */
   readonly rewindTo?: Date | undefined;
   /** With `isRecursive`: also buckets and local directories, each before its contents. */
   readonly withFolders?: boolean;
@@ -145,7 +145,10 @@ const folder = (bucket: string, key: string, name: string): Listed => ({
 
 type VersionRow = VersionEntry & { readonly versionOrdinal: number };
 
-/** Gathers the versions of one key, because the oldest is number 1 and comes last. */
+/**
+ * Buffers the versions of one key in order to number them. The oldest version is number 1 but is listed last, so no
+ * number is known until all have arrived.
+ */
 class VersionRows {
   #held: VersionEntry[] = [];
 
@@ -154,7 +157,7 @@ class VersionRows {
     readonly rewindTo: Date | undefined,
   ) {}
 
-  /** The rows that are complete when `version` arrives: those of the key before it. */
+  /** Adds `version`. If it begins a new key, returns the numbered rows of the previous key, and otherwise nothing. */
   take(version: VersionEntry): VersionRow[] {
     const done = this.#held[0] !== undefined && this.#held[0].key !== version.key ? this.rest() : [];
     if (this.rewindTo === undefined || version.modifiedAt <= this.rewindTo) this.#held.push(version);
@@ -169,7 +172,10 @@ class VersionRows {
   }
 }
 
-/** A folder's entries, a file itself, or every name that starts with the path's last element. */
+/**
+ * Lists a directory's entries, or a single file. If the path does not exist, lists the entries of its parent whose
+ * names start with the path's last element, as for an S3 prefix.
+ */
 async function* listLocal(text: string, options: ListingOptions): AsyncGenerator<Listed> {
   if (options.withVersions === true || options.rewindTo !== undefined || options.incomplete === true) return;
   const stats = await fs.promises.stat(text).catch(() => undefined);
@@ -215,7 +221,9 @@ async function* listFolder(
 const isRealDirectory = async (path: string): Promise<boolean> =>
   (await fs.promises.lstat(path).catch(() => undefined))?.isDirectory() === true;
 
-/** Sorted as keys are: a folder sorts with its slash. */
+/**
+ * The names in a directory, sorted by bytes like S3 keys. A subdirectory's name gets its final slash before sorting.
+ */
 async function namesIn(path: string): Promise<string[]> {
   const names: string[] = [];
   for await (const entry of await fs.promises.opendir(path)) {

@@ -1,7 +1,10 @@
 import { setImmediate } from 'node:timers/promises';
 import type { Marker, Page } from '../../../shared/client/index.js';
 
-/** All pages of a listing, each requested while the one before is being used. For readers that usually need all. */
+/**
+ * Yields all pages of a listing, and requests the next page while the caller processes the current one. A caller that
+ * stops early wastes one request, so this suits callers that usually read all pages.
+ */
 export async function* pagesAhead<T>(fetch: (marker: Marker | undefined) => Promise<Page<T>>): AsyncGenerator<Page<T>> {
   let next: Promise<Page<T>> | undefined = fetch(undefined);
   let settled: Promise<unknown> | undefined;

@@ -8,7 +8,7 @@ import { FIRST_WRITE_HEADER } from '../transfer/file-attributes.js';
 import type { RemoteLocation } from '../transfer/location.js';
 import { historiesInOrder } from './key-order.js';
 
-/** The key's version at that time may have been deleted since. The error concerns only this key. */
+/** The version that a key had at the `--rewind` time may have been deleted since. The error concerns only that key. */
 export class MissingHistory extends Error {
   override readonly name = 'MissingHistory';
 
@@ -32,7 +32,8 @@ export async function requireVersioning({ s3, alias, bucket }: RemoteLocation, f
 }
 
 /**
- * Returns the version that was current, undefined if the key did not exist, or the reason why that is unknown.
+ * Returns the version that was current at `atMs`, or undefined if the key did not exist then. If the key's state at
+ * that time is unknown, returns an Error with the reason.
  * @param versions all versions of the key, newest first
  */
 export async function versionAt(
@@ -68,8 +69,9 @@ async function firstWriteMs({ s3, bucket, key }: Pick<RemoteLocation, 's3' | 'bu
 }
 
 /**
- * The versions that were current at `atMs`. A key whose state is unknown is yielded with its latest version and the
- * reason in `unknown`, unless the reason is only a doubt (`isDoubtful`); such a key is left out.
+ * The versions that were current at `atMs`. A key whose state is unknown is yielded with its latest version, and with
+ * the reason in `unknown`. The exception is a key that is unknown only because the lifecycle rules could not be read
+ * (`isDoubtful`): it is left out.
  */
 export async function* objectsAt(
   location: RemoteLocation,

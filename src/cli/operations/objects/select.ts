@@ -6,19 +6,25 @@ import type { RemoteLocation } from '../transfer/location.js';
 
 export interface SelectOptions {
   readonly query: string;
-  /** `rd=\n,fh=USE,fd=;`, as given on the command line; undefined: the format follows from the object's name. */
+  /**
+   * The value of --csv-input, such as `rd=\n,fh=USE,fd=;`. If both this and `jsonInput` are undefined, the input format
+   * follows from the name of the object.
+   */
   readonly csvInput?: string | undefined;
   readonly jsonInput?: string | undefined;
   readonly csvOutput?: string | undefined;
   readonly jsonOutput?: string | undefined;
   readonly compression?: string | undefined;
-  /** A line to print before the rows. Empty: the first line of the object, which requires `hasOwnHeader`. */
+  /**
+   * A header line to print before the rows. An empty string stands for the object's own first line, and may be passed
+   * only if `hasOwnHeader` is true.
+   */
   readonly header?: string | undefined;
   readonly isJson: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Abbreviations of the XML element names, which are accepted too. */
+/** Maps the short keys of the CSV options to XML element names. A full element name is accepted as a key too. */
 const CSV_KEYS: Readonly<Record<string, string>> = {
   fd: 'FieldDelimiter',
   rd: 'RecordDelimiter',
@@ -38,13 +44,19 @@ const CSV_INPUT_KEYS = {
 
 type Format = 'CSV' | 'JSON' | 'Parquet';
 
-/** Extensions of media, documents, archives and checksum files, and the markers of Hadoop and Spark. */
+/**
+ * The extensions of media, documents, archives and checksum files, and the marker files that Hadoop and Spark write
+ * beside their output, such as `_SUCCESS`.
+ */
 const NOT_A_TABLE =
   /\.(?:7z|aac|avif?|bmp|crc|css|deb|docx?|epub|exe|flac|gif|heic|html?|ico|iso|jar|jpe?g|js|m4[av]|md|mkv|mov|mp[34]|mpe?g|od[st]|og[gv]|[ot]tf|pdf|png|pptx?|rar|svg|tar|tgz|tiff?|wasm|wav|web[mp]|woff2?|xlsx?|xml|zip)$|(?:^|\/)_(?:success|metadata|common_metadata)$/;
 
 const baseName = (key: string): string => key.toLowerCase().replace(/\.(?:gz|bz2)$/, '');
 
-/** False if the name shows that the object holds no records. Logs and files without an extension may. */
+/**
+ * False if the name shows that the object holds no records. True for all others, such as logs and names without an
+ * extension.
+ */
 export const mayHoldRecords = (key: string): boolean => !NOT_A_TABLE.test(baseName(key));
 
 /**
@@ -106,7 +118,10 @@ async function firstRecord(location: RemoteLocation, options: SelectOptions): Pr
   return Buffer.concat(chunks);
 }
 
-/** The delimiter of a header that has no comma and exactly one kind of other delimiter. */
+/**
+ * Guesses the field delimiter from the object's first line. Undefined unless that line, outside quotes, has no comma
+ * and exactly one of these kinds of character: `;`, tab and `|`.
+ */
 async function otherDelimiter(location: RemoteLocation, options: SelectOptions): Promise<string | undefined> {
   const raw = { csvInput: 'qc=', csvOutput: 'qc=', jsonOutput: undefined, isJson: false };
   const line = (await firstRecord(location, { ...options, ...raw })).toString().replace(/"[^"]*"/g, '');
@@ -121,7 +136,8 @@ export const hasOwnHeader = (key: string, options: SelectOptions): boolean =>
 async function headerLine(location: RemoteLocation, options: SelectOptions): Promise<Uint8Array> {
   const { header = '', csvInput = defaultCsvInput(location.key), csvOutput = '' } = options;
   if (header !== '') return Buffer.from(header + (csvOutputOptions(csvOutput).get('RecordDelimiter') || '\n'));
-  // Unless the header is used or ignored, the first line is a record, and the query decides whether it is printed.
+  // With FileHeaderInfo USE or IGNORE, the server leaves the first line out of the result, so fetch it separately.
+  // Otherwise it is an ordinary record, and the query decides whether it is printed.
   const isSkipped = /^(?:use|ignore)$/i.test(csvInputOptions(csvInput).get('FileHeaderInfo') ?? '');
   return isSkipped ? await firstRecord(location, options) : new Uint8Array(0);
 }

@@ -34,7 +34,7 @@ export function shareDownload(
 
 export interface UploadShare {
   readonly bucket: string;
-  /** The key, or with `isPrefix` what keys must start with. */
+  /** The key of the upload. With `isPrefix`, the prefix that the key must start with. */
   readonly key: string;
   readonly isPrefix: boolean;
   readonly contentType?: string | undefined;

@@ -12,7 +12,7 @@ export interface ObjectStat extends Pick<
   Listed,
   'name' | 'type' | 'sizeBytes' | 'etag' | 'versionId' | 'isDeleteMarker'
 > {
-  /** Undefined where there is none: buckets seen from the alias. */
+  /** Undefined for the buckets that `stat ALIAS` lists. */
   readonly modifiedAt: Date | undefined;
   readonly metadata: Readonly<Record<string, string>>;
   readonly checksum?: Readonly<Record<string, string>>;

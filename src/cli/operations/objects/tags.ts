@@ -11,7 +11,7 @@ export interface TagChoice extends VersionSelection {
   readonly excludesFolders: boolean;
 }
 
-/** An empty key means the bucket. */
+/** A bucket or an object version that can have tags. If `key` is empty, it is the bucket. */
 export interface Taggable extends RemoteLocation {
   readonly versionId: string | undefined;
 }
@@ -26,7 +26,8 @@ export async function* taggables(location: RemoteLocation, choice: TagChoice): A
   const isMeant = namedKeys(location, isRecursive);
   let isThere = false;
   for await (const entry of list(location, { isRecursive: true, withVersions, rewindTo, signal })) {
-    // The named key is listed before all longer keys that start with it, so its versions end at the first other key.
+    // Without --recursive, only the exact key is wanted. It is listed before all longer keys that start with it, so
+    // stop at the first other key.
     if (!isRecursive && !isMeant(entry.key)) break;
     if (entry.isDeleteMarker === true || !isMeant(entry.key)) continue;
     isThere = true;

@@ -8,10 +8,13 @@ export interface UndoOptions {
   /** Number of changes to revert per object, newest first. */
   readonly count: number;
   readonly isRecursive: boolean;
-  /** Only objects whose last change was this. */
+  /** If set, only objects whose latest change was of this kind are reverted. */
   readonly action: 'PUT' | 'DELETE' | undefined;
   readonly isDryRun: boolean;
-  /** Called before an object loses versions that are not delete markers, also in a dry run. Rejects to keep them. */
+  /**
+   * Called before versions that hold data (not delete markers) are removed from an object, also in a dry run. `areAll`
+   * is true if the object has no other version with data. If the promise rejects, nothing more is removed.
+   */
   readonly confirmUpload?: ((uploads: readonly Listed[], areAll: boolean) => Promise<void>) | undefined;
   readonly filter?: Selection | undefined;
   readonly signal: AbortSignal;
@@ -29,8 +32,8 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
   for await (const versions of groupByKey(list(location, { isRecursive: true, withVersions: true, signal }))) {
     const [latest] = versions;
     if (latest === undefined || !isMeant(latest.key)) {
-      // Without --recursive, stop at the first other key: the named key is listed before all longer keys that start
-      // with it.
+      // Without --recursive, only the exact key is wanted. It is listed before all longer keys that start with it, so
+      // stop at the first other key.
       if (isRecursive) continue;
       return;
     }
@@ -56,8 +59,8 @@ export async function* undo(location: RemoteLocation, options: UndoOptions): Asy
 const isUpload = ({ isDeleteMarker }: Listed): boolean => isDeleteMarker !== true;
 
 /**
- * True if the first `count` versions are certainly the newest. A listing does not order an object and a delete marker
- * that have the same time.
+ * True if the first `count` versions are certainly the newest. If a version with data and a delete marker have the same
+ * time, a listing does not show which of them is newer, unless one is flagged as the latest.
  */
 function isOrderCertain(versions: readonly Listed[], count: number): boolean {
   const [removed, kept] = [versions.slice(0, count), versions.slice(count)];

@@ -1,5 +1,6 @@
 /**
- * Latencies of millions of requests in a few kilobytes: buckets that grow by about 2 % each.
+ * A histogram that stores the latencies of millions of requests in a few kilobytes. Each of its buckets has an upper
+ * bound about 2 % higher than that of the bucket before.
  */
 
 /** Bucket boundaries grow by this factor, so a percentile is off by at most 2 %. */

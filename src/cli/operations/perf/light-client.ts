@@ -10,7 +10,7 @@ const FULL = { keepsBody: false, hasBody: true } as const;
 const KEPT = { keepsBody: true, hasBody: true } as const;
 const HEAD_ONLY = { keepsBody: false, hasBody: false } as const;
 
-/** A body to upload, with the hash that signs it over plain HTTP. */
+/** A body to upload, with its SHA-256 hash, which goes into the signature of an upload over plain HTTP. */
 export interface Payload {
   readonly data: Uint8Array;
   readonly sha256: string;
@@ -35,7 +35,7 @@ export class LightClient {
     this.#connection.close();
   }
 
-  /** Like other clients do, the payload is signed over plain HTTP and left to TLS otherwise. */
+  /** As in other S3 clients, the payload is signed only over plain HTTP. Over HTTPS, TLS protects its integrity. */
   async put(bucket: string, key: string, payload: Payload): Promise<void> {
     const hash = this.#isTls ? UNSIGNED : payload.sha256;
     const head = this.#signer.head('PUT', `/${bucket}/${key}`, '', hash, payload.data.length);
@@ -60,7 +60,10 @@ export class LightClient {
     expect(await this.#connection.send(head, undefined, FULL), 204, 200);
   }
 
-  /** One page of up to 1,000 keys under `prefix` (encoded); `token` continues the page before (encoded). */
+  /**
+   * Lists one page of up to 1,000 keys. `prefix` must be URL-encoded. `token` is empty for the first page, and
+   * otherwise the `next` of the previous page, which is URL-encoded already.
+   */
   async list(
     bucket: string,
     prefix: string,

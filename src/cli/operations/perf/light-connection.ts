@@ -1,6 +1,7 @@
 /**
- * One kept-alive HTTP/1.1 connection that sends a ready-made request and counts what comes back. It does what a load
- * generator needs and nothing else, because every microsecond spent here is taken from the server under test.
+ * One kept-alive HTTP/1.1 connection that sends a ready-made request and counts the bytes of the response. It does only
+ * what a load generator needs, because the server under test may share this machine, and then loses any CPU time that
+ * is spent here.
  */
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
@@ -46,7 +47,10 @@ export class LightConnection {
     private readonly tls: () => TlsOptions,
   ) {}
 
-  /** Sends one request; one at a time. `hasBody` is false for HEAD, whose response has a length but no body. */
+  /**
+   * Sends one request. The previous one must have finished. `hasBody` says whether the response can have a body: it is
+   * false for HEAD, whose response has a Content-Length but no body.
+   */
   send(
     head: string,
     body: Uint8Array | undefined,

@@ -1,13 +1,13 @@
 /**
- * Request heads with SigV4 signatures, made as cheaply as they can be: the day's key is cached, and only the three headers
- * that must be signed are.
+ * Builds request heads (the request line and the headers) with SigV4 signatures, at the lowest CPU cost: the signing
+ * key is cached for the day, and only the headers that must be signed are signed.
  */
 import { createHash, createHmac } from 'node:crypto';
 import { deriveSigningKey } from '../../../shared/base/index.js';
 import type { TlsOptions } from '../../../shared/client/index.js';
 
 export interface PerfEndpoint {
-  /** Alias, as it is shown. */
+  /** The name of the alias, for display. */
   readonly name: string;
   readonly url: URL;
   readonly accessKey: string;

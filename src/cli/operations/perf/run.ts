@@ -1,6 +1,7 @@
 /**
- * A load run: prepares buckets, runs each operation at one endpoint or, in alternating slices, at two, and cleans up.
- * Alternating spreads the machine's background load evenly over both endpoints.
+ * Runs a benchmark: prepares the buckets, measures each operation at one or two endpoints, and cleans up. The load time
+ * is divided into slices of up to a second. With two endpoints, the slices alternate between them, so that other
+ * activity on the machine affects both equally.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { UsageError } from '../../../shared/base/index.js';
@@ -17,9 +18,9 @@ export interface PerfOptions {
   readonly concurrency: number;
   /** Load time per operation and endpoint, milliseconds. */
   readonly durationMs: number;
-  /** Unmeasured load time before that, milliseconds. Deletions have none. */
+  /** Milliseconds of unmeasured load before the measurement begins. `delete` has no warm-up. */
   readonly warmUpMs?: number | undefined;
-  /** Objects to read, list or delete. */
+  /** The number of objects that are uploaded beforehand, for the operations that read, list or delete. */
   readonly objects: number;
   /**
    * An existing or new bucket, in which only objects under `perf/` are touched. If undefined, a temporary one is used.
@@ -56,11 +57,14 @@ export interface PerfResult {
   readonly ratio?: number | undefined;
 }
 
-/** Slices of this length alternate between two endpoints: short enough that noise hits both, long enough to ramp up. */
+/**
+ * The longest slice. It is short enough that a disturbance on the machine affects both endpoints, and long enough for
+ * the load to reach its full rate.
+ */
 const SLICE_MS = 1_000;
 /** Each endpoint gets at least this many slices, so that a short run alternates too. */
 const SLICE_COUNT_MIN = 4;
-/** An unmeasured run of each operation that opens connections and warms caches and compilers. */
+/** The default length of the warm-up, an unmeasured run that opens connections and warms caches and JIT compilers. */
 const WARM_UP_MS = 300;
 
 /** Runs the operations sequentially and yields each result as it completes. */
@@ -125,7 +129,10 @@ async function runOp(
   return { op, rows, ratio };
 }
 
-/** A B, B A, A B ...: a steady drift of the machine favours neither. */
+/**
+ * Yields the endpoints in the order A B, B A, A B and so on. Neither is always first, so neither is favored if the
+ * machine gradually becomes faster or slower.
+ */
 function* alternate(
   stations: readonly LoadTarget[],
   sliceCount: number,

@@ -1,5 +1,6 @@
 /**
- * One slice of closed-loop load: for a given time, each client sends its next request as soon as it has a response.
+ * Runs one slice, which is a short period of a benchmark's load on one endpoint. During a slice, each client sends its
+ * next request as soon as it has a response.
  */
 import { errorMessage, monotonicMs } from '../../../shared/base/index.js';
 import { Histogram } from './histogram.js';

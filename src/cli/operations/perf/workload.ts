@@ -7,7 +7,7 @@ import type { LightClient, Payload } from './light-client.js';
 export const PERF_OPS = ['put', 'get', 'stat', 'list', 'delete', 'mixed'] as const;
 export type PerfOp = (typeof PERF_OPS)[number];
 
-/** The objects of one endpoint's bucket. All keys need no encoding. */
+/** The keys of the test objects in the bucket of one endpoint. No key needs URL encoding. */
 export class ObjectPool {
   readonly #keys: string[] = [];
   #serial = 0;
@@ -28,7 +28,7 @@ export class ObjectPool {
     this.#keys.push(key);
   }
 
-  /** The keys in turn. */
+  /** Returns the next key, starting over after the last one. */
   next(): string {
     this.#cursor = (this.#cursor + 1) % this.#keys.length;
     return this.#keys[this.#cursor] ?? '';
@@ -45,7 +45,9 @@ export class ObjectPool {
   }
 }
 
-/** One operation's result: payload bytes moved, and for listings the keys seen. */
+/**
+ * The result of one step: the payload bytes transferred, and `items`, which is 1 or, for a listing, the number of keys.
+ */
 interface Done {
   readonly bytes: number;
   readonly items: number;

@@ -1,4 +1,4 @@
-/** Replication rules in the JSON of `replicate export`, which is mc's. */
+/** Converts replication rules to and from the JSON format of `replicate export`, which is the same as in mc. */
 import { checkReplication, type ReplicationRule } from '../../../shared/bucket/index.js';
 import { defineSchema, readJson } from '../../../shared/encoding/index.js';
 import { readDocumentFile } from '../input/document-file.js';

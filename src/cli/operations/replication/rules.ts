@@ -1,4 +1,7 @@
-/** A bucket's replication rules and their remote targets, which the server keeps apart. */
+/**
+ * Reads and changes a bucket's replication rules and their remote targets. The server stores the two separately, and a
+ * rule refers to its target by ARN.
+ */
 import { randomBytes } from 'node:crypto';
 import { isStorageError, suggestion, UsageError } from '../../../shared/base/index.js';
 import {
@@ -20,7 +23,9 @@ export async function getRules(s3: S3, bucket: string): Promise<readonly Replica
   }
 }
 
-/** Without rules, the configuration is removed, and the remote targets with it. */
+/**
+ * If `rules` is empty, the replication configuration is deleted, and the server then removes the remote targets too.
+ */
 export async function putRules(s3: S3, bucket: string, rules: readonly ReplicationRule[]): Promise<void> {
   const body = Buffer.from(replicationDocument(rules));
   const change =
@@ -56,7 +61,10 @@ export function parseKinds(text: string): Kinds {
 
 type TargetAddress = Pick<RemoteTarget, 'endpoint' | 'secure' | 'credentials' | 'targetbucket'>;
 
-/** `ALIAS/BUCKET` or `https://ACCESSKEY:SECRETKEY@host/BUCKET`. No message repeats the text, which may hold a secret. */
+/**
+ * Parses `ALIAS/BUCKET` or `https://ACCESSKEY:SECRETKEY@host/BUCKET`. Error messages never quote `text`, because it may
+ * contain a secret key.
+ */
 export function parseRemoteBucket(text: string, findAlias: (name: string) => Alias | undefined): TargetAddress {
   const [, server = '', targetbucket = ''] = /^(.+)\/([^/@]+)\/?$/s.exec(text) ?? [];
   const isUrl = /^https?:\/\/./i.test(server);

@@ -19,7 +19,7 @@ import { readSettings } from '../input/settings-file.js';
  */
 export const SERVICE_ALIAS = '@here';
 
-/** The oldest version that stores credentials per named server. */
+/** The oldest version of the config.json format that stores credentials per named server. */
 const OLDEST_VERSION = 7;
 
 interface StoredConfig {
@@ -96,7 +96,10 @@ export class AliasConfig {
     return entry && fromStored(name, entry.stored, entry.file);
   }
 
-  /** True if `set` would replace credentials in a file, even if the environment overrides them or the entry is invalid. */
+  /**
+   * True if a config.json, of this directory or of mc, has credentials for this alias, which `set` would replace. They
+   * count even if an environment variable overrides the alias, or the entry is invalid.
+   */
   storesCredentials(name: string): boolean {
     const { accessKey, secretKey, credentialProvider } = (this.#entries().get(name)?.stored ?? {}) as Partial<Alias>;
     return Boolean(accessKey || secretKey || credentialProvider);
@@ -109,7 +112,8 @@ export class AliasConfig {
   }
 
   /**
-   * False if there is no such alias. One that is inherited from mc is only hidden, because mc's file is never written.
+   * Returns false if there is no such alias. An alias that is inherited from mc is only hidden, because mc's file is
+   * never written.
    */
   remove(name: string): boolean {
     if (!this.#entries().has(name)) return false;
@@ -121,7 +125,10 @@ export class AliasConfig {
     return true;
   }
 
-  /** The stored aliases by name. Those of this directory override mc's, except for the untouched default alias. */
+  /**
+   * The stored aliases by name. Those of this directory override mc's, except that mc's `local` overrides a `local`
+   * that is still as in FIRST_CONFIG.
+   */
   #entries(): Map<string, { readonly stored: unknown; readonly file: string }> {
     const own = this.#own();
     const inherited = this.#inherited(own !== undefined);
@@ -164,7 +171,8 @@ export class AliasConfig {
     mkdirSync(this.dir, { recursive: true, mode: 0o700 });
     const fresh = `${this.file}.${process.pid}.new`;
     writeFileSync(fresh, JSON.stringify(config, undefined, '\t'), { mode: 0o600 });
-    // Copied, not renamed: a concurrent command that finds no file would start from the default aliases.
+    // Copy the old file instead of renaming it. After a rename, config.json would be missing for a moment, and a
+    // concurrent command would then use the default aliases.
     if (existsSync(this.file)) copyFileSync(this.file, `${this.file}.old`);
     renameSync(fresh, this.file);
   }
@@ -197,8 +205,8 @@ function parseConfig(text: string, file: string): StoredConfig {
     hiddenAliases,
   } = (parsed ?? {}) as { version?: unknown; aliases?: unknown; hosts?: unknown; hiddenAliases?: unknown };
   const version = typeof given === 'number' ? String(given) : given;
-  // mc called the table `hosts` until 2020. Versions before OLDEST_VERSION keyed credentials by host name pattern,
-  // which cannot be converted to aliases.
+  // Until 2020, mc called the `aliases` field `hosts`. Versions before OLDEST_VERSION keyed credentials by host name
+  // pattern, which cannot be converted to aliases.
   const table = aliases ?? hosts;
   if (typeof version === 'string' && Number.parseFloat(version) < OLDEST_VERSION)
     throw new UsageError(

@@ -1,6 +1,6 @@
 /**
- * Aliases from `MC_HOST_<alias>` variables and from such lines in MC_CONFIG_ENV_FILE. Both also have MTS-prefixed
- * forms.
+ * Reads aliases from `MC_HOST_<alias>` environment variables, and from lines of the same form in the file that
+ * MC_CONFIG_ENV_FILE names. `MTS_HOST_<alias>` and MTS_CONFIG_ENV_FILE work in the same way.
  */
 import { UsageError } from '../../../shared/base/index.js';
 import { ALIAS_NAME, parseAliasUrl, type Alias } from '../../../shared/client/index.js';
@@ -46,7 +46,8 @@ function aliasesFromFile(): ReadonlyMap<string, () => Alias> {
     const [, variable = '', quoted = ''] = match;
     const name = VARIABLE.exec(variable)?.[2];
     const value = quoted.replace(/^(["'])(.*)\1$/, '$2');
-    // mc also accepts the bare alias name. Unrelated variables are skipped.
+    // As in mc, a line may also be `ALIAS=URL`, without the `MC_HOST_` prefix. Such a line is skipped as an unrelated
+    // variable if its value is not a URL.
     if (name === undefined && !/^https?:\/\//i.test(value)) continue;
     const alias = name ?? variable;
     found.set(alias, () => parseAliasUrl(alias, value, file, `${variable} in line ${index + 1} of ${file}`));

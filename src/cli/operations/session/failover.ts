@@ -9,12 +9,12 @@ import type { Session } from './session.js';
 
 /** A frozen node accepts connections, so only a time limit shows that it is down. */
 const PROBE_MS = 3000;
-/** Without a quorum, MinIO takes 10 s to report. */
+/** The time limit for the server info request, which takes MinIO 10 s if it has no quorum. */
 const INFO_MS = 15_000;
 const FAILURES_SHOWN = 3;
 
 export interface OtherNode {
-  /** Undefined if no other node can report either. */
+  /** The node to use instead. Undefined if none of the other nodes is usable either. */
   readonly url?: string;
   readonly notice: string;
 }
@@ -26,23 +26,27 @@ interface Probed {
   readonly isStarting?: boolean;
 }
 
-/** Undefined if the node in use answers. Also undefined, without a request, if no other node is known. */
+/**
+ * Looks for another node if the alias's node is down. Returns undefined if that node is not down. If no other node is
+ * known, returns undefined without sending a request.
+ */
 export async function findOtherNode(
   session: Session,
   alias: Alias,
   signal: AbortSignal,
 ): Promise<OtherNode | undefined> {
   const own = new URL(session.s3(alias).alias.url).origin;
-  // For the alias of this machine's service, the other nodes are those in the service file, which are trusted as they
-  // are. For any other alias they are remembered from earlier reports, and their deployment ID is checked below.
+  // If the alias stands for the server that is configured on this machine, the other nodes come from its service file,
+  // such as /etc/default/mts, and are trusted without a check. For any other alias, they were remembered from earlier
+  // server info responses, and their deployment ID is checked below.
   const service = session.serviceOf(alias);
   const known = service === undefined ? knownNodes(session.aliases.dir, alias) : undefined;
   const others = ((service ?? known)?.nodes ?? [])
     .filter((url) => new URL(url).origin !== own && (url.startsWith('https:') || own.startsWith('http:')))
     .slice(0, NODES_MAX);
   if (others.length === 0) return undefined;
-  // Probe over separate connections. `doctor` can read the certificate only from the first connection of its transport,
-  // because later ones resume the TLS session.
+  // Probe with a separate transport, so that the session's transport stays unused. `mts doctor` can read the server's
+  // certificate only from the first connection of that transport, because later connections resume the TLS session.
   const transport = session.newTransport(alias);
   const probe = async (url: string): Promise<Probed> => {
     const origin = new URL(url);
@@ -110,5 +114,5 @@ async function within<T>(limitMs: number, signal: AbortSignal, work: (stop: Abor
   });
 }
 
-/** Without the request that a ConnectionError starts with. */
+/** The error's message, without the `Get "URL": ` with which the message of a ConnectionError starts. */
 const reasonOf = (error: unknown): string => errorMessage(error).replace(/^Get "[^"]*": /, '');

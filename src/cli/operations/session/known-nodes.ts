@@ -11,7 +11,7 @@ import { readSettings } from '../input/settings-file.js';
 
 export interface KnownNodes {
   readonly deploymentId: string;
-  /** Origins. */
+  /** The origin of each node, such as `https://store1:9000`. */
   readonly nodes: readonly string[];
 }
 
@@ -26,7 +26,9 @@ function fileOf(configDir: string, { name, url }: Alias): string {
   return join(configDir, 'nodes', `${name}-${createHash('sha256').update(url).digest('hex').slice(0, 16)}.json`);
 }
 
-/** Undefined also if the file is damaged; the next report replaces it. */
+/**
+ * Undefined if no nodes are stored for the alias, or if the file is damaged. `rememberNodes` replaces a damaged file.
+ */
 export function knownNodes(configDir: string, alias: Alias): KnownNodes | undefined {
   try {
     const { deploymentId, nodes } = JSON.parse(readSettings(fileOf(configDir, alias)) ?? '{}') as Record<

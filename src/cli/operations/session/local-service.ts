@@ -17,9 +17,12 @@ import {
 import { SERVICE_ALIAS } from './alias-config.js';
 
 export interface LocalService {
-  /** Has the root credentials, the first of `nodes` as its URL, and the file as its source. */
+  /**
+   * An alias with the root credentials. Its URL is the first of `nodes`, and its `source` is the environment file's
+   * path.
+   */
   readonly alias: Alias;
-  /** The origins that the file names, this machine's first. */
+  /** The origins (scheme, host and port) of the nodes in the environment file, with this machine's first. */
   readonly nodes: readonly string[];
   /** This machine's drive directories. */
   readonly folders: readonly string[];
@@ -27,7 +30,10 @@ export interface LocalService {
   readonly authorities: readonly string[];
 }
 
-/** Undefined if no readable file names drives. Throws a UsageError if the file is invalid, or its secrets are unreadable. */
+/**
+ * Undefined if there is no readable environment file that names drives. Throws a UsageError if the file is invalid, or
+ * if the root credentials cannot be read.
+ */
 export async function findLocalService(read?: ReadFile): Promise<LocalService | undefined> {
   const file = await findServiceFile(read);
   if (file === undefined) return undefined;
@@ -51,7 +57,10 @@ export async function findLocalService(read?: ReadFile): Promise<LocalService | 
   return { alias: { ...alias, api: 's3v4', path: 'on' }, nodes, folders, authorities: [...own, ...trusted] };
 }
 
-/** The default is in the home directory of the user that the systemd unit of MinIO or of mts runs as. */
+/**
+ * The default certificate directory is in the home directory of the user that the service runs as. The path of the
+ * environment file shows whether that is the systemd unit of MinIO or of mts.
+ */
 const defaultCertsDir = (path: string): string =>
   join(path.includes('minio') ? '/home/minio-user' : '/var/lib/mts', '.minio/certs');
 
