@@ -66,8 +66,8 @@ export function refuseForeignSyntax(text: string, use: LocationUse, isAlias: (na
 const EMPTY_VARIABLE = 'Check for an unset shell variable.';
 
 /**
- * Explains a trailing `//`. A script that appends each listed name to its prefix produces it for the prefix's own
- * folder object, which is listed as `/`.
+ * The hint for a path that ends with `//`. A listing of `dir/` shows its folder object (the empty object `dir/`) as the
+ * entry `/`, so a script that appends each listed name to the prefix produces `dir//`.
  */
 const folderObjectHint = (text: string): string =>
   ' If the last slash is the entry `/` of a listing, skip that entry. To remove only the folder object that it stands ' +

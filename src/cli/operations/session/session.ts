@@ -36,12 +36,12 @@ export class Session {
     return new S3(alias, this.#options, transport ?? shared);
   }
 
-  /** Separate connections with the settings for this alias. The caller closes them. */
+  /** Creates a separate connection pool with the settings for this alias. The caller closes it. */
   newTransport(alias: Alias): Transport {
     return this.#transportFor(this.serviceOf(alias));
   }
 
-  /** A transport that also trusts the CAs of this machine's mts or MinIO service, if it is for that service's alias. */
+  /** Creates a transport. If `service` (this machine's mts or MinIO service) is given, its CAs are trusted too. */
   #transportFor(service: LocalService | undefined): Transport {
     return new Transport({ ...this.#options, ...(service && { authorities: service.authorities }) });
   }
@@ -63,7 +63,7 @@ export class Session {
     return this.#service.found;
   }
 
-  /** The service that the alias stands for, if any. */
+  /** This machine's mts or MinIO service if the alias is `@here` (see `loadService`), and otherwise undefined. */
   serviceOf({ name }: Alias): LocalService | undefined {
     return name === this.aliases.service?.name ? this.#service?.found : undefined;
   }

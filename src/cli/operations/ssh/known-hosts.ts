@@ -24,7 +24,7 @@ export function knownKeyTypes(text: string, host: string, port: number): readonl
   return [...new Set(entriesFor(text, host, port).flatMap(({ marker, type }) => (marker === '' ? [type] : [])))];
 }
 
-/** As `ssh-keygen -l` shows it. */
+/** The fingerprint of a host key, in the format of `ssh-keygen -l`. */
 export function fingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }

@@ -1,4 +1,7 @@
-/** The part of `~/.ssh/config` that says how a host is reached: HostName, User, Port, IdentityFile, ProxyJump, UserKnownHostsFile. */
+/**
+ * Reads the settings of `~/.ssh/config` that say how a host is reached: HostName, User, Port, IdentityFile, ProxyJump
+ * and UserKnownHostsFile.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +16,9 @@ export interface HostSettings {
   readonly knownHostsFiles: readonly string[];
 }
 
-/** The settings that apply to the host, with those of included files. An unreadable file has none. */
+/**
+ * Yields the name and value of each setting that applies to the host. Follows `Include`, and skips unreadable files.
+ */
 function* linesFor(
   host: string,
   lines: readonly string[],
@@ -62,7 +67,10 @@ function orNothing(read: () => string[]): string[] {
   }
 }
 
-/** Returns the settings for a host. As in OpenSSH, the first value of a setting wins. `Match` blocks are ignored. */
+/**
+ * Returns the settings for a host. As in OpenSSH, the first value of a setting wins, except that all IdentityFile
+ * values are kept. `Match` blocks are ignored.
+ */
 export function settingsFor(host: string, text: string, home = homedir()): HostSettings {
   const single = new Map<string, string>();
   const identityFiles: string[] = [];
@@ -87,7 +95,7 @@ export function settingsFor(host: string, text: string, home = homedir()): HostS
   };
 }
 
-/** `*` and `?` stand for characters; a pattern with `!` excludes. */
+/** True if `host` matches at least one pattern, and none that starts with `!`. `*` and `?` are wildcards. */
 export function matches(host: string, patterns: readonly string[]): boolean {
   let isMatched = false;
   for (const pattern of patterns) {

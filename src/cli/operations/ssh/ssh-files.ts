@@ -1,6 +1,6 @@
 /**
- * Reads remote files over SSH (SFTP), as a last resort for a host whose server is not running. The host key must be in
- * known_hosts; there is no trust on first use.
+ * Reads remote files over SSH (SFTP), as a last resort for a host whose S3 server is not running. The host key must be
+ * in known_hosts; there is no trust on first use.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -24,17 +24,20 @@ export interface SshOptions {
   readonly password?: string | undefined;
   /** The passphrase of encrypted private keys. */
   readonly passphrase?: string | undefined;
-  /** `[user@]host[:port]` to go through; wins over ~/.ssh/config. */
+  /** The jump host, as `[user@]host[:port]`. Overrides ProxyJump in ~/.ssh/config. */
   readonly jump?: string | undefined;
   readonly knownHosts?: string | undefined;
-  /** For connecting and for each call. */
+  /** The time limit for connecting, and for each SFTP request. */
   readonly timeoutMs: number;
 }
 
 export interface SshFiles {
   /** `user@host:port`, for display. */
   readonly name: string;
-  /** Resolves to undefined if the file does not exist. Rejects with a UsageError. */
+  /**
+   * Resolves to undefined if the file does not exist. Rejects with a UsageError if the file is larger than `sizeMax`
+   * bytes, permission is denied, or the request times out.
+   */
   read(path: string, sizeMax: number): Promise<Uint8Array | undefined>;
   isFolder(path: string): Promise<boolean>;
   close(): void;
@@ -49,7 +52,10 @@ const DEFAULT_KEYS = ['id_ed25519', 'id_ecdsa', 'id_rsa'];
 /** Maximum number of chained jump hosts. */
 const JUMPS_MAX = 4;
 
-/** Connects. Rejects with a UsageError: not reachable, host key unknown or changed, login refused. */
+/**
+ * Opens an SFTP session. Rejects with a UsageError if the host is unreachable, its key is unknown or has changed, or
+ * the login is refused.
+ */
 export async function openSsh(target: SshTarget, options: SshOptions): Promise<SshFiles> {
   const chain: Client[] = [];
   const close = (): void => chain.reverse().forEach((client) => client.end());
@@ -78,7 +84,7 @@ export async function openSsh(target: SshTarget, options: SshOptions): Promise<S
   }
 }
 
-/** `[user@]host[:port]`, with an IPv6 address in brackets. Throws a UsageError. */
+/** Parses `[user@]host[:port]`, with an IPv6 address in brackets. Throws a UsageError if the text is invalid. */
 export function parseSshTarget(text: string): SshTarget {
   const match = /^(?:([^@/]+)@)?(\[[0-9a-fA-F:.]+\]|[^@/:[\]]+)(?::(\d{1,5}))?$/.exec(text);
   if (match === null)
@@ -228,7 +234,7 @@ function algorithmsFor(types: readonly string[]): Pick<ConnectConfig, 'algorithm
     : { algorithms: { serverHostKey: { prepend: serverHostKey, append: [], remove: [] } } };
 }
 
-/** In OpenSSH's order: agent, keys, password. */
+/** The login methods to try, in OpenSSH's order: agent, keys, password. `skipped` describes the unusable keys. */
 async function authMethods(
   username: string,
   options: SshOptions,

@@ -1,4 +1,7 @@
-/** Writes an object with as many of its properties as the bucket accepts, and finds out which of them the copy lacks. */
+/**
+ * Writes a copy of an object with as many of its properties (such as tags, object lock, encryption and storage class)
+ * as the target bucket accepts, and finds out which of them the copy lacks.
+ */
 import { getOrInsert, UsageError } from '../../../shared/base/index.js';
 import {
   descriptionHeaders,
@@ -26,7 +29,11 @@ export const LOCK_PROPERTY = 'retention or legal hold';
 const ENCRYPTION_HEADER = 'x-amz-server-side-encryption';
 const MOVE_REMEDY = 'The source is kept. To do without that, use `mts cp` and then `mts rm`.';
 
-/** The properties that a copy should have. `loss` is an error to throw once the copy is stored. */
+/**
+ * The properties that a copy should have. `loss` is the error for a property that the caller already knows the copy
+ * will lack, such as a lock that this user may not read. `ifUnprotected` decides whether it is thrown before or after
+ * the write.
+ */
 export type Wanted = VersionDescription & { readonly checksum?: string | undefined; readonly loss?: Error | undefined };
 
 /** For each property that a bucket may refuse: the fields that remove it from `Wanted`. */
@@ -40,15 +47,18 @@ const WITHOUT: Partial<Record<Feature, Partial<Wanted>>> = {
 };
 
 export interface Acceptance {
-  /** The features to leave out if they are refused, with their values. */
+  /**
+   * The features that may be left out if the server refuses them, each with the value that the request uses, such as
+   * the name of the storage class. The value is empty for a feature that has none, and undefined if it is not used.
+   */
   readonly optional: Partial<Record<Feature, string | undefined>>;
   /**
-   * For a copy without its lock or encryption: `refuse` throws Unprotected instead of writing it, `fail` throws after
-   * writing it, and `warn` only reports it.
+   * What happens if the server refuses the lock or the encryption: `refuse` throws Unprotected instead of writing the
+   * copy, `fail` throws after writing it, and `warn` only reports the loss.
    */
   readonly ifUnprotected: 'refuse' | 'fail' | 'warn';
   readonly isMove: boolean;
-  /** Also check that the content headers have been stored. */
+  /** Also check that the server has stored the content headers, such as Content-Type. */
   readonly inspectsHeaders: boolean;
   /** The value of `--tags`. Unlike the tags of the source, these are never left out: the copy fails without them. */
   readonly givenTags: string | undefined;
@@ -57,7 +67,10 @@ export interface Acceptance {
 export const locksOf = async ({ location }: Pick<ObjectSource, 'location'>): Promise<string> =>
   (await import('../object-lock/hidden.js')).lockVisibility(location);
 
-/** Calls `write` with fewer properties until the server accepts them. Throws Unprotected if a loss is a failure. */
+/**
+ * Calls `write` with fewer and fewer properties until the server accepts them. Throws Unprotected if the copy lacks a
+ * property that it must keep (see `failureFor`). Other lost properties are reported to `context.onLoss`.
+ */
 export async function writeAccepted(
   all: Wanted,
   target: RemoteLocation,
@@ -68,7 +81,8 @@ export async function writeAccepted(
   const copy = locationName(target);
   const failureFor = (property: string, reason: string): Error | undefined => {
     const isProtection = property === LOCK_PROPERTY || property === 'encryption';
-    // A move may lose a checksum, which the content determines, and a KMS key, since the default key encrypts too.
+    // A move must keep every property but two: the checksum, which can be computed again from the content, and the KMS
+    // key, because the server's default key encrypts the copy instead.
     const isFailure = isMove ? !['checksum', 'KMS key'].includes(property) : isProtection && ifUnprotected !== 'warn';
     return isFailure ? new Unprotected(copy, property, reason, isMove ? MOVE_REMEDY : undefined) : undefined;
   };
@@ -88,7 +102,8 @@ export async function writeAccepted(
   const [wanted, lost] = [without(omitted), lostBy(omitted)];
   const inspected = inspectsHeaders ? wanted : { ...wanted, headers: {} };
   lost.push(...(await ignoredProperties(target, inspected, result, context.signal)));
-  // Ceph drops the tags in a server-side copy, and other services ignore them.
+  // Services other than mts, MinIO and Amazon S3 may lose the tags: Ceph drops them in a server-side copy, and some
+  // ignore the tagging header. So check the tags of the copy, and set them if necessary.
   if (!isStandard(target.s3) && (givenTags !== undefined || wanted.tags !== '')) {
     const reason = await storeTags(target, givenTags ?? wanted.tags, context.signal);
     if (reason !== undefined && givenTags) throw new Unprotected(copy, 'tags', reason, 'Omit --tags.');
@@ -103,8 +118,9 @@ export async function writeAccepted(
 }
 
 /**
- * Gives an object these tags unless it has them. Returns why it does not keep them. They are read first, because a service
- * that does not know the request might store the document of the tags as the object.
+ * Sets the tags of an object unless it already has them. Returns undefined on success, and otherwise the reason why the
+ * object lacks them. GetObjectTagging is sent first, because a service without tagging might take PutObjectTagging for
+ * a plain PUT and overwrite the object with the XML body.
  */
 export async function storeTags(
   {

@@ -1,6 +1,6 @@
 /**
  * Coalesces small chunks into large blocks: sockets deliver tens of kilobytes at a time, and each write and each
- * message to a digest thread has a fixed cost.
+ * message to a digest thread (a worker thread that hashes the data) has a fixed cost.
  */
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 
@@ -11,8 +11,8 @@ const BLOCK_BYTES = 1024 * 1024;
  */
 const MEMORY_BYTES = 16 * BLOCK_BYTES;
 /**
- * Blocks that are handled at once. With one, hashing would idle while a block is written, and the disk while it is
- * hashed.
+ * The maximum number of blocks whose `handle` call is pending. `handle` may both hash a block and write it to disk.
+ * With only one block at a time, whichever of the two finishes first would sit idle until the other is done.
  */
 const HANDLING_MAX = 3;
 const WASM_PAGE_BYTES = 64 * 1024;
@@ -22,8 +22,8 @@ const spare: Uint8Array[] = [];
 
 function takeBlock(): Uint8Array {
   if (spare.length === 0) {
-    // Free one large allocation. After that, glibc stops returning smaller ones to the kernel; otherwise each chunk
-    // from the HTTP parser would cost a page fault per 4 KiB.
+    // Allocate and free one large buffer. This raises glibc's mmap threshold, so that it reuses smaller buffers instead
+    // of returning them to the kernel. Otherwise each chunk from the HTTP parser would cost a page fault per 4 KiB.
     freeMemory(Buffer.allocUnsafeSlow(MEMORY_BYTES / 2));
     // WebAssembly memory is page-aligned, as direct I/O requires.
     const pages = MEMORY_BYTES / WASM_PAGE_BYTES;
@@ -42,7 +42,7 @@ export class Blocks {
   /** @param handle receives the blocks in order, a few at a time, while the next one is filled */
   constructor(private readonly handle: (block: Uint8Array) => Promise<unknown>) {}
 
-  /** The chunk's memory can be reused once this resolves. Throws if handling an earlier one failed. */
+  /** The chunk's memory can be reused once this resolves. Throws if `handle` has failed for an earlier block. */
   async add(chunk: Uint8Array): Promise<void> {
     for (let taken = 0; taken < chunk.length;) {
       this.#filling ??= takeBlock();
@@ -75,7 +75,7 @@ export class Blocks {
     this.#filling = undefined;
     this.#filledBytes = 0;
     const handled = this.handle(filled).finally(() => spare.push(block));
-    // Its failure is thrown by the call that waits for it.
+    // Prevent an unhandled rejection. The error is thrown by the later `add` or `finish` that awaits this promise.
     handled.catch(() => undefined);
     this.#handling.push(handled);
   }

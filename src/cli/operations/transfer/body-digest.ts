@@ -1,7 +1,7 @@
 /**
- * The digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network delivers, so
- * several large bodies are hashed together in SIMD lanes. That happens in digest threads, except for bodies that are
- * only written to files, for which a thread would cost more than it saves.
+ * Computes the digests of a body in transit. One core computes some 600 MB of MD5 a second, less than a network
+ * delivers, so several large bodies are hashed together in SIMD lanes. That happens in worker threads, except for
+ * medium-sized bodies that are only written to files, for which a thread would cost more than it saves.
  */
 import { assert } from '../../../shared/base/index.js';
 import { combineCrcs, createDigest, type CrcName, type Digest, type DigestName } from '../../../shared/hash/index.js';
@@ -11,8 +11,8 @@ import { partSize, type ByteRange } from './parts.js';
 /** Smaller bodies are hashed on this thread, because starting a thread takes longer. */
 const THREADED_BYTES_MIN = 8 * 1024 * 1024;
 /**
- * The sizes that are hashed together in SIMD lanes on this thread. Smaller ranges would rarely overlap in time, and a
- * larger one usually runs alone, so it gains more from a second core.
+ * The sizes of the ranges that are hashed "in step": together with other ranges, in SIMD lanes on this thread. Smaller
+ * ranges would rarely overlap in time. A larger one usually runs alone, so it gains more from a worker thread.
  */
 const IN_STEP_BYTES = { min: 2 * 1024 * 1024, max: 128 * 1024 * 1024 };
 
@@ -48,7 +48,7 @@ export class BodyDigest {
   ) {
     const sizeBytes = partSize(this.#range);
     this.#isInStep = takesBlocks && name === 'md5' && sizeBytes >= IN_STEP_BYTES.min && sizeBytes <= IN_STEP_BYTES.max;
-    // CRC-32 is faster than any network.
+    // CRC-32 needs no worker thread, because it is computed faster than any network delivers data.
     this.isThreaded = !this.#isInStep && name !== 'crc32' && sizeBytes >= THREADED_BYTES_MIN;
     this.#position = this.#range.first;
     this.#digest = this.#open();
@@ -83,7 +83,7 @@ export class BodyDigest {
     }));
   }
 
-  /** Abandons the digests, unless the body has ended. */
+  /** Abandons the digests, unless `finish` has been called. */
   close(): void {
     if (this.#result !== undefined) return;
     void this.#blocks.drop();
@@ -104,13 +104,13 @@ export class BodyDigest {
   #finishRange(): void {
     const range = { first: this.#range.first, last: this.#position - 1, name: this.name };
     const segment = finishHex(this.#digest).then((hex) => ({ ...range, hex }));
-    // Its failure is thrown by `finish`.
+    // Prevent an unhandled rejection. `finish` throws the error.
     segment.catch(() => undefined);
     this.#finished.push(segment);
   }
 }
 
-/** See `digestOf`. */
+/** The digest of all chunks, in hex, computed on this thread. */
 export async function inlineDigestOf(
   name: DigestName,
   chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,

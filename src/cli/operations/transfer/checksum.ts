@@ -1,6 +1,4 @@
-/**
- * The checksum that `--checksum` adds to uploads. The server verifies it and stores it with the object.
- */
+/** The checksum that `--checksum` adds to uploads. The server verifies it and, unless it is an MD5, stores it. */
 import { UsageError } from '../../../shared/base/index.js';
 import { digestOf } from './digests.js';
 
@@ -10,13 +8,16 @@ export type ChecksumName = 'CRC64NVME' | 'CRC32' | 'CRC32C' | 'SHA1' | 'SHA256' 
 export interface ComputedChecksum {
   /** Header that goes with a PUT or a part. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The part's element in the completion; empty for MD5, which S3 does not keep. */
+  /** The XML element for this part in CompleteMultipartUpload. Empty for MD5, which S3 does not store. */
   readonly element: Readonly<Record<string, string>>;
 }
 
 export interface Checksum {
   readonly name: ChecksumName;
-  /** For CreateMultipartUpload: CRC64NVME covers the whole object, the others are composed of the parts'. */
+  /**
+   * The headers for CreateMultipartUpload; none for MD5. A CRC64NVME covers the whole object, and the other checksums
+   * are composed of the checksums of the parts.
+   */
   readonly uploadHeaders: Readonly<Record<string, string>>;
   /** Reads `source` to its end. */
   compute(source: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<ComputedChecksum>;
@@ -24,7 +25,7 @@ export interface Checksum {
 
 const NAMES: readonly ChecksumName[] = ['CRC64NVME', 'MD5', 'CRC32', 'CRC32C', 'SHA1', 'SHA256'];
 
-/** The checksum of that name, in any case; undefined without a name. */
+/** Parses the name of a checksum algorithm, ignoring case. Returns undefined if the name is missing or empty. */
 export function parseChecksum(text: string | undefined): Checksum | undefined {
   if (text === undefined || text === '') return undefined;
   const name = NAMES.find((candidate) => candidate === text.toUpperCase());
@@ -35,8 +36,8 @@ export function parseChecksum(text: string | undefined): Checksum | undefined {
   }
   const isWhole = name === 'CRC64NVME';
   const isKept = name !== 'MD5';
-  // Send the type only for a full-object checksum. COMPOSITE is the default, and Garage refuses the header in a
-  // completion that has no checksum.
+  // Send the type only for a full-object checksum. COMPOSITE is the default, and the S3 server Garage refuses the
+  // header in a CompleteMultipartUpload request that has no checksum.
   const type = isWhole ? { 'x-amz-checksum-type': 'FULL_OBJECT' } : {};
   return {
     name,

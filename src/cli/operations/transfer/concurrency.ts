@@ -1,6 +1,7 @@
 /**
- * The number of small objects in flight. A distant server needs many requests at once, and a near one gains nothing from
- * more. The limit follows twice the bandwidth-delay product: the rate of completions times the shortest duration.
+ * Adapts the limit on the number of small objects in flight. A distant server needs many requests at once, and a near
+ * one gains nothing from more. The limit aims at twice the bandwidth-delay product, which is estimated as the transfers
+ * completed per millisecond times the duration of the fastest transfer so far.
  */
 
 /**
@@ -8,21 +9,27 @@
  * handling many responses in one turn of the event loop saves CPU time.
  */
 const START = 32;
-/** With SMALL_BYTES_MAX, bounds the memory of small objects. */
+/** The highest limit. It bounds memory use, because each small object (up to 128 KiB) is held in memory. */
 const MAX = 128;
 
 export class Concurrency {
   #limit = START;
   #shortestMs = Infinity;
   #isThrottled = false;
-  /** A round ends after as many completions as the limit. */
+  /**
+   * The limit is recomputed after each round. A round ends when `limit` transfers have completed, or twice as many if
+   * the server has throttled during the round.
+   */
   #round = { count: 0, totalMs: 0, wasThrottled: false };
 
   get limit(): number {
     return this.#limit;
   }
 
-  /** `wasThrottled` means a status 429 or 503 meanwhile. That halves the limit, which then grows by one per round. */
+  /**
+   * Records a completed transfer. `wasThrottled` means that the server sent a status 429 or 503 while the transfer ran.
+   * That halves the limit, at most once per round.
+   */
   record(durationMs: number, wasThrottled: boolean): void {
     const round = this.#round;
     this.#shortestMs = Math.min(this.#shortestMs, durationMs);

@@ -7,19 +7,19 @@ import { PART_PARALLEL_DEFAULT, PART_SIZE_DEFAULT } from './parts.js';
 import type { RateLimit } from './rate-limit.js';
 import { SessionStore } from './sink/sessions.js';
 
-/** Concurrent requests with large bodies, across all objects. Bounds memory and sockets. */
+/** The maximum number of concurrent requests with large bodies, across all objects. Bounds memory and sockets. */
 export const SLOT_COUNT = 16;
-/** Concurrent uploads that hold their parts in memory. */
+/** The maximum number of concurrent uploads that hold their parts in memory. */
 const BUFFERED_UPLOADS_MAX = 4;
 
-/** What reading a source takes. */
+/** The settings that are needed to read the source of a transfer. */
 export interface ReadContext {
   readonly signal: AbortSignal;
   readonly retry: RetryPolicy;
   readonly downloadLimit?: RateLimit | undefined;
 }
 
-/** Receives a property that the copy `name` lacks. A command reports each property once. */
+/** Called if the copy `name` lacks a property of its source, such as its tags. A command warns once per property. */
 export type OnLoss = (property: string, name: string, reason: string) => void;
 
 export interface TransferContext extends ReadContext {
@@ -35,7 +35,7 @@ export interface TransferContext extends ReadContext {
   readonly checksum?: Checksum | undefined;
 }
 
-/** Part size and count come from the environment, as in mc, unless `own` has them. */
+/** As in mc, the part size and the number of concurrent parts come from the environment, unless `own` sets them. */
 export function transferContext(
   configDir: string,
   signal: AbortSignal,

@@ -36,11 +36,14 @@ export interface CopyOptions extends PropertyOptions {
   readonly isMove: boolean;
   /** Skip items whose target exists; a move keeps their sources. */
   readonly keepsExisting?: boolean;
-  /** Skip items whose target is newer. Each copy gets the time of its source, so that the next run can compare them. */
+  /**
+   * Skip items whose target is newer. Each copy gets the modification time of its source, so that the next run can
+   * compare the two times.
+   */
   readonly keepsNewer?: boolean | undefined;
 }
 
-/** How often a copy is attempted, each time with the source as it is then. */
+/** The maximum number of attempts at one copy. Each attempt opens the source again. */
 const ATTEMPTS_MAX = 3;
 
 /** Calls `attempt` again after a Repeatable failure, as long as `mayRepeat` allows it. */
@@ -89,8 +92,9 @@ export async function copyItem(
     const path = pathOf(target);
     if (isLink(target) && item.versionId === undefined) await refuseTwin(item.source, context.signal);
     const local = await openTarget(path, place === undefined && !isLink(target));
-    // A move must not replace a file with a link. The objects `a` and `a.rclonelink` have the same local path, so the
-    // file may be the only copy of `a`, which this or an earlier run has moved here.
+    // A move must not replace a file with a symbolic link. A link `a` is stored as the object `a.rclonelink`, so that
+    // object and the object `a` have the same local path. The file there may be the only copy of the object `a`, which
+    // this or an earlier run has moved.
     if (options.isMove && isLink(target) && local.kind === 'file' && local.present !== undefined)
       throw new UsageError(
         `\`${path}\` is a file, which a move does not replace with a link.`,
@@ -108,7 +112,8 @@ export async function copyItem(
       await item.place?.tree.prepare(item.place.name);
       const evidence = await write(source).catch((error: unknown) => {
         if (!(error instanceof TargetExists)) throw error;
-        // The target may be this very copy, if the response to the first request was lost.
+        // The existing target may be this very copy: if the response to the write was lost, the retried request finds
+        // the object that the first request stored. So compare the target with the source.
         return options.isMove || item.finding === 'missing' ? findCopy(source, item.target, context) : undefined;
       });
       if (options.isMove && evidence !== undefined) await removeSource(item, evidence, context.signal);
@@ -127,7 +132,7 @@ export async function copyItem(
 }
 
 const isFolderName = ({ text }: Location): boolean => text.endsWith('/');
-/** A server-side copy cannot keep the ID of a version. */
+/** True if a server-side copy is possible. It is not if the copy must keep the version ID of its source (`origin`). */
 const isOnOneServer = ({ source, target, origin }: CopyItem): boolean =>
   source.kind === 'remote' && target.kind === 'remote' && source.alias === target.alias && origin === undefined;
 
@@ -139,7 +144,8 @@ function isStillSelected({ ages, modifiedMs: plannedMs }: CopyItem, source: Sour
   if (ages === undefined || !(source instanceof FileSource || source instanceof ObjectSource)) return true;
   const { modifiedMs } = source;
   if (modifiedMs === undefined) return false;
-  // HTTP dates have whole seconds.
+  // The planned time may come from a listing, which has milliseconds, while HTTP dates have whole seconds. So an object
+  // whose time differs by less than a second counts as unchanged.
   return (source.isRemote && Math.abs(modifiedMs - (plannedMs ?? 0)) < 1000) || passesAge(modifiedMs, ages);
 }
 
@@ -148,11 +154,13 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
   if (source.kind === 'local') {
     const path = pathOf(source);
     if (isLink(source)) return EntrySource.ofLink(path);
-    // On a repeated attempt the file may grow: it changed during the first one, so it is being written, like a log.
+    // A repeated attempt tolerates a file that grows. The file changed during the previous attempt, so a program may be
+    // appending to it, as to a log.
     return isFolderName(source) ? EntrySource.ofDirectory(path) : FileSource.open(path, isRepeated);
   }
   const location = { s3: source.s3, bucket: source.bucket, key: source.key, versionId };
-  // Send no request for a directory, which needs nothing from its folder object. The source may even be a bucket.
+  // Send no request if the target is a local directory. Creating it needs nothing from the folder object (the empty
+  // object `dir/`), and the source may even be a bucket, which has no such object.
   if (target.kind === 'local' && isFolderName(target)) return new ObjectSource(location, item, context);
   const keepsParts = target.kind === 'remote' && /-(?!1$)\d+$/.test(etag);
   const isOneRequest = ((sizeBytes ?? 0) <= context.partSizeBytes && !keepsParts) || context.isMultipartDisabled;
@@ -164,8 +172,8 @@ async function openSource(item: CopyItem, isRepeated: boolean, context: Transfer
 }
 
 /**
- * Refuses to restore a link that is also stored as a file. Both objects exist if a file became a link and the backup
- * did not remove the old object.
+ * Refuses to restore a symbolic link from the object `a.rclonelink` if the object `a` exists too. That happens if the
+ * file `a` became a link and the backup did not remove the old object.
  */
 async function refuseTwin(link: Location, signal: AbortSignal): Promise<void> {
   if (link.kind === 'local') return;

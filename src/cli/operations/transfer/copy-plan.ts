@@ -33,7 +33,7 @@ import { currentState, stateOfEntry, type ObjectState } from './source/object-st
 import type { TreeCopy } from './tree-copy.js';
 import { OtherFileSystem, walkObjects, walkSettings, walkTree, type WalkOptions } from './walk.js';
 
-/** Only what was modified before / after, milliseconds since 1970. */
+/** Selects what was modified before `beforeMs`, and at or after `afterMs`. Both are milliseconds since 1970. */
 export interface AgeLimits {
   readonly beforeMs?: number | undefined;
   readonly afterMs?: number | undefined;
@@ -47,24 +47,24 @@ export interface CopyItem extends ObjectState {
   /** Set if the item was selected by age. If the source changes before the copy, it must still pass these limits. */
   readonly ages?: AgeLimits | undefined;
   readonly target: Location;
-  /** Why the item cannot be copied. Reported in order; the other items are still copied. */
+  /** Why the item cannot be copied. The error is reported at the item's turn, and the other items are still copied. */
   readonly refusal?: Error | undefined;
   /** Set if the target is inside a directory or prefix, instead of being named by the user. */
   readonly place?: { readonly tree: TreeCopy; readonly name: string } | undefined;
-  /** The ID and time that the copy keeps. */
+  /** The version ID and modification time of the source, if the copy must keep them. */
   readonly origin?: VersionOrigin | undefined;
   /**
    * Set by a mirror, which has compared the two sides. If the target was `missing` but has appeared since, it is not
    * overwritten.
    */
   readonly finding?: 'missing' | 'equal' | 'different' | undefined;
-  /** Set if the target has the content already. It runs instead of the copy. */
+  /** Set if the target already has the content. Runs instead of the copy, and updates only properties such as tags. */
   readonly update?: (() => Promise<void>) | undefined;
 }
 
 export interface CopyPlanOptions extends AgeLimits, WalkOptions {
   readonly isRecursive: boolean;
-  /** The sources will be removed, so names are matched strictly (see `namedKeys`). */
+  /** The sources will be removed, so they are matched strictly: `live` selects `live/a`, but never `live-old`. */
   readonly isMove?: boolean;
   /**
    * Returns the `TreeCopy` that creates the target's directories and sets their attributes, for the names below
@@ -73,7 +73,7 @@ export interface CopyPlanOptions extends AgeLimits, WalkOptions {
   readonly openTree?: (source?: Location, omitsRoot?: boolean) => TreeCopy;
   readonly filter?: Selection | undefined;
   readonly versionId?: string | undefined;
-  /** Objects as they were at this time, milliseconds since 1970. */
+  /** Copy the objects as they were at this time, in milliseconds since 1970. */
   readonly rewindMs?: number | undefined;
   readonly signal: AbortSignal;
 }
@@ -107,7 +107,8 @@ export async function* planCopies(
         const selected = isFilteredOut ? undefined : selectByAge(item, ages);
         if (selected === undefined) continue;
         if (selected.refusal === undefined) selected.place?.tree.use(selected.place.name);
-        // Like a directory, a folder object stays if its contents may be moved only in part.
+        // A filter or an age limit may leave objects behind under a prefix. So such a move does not move folder objects
+        // (the empty objects `dir/`), just as it leaves local directories in place.
         const isPartialMove = options.isMove === true && (options.filter ?? ages) !== undefined;
         if (isPartialMove && source.kind === 'remote' && item.sizeBytes === 0 && item.source.text.endsWith('/'))
           continue;
@@ -121,7 +122,7 @@ export async function* planCopies(
   yield* options.isMove === true && sources.length > 1 ? await withDistinctTargets(plan()) : plan();
 }
 
-/** The name by which filters know an entry of the argument `root`. */
+/** The name that filters are matched against, for a file or object that was found under the argument `root`. */
 const nameBelow = (root: Location, entry: Location): string =>
   root.kind === 'remote' && entry.kind === 'remote'
     ? relativeName(root, entry.bucket, entry.key)
@@ -174,7 +175,7 @@ const placeIn = (tree: TreeCopy | undefined, name: string): CopyItem['place'] =>
 /** Where a single file or object goes. */
 type Single = (source: Location) => Pick<CopyItem, 'target' | 'place'>;
 
-/** The same location, as the name of a link. */
+/** The location with `LINK_SUFFIX` at the end of its name, which marks it as a symbolic link. */
 function asLink(location: Location): Location {
   if (hasLinkSuffix(location.text)) return location;
   return location.kind === 'local'
@@ -308,7 +309,8 @@ async function* planPrefix(
     yield* planKeys(source, '', source.text.endsWith('/') ? '' : `${source.bucket}/`, folder, options);
     return;
   }
-  // As in mc, a plain copy of a name that is neither an object nor a folder takes all keys that start with it.
+  // As in mc, if the name is neither an object nor a folder, all keys that start with it are copied: `log` selects
+  // `log-1` and `log-2`. This does not apply to a move or to --rewind.
   const isWholeFolder = !source.key.endsWith('/') && (await hasPrefix(source, `${source.key}/`, options.signal));
   const isExact =
     isWholeFolder || options.isMove || options.rewindMs !== undefined || (await isObject(source, options.signal));
@@ -324,7 +326,7 @@ async function* planPrefix(
       continue;
     }
     count += 1;
-    // Skip the source's own folder object if the target is the root of a bucket, which cannot have one.
+    // Skip a folder object (the empty object `dir/`) whose target would be the root of a bucket, which has no key.
     if (item.sizeBytes !== 0 || item.target.kind === 'local' || item.target.key !== '' || !key.endsWith('/'))
       yield item;
   }
@@ -334,7 +336,7 @@ async function* planPrefix(
   }
 }
 
-/** All keys under `prefix`; `leading` stands for the prefix in the target's names. */
+/** Yields an item for each key under `prefix`. In the name of the target, `leading` replaces `prefix`. */
 async function* planKeys(
   source: RemoteLocation,
   prefix: string,

@@ -1,4 +1,6 @@
-/** One run of `cp`, `mv`, `get` or `put`, and what it leaves to do. */
+/**
+ * One run of `cp`, `mv`, `get` or `put`. It tracks what is not copied yet, so that a retry command can be suggested.
+ */
 import { join } from '../../../shared/platform/index.js';
 import type { TransferContext } from './context.js';
 import { planCopies, type CopyItem, type CopyPlanOptions } from './copy-plan.js';
@@ -9,13 +11,13 @@ import { TreeCopy } from './tree-copy.js';
 import { untilUnreachable } from './unreachable.js';
 import { NoFile } from './walk.js';
 
-/** Bounds the memory for failed items. */
+/** The maximum number of failed items that are remembered individually, to bound memory use. */
 const FAILURES_MAX = 10_000;
 
 export class CopyRun {
   /** The items that are planned but not done, each with the index of its source. */
   readonly #open = new Map<CopyItem, number>();
-  /** The sources before this one are planned completely. */
+  /** The index of the source that is being planned. All earlier sources are planned completely. */
   #planningIndex = 0;
   /**
    * The indexes of the sources with a failure that is not recorded in `#open`, so that the whole source must be
@@ -43,8 +45,8 @@ export class CopyRun {
   }
 
   /**
-   * The files that are not copied, relative to their source, as a list for a retry would name them. Undefined unless
-   * they are all known and below one source.
+   * The names of the files that are not copied yet, relative to their source. The retry command reads them with
+   * `--files-from0`. Undefined unless they are all known and below one source.
    */
   get remainingNames(): readonly string[] | undefined {
     const [root, ...others] = this.remainingSources;
@@ -57,14 +59,15 @@ export class CopyRun {
           ? ''
           : source.text.slice(join(sourceName(root), '/').length),
     );
-    // A list of files would not do after an interruption: the directories of the copied files still need their
-    // attributes.
+    // With --preserve, directories get their attributes at the end of the run. If it was interrupted before that, a
+    // retry of only the remaining files would miss the directories whose files are all copied.
     if (this.#hasOpenDirectories) return undefined;
-    // A list cannot name the contents of an unreadable directory, or a key that begins like a path.
+    // The list cannot express an empty name or a directory (such as an unreadable one, whose files are unknown), a name
+    // that starts with `/` or `./`, or a name with a backslash.
     return names.some((name) => /^\.?(?:\/|$)|\/$|\\/.test(name)) ? undefined : names;
   }
 
-  /** Throws ServerUnreachable, and the errors of the plan. */
+  /** Runs the copies. Failed items go to `listener`. Throws ServerUnreachable, or any error from `planCopies`. */
   async run(
     options: RunOptions,
     context: TransferContext,

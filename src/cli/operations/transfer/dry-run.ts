@@ -18,7 +18,7 @@ const failure = (code: string, message: string): Error => Object.assign(new Erro
 
 export class DryRun {
   readonly #buckets = new Map<string, Promise<void>>();
-  /** The local paths that would be gone by now. */
+  /** The local paths that a real run would have removed by this point. */
   readonly #removed = new Set<string>();
 
   constructor(private readonly signal: AbortSignal) {}
@@ -86,7 +86,10 @@ export class DryRun {
   }
 }
 
-/** Rejects if the bucket is missing or the credentials are wrong. A user who may only write cannot find that out. */
+/**
+ * Rejects if the bucket is missing or the credentials are wrong. AccessDenied is ignored, because a user who may not
+ * list the bucket may still be allowed to write to it.
+ */
 export async function requireBucket({ s3, bucket }: RemoteLocation, signal: AbortSignal): Promise<void> {
   await s3.listObjects(bucket, { maxKeys: 1, delimiter: '/', signal }).catch((error: unknown) => {
     if (!isS3Error(error, 'AccessDenied')) throw error;

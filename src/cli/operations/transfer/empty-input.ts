@@ -1,6 +1,6 @@
 /**
- * A producer that fails, as in `false | mts pipe`, closes its pipe like one that has nothing to write. So empty input
- * replaces no content.
+ * Keeps empty standard input from overwriting a file or object that has content. The input may be empty only because
+ * the command before the pipe has failed, as in `false | mts pipe`, and mts cannot tell the difference.
  */
 import { shell, UsageError } from '../../../shared/base/index.js';
 import { isS3Error, isTransient } from '../../../shared/client/index.js';

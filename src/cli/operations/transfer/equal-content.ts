@@ -13,14 +13,16 @@ const MD5_ETAG = /^[0-9a-f]{32}(?:-(\d+))?$/;
 
 export type Opened = FileSource | EntrySource | ObjectSource;
 
-/** Compares two entries of equal size, and reads them only if the ETags cannot decide. */
+/**
+ * Compares two files or objects of equal size. An object is downloaded only if it is small or its ETag cannot decide.
+ */
 export async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
   const sizeBytes = a.sizeBytes ?? 0;
   const [file, object] = a instanceof FileSource ? [a, b] : [b, a];
   if (file instanceof FileSource && object instanceof ObjectSource && (await hasEtagOf(file, object))) return true;
   const objects = [a, b].filter((each) => each instanceof ObjectSource);
-  // The ETags have not matched. If they are MD5s, the contents differ. That takes a HEAD to find out, so a small object
-  // is simply read instead.
+  // The ETag has not shown the two to be equal, here or (for two objects) in the caller. If the ETags are plain MD5s,
+  // the contents therefore differ. Finding out whether they are takes a HEAD, so a small object is simply read instead.
   if (objects.length > 0 && sizeBytes > SMALL_BYTES_MAX && (await Promise.all(objects.map(storedMd5))).every(Boolean))
     return false;
   return readBoth(a, b).catch((error: unknown) => {
@@ -29,7 +31,10 @@ export async function haveSameContent(a: Opened, b: Opened): Promise<boolean> {
   });
 }
 
-/** An archived object cannot be read, so its checksum or ETag is computed from the other entry. */
+/**
+ * Compares with an archived object, which cannot be read: computes the checksum or ETag of `readable`, and compares it
+ * with the one that is stored for `archived`.
+ */
 async function hasDigestOf(readable: Opened, archived: ObjectSource): Promise<boolean> {
   await archived.head();
   const whole = archived.digests.find(({ partCount }) => partCount === undefined);
@@ -49,12 +54,12 @@ export async function readBoth(a: Opened, b: Opened): Promise<boolean> {
   return (await commonSegments(a, b, planParts(sizeBytes, hasRanges ? PART_SIZE_DEFAULT : sizeBytes))) !== undefined;
 }
 
-/** True if uploading the file in the object's parts gives the object's ETag. */
+/** True if uploading `file` with the same part boundaries as `object` would give the ETag of `object`. */
 async function hasEtagOf(file: FileSource | ObjectSource, object: ObjectSource): Promise<boolean> {
   const [etag, count] = MD5_ETAG.exec(object.state) ?? [];
   if (etag === undefined) return false;
   const { sizeBytes = 0 } = file;
-  // If the server does not support `partNumber`, the parts may be those of a default upload.
+  // If the server does not report the object's parts (it lacks `partNumber`), assume the default part size.
   const ranges: readonly ByteRange[] =
     count === undefined
       ? planParts(sizeBytes, sizeBytes)

@@ -24,7 +24,7 @@ const NOT_SETTABLE = ['EPERM', 'EINVAL', 'ENOTSUP', 'ENOSYS'];
 export interface FileAttributes {
   readonly uid?: number | undefined;
   readonly gid?: number | undefined;
-  /** Without the file type. */
+  /** The permission bits, without the file type. */
   readonly mode?: number | undefined;
   readonly atimeMs?: number | undefined;
   readonly mtimeMs?: number | undefined;
@@ -61,7 +61,7 @@ export function fileAttributes(stats: BigIntStats): string {
 
 const tables = new Map<string, string[][]>();
 
-/** The name of a user or group in the system's table. */
+/** Looks up the name of a user or group ID in `table`, which is /etc/passwd or /etc/group. */
 function nameOf(table: string, id: bigint): string | undefined {
   const rows = getOrInsert(tables, table, () => {
     try {
@@ -174,7 +174,7 @@ export async function applyAttributes(
   if (wanted.uid !== undefined && wanted.uid !== uid && (await attempt('owner', chown(file, wanted.uid, -1))))
     ({ uid } = wanted);
   const mode = stats.isSymbolicLink() ? undefined : modeFor({ uid, gid }, wanted);
-  // Set a mode with setuid or setgid even if `stats` shows it already, because the chown above may have cleared them.
+  // Set a mode with setuid or setgid even if `stats` shows it already, because chown may have cleared these bits.
   if (mode !== undefined && (mode >= 0o2000 || mode !== (Number(stats.mode) & 0o7777)))
     await attempt('mode', chmod(file, mode));
   const { mtimeMs, atimeMs = mtimeMs } = wanted;

@@ -20,13 +20,16 @@ export const hiding = (file: Location): UsageError =>
     'Move or remove those objects, or exclude the file.',
   );
 
-/** Checks each bucket and directory once. If the user may not make the check, nothing is refused. */
+/**
+ * Detects writes that would leave an object unlisted on MinIO. The lookups of versioning and of parent keys are cached.
+ * If the server denies a lookup, the write is allowed.
+ */
 export class HiddenKeys {
   readonly #answers = new Map<string, Promise<boolean>>();
 
   constructor(private readonly signal: AbortSignal) {}
 
-  /** Throws UsageError if MinIO would hide a new object at `target`, or others because of it. */
+  /** Throws UsageError if MinIO would not list a new object at `target`, or would stop listing the keys below it. */
   async refuse(target: Location): Promise<void> {
     if (target.kind === 'local' || (await target.s3.identify(this.signal)) !== 'minio') return;
     const file = await this.fileAbove(target);
@@ -42,7 +45,7 @@ export class HiddenKeys {
     return this.#ask(bucket, async () => (await s3.versioningOf(bucket)) !== '');
   }
 
-  /** The object or delete marker that has the name of a directory of `target`. */
+  /** Finds an object or delete marker whose key is a parent directory of `target`: `a` or `a/b` for `a/b/c`. */
   async fileAbove(target: RemoteLocation): Promise<Location | undefined> {
     const [{ s3, bucket, key }, { signal }] = [target, this];
     const keys = [...key.matchAll(/(?<=[^/])\//g)].map(({ index }) => key.slice(0, index));

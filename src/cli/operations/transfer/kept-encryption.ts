@@ -19,7 +19,7 @@ export function defaultEncryption({ s3, bucket }: RemoteLocation): Promise<Versi
   );
 }
 
-/** False if the aliases have different URLs, although both may lead to one server. */
+/** Compares only the URLs of the two aliases, so it is false for two different URLs that lead to the same server. */
 export const isSameServer = ({ location }: ObjectSource, target: RemoteLocation): boolean =>
   new URL(location.s3.alias.url).origin === new URL(target.s3.alias.url).origin;
 
@@ -28,8 +28,8 @@ export const chosen = (s3: S3, encryption: VersionEncryption | undefined): Versi
   s3.product === 'amazon' && encryption?.kind === 'SSE-S3' ? undefined : encryption;
 
 /**
- * Only between these is encryption carried to another server. They encrypt only on request or by configuration, so an
- * encrypted source was meant to be so, and they name KMS keys in the same way.
+ * A copy to another server keeps its source's encryption only if both servers are MinIO or mts. These encrypt only on
+ * request or by configuration, so an encrypted source was meant to be so, and they name KMS keys in the same way.
  */
 const isMinioOrMts = async (s3: S3, signal: AbortSignal): Promise<boolean> =>
   ['mts', 'minio'].includes(await s3.identify(signal));
@@ -38,8 +38,8 @@ const isMinioOrMts = async (s3: S3, signal: AbortSignal): Promise<boolean> =>
 const keyName = ({ kmsKey = '' }: VersionEncryption): string => kmsKey.replace(/^arn:aws:kms:/, '');
 
 /**
- * The encryption of `source` that a copy without --preserve keeps. Undefined if there is none, or if a flag or the
- * default of the target's bucket decides.
+ * The encryption of `source` that a copy without --preserve keeps. Undefined if there is none, if the target server
+ * cannot take it over (see `isMinioOrMts`), or if an `--enc-*` flag or the default of the target's bucket decides.
  */
 export async function keptEncryption(
   source: ObjectSource,
@@ -53,7 +53,8 @@ export async function keptEncryption(
   if (!isSameServer(source, target) && !((await isMinioOrMts(from, signal)) && (await isMinioOrMts(s3, signal))))
     return undefined;
   const byDefault = chosen(s3, await defaultEncryption(target));
-  // Request the encryption explicitly if the bucket's default has the same KMS key, or the context would be lost.
+  // If the bucket's default uses the same KMS key as the source, still request the encryption explicitly. Otherwise the
+  // copy would lose the source's KMS encryption context.
   const keepsContext =
     own.kmsContext !== undefined && byDefault?.kind === own.kind && keyName(byDefault) === keyName(own);
   return byDefault === undefined || keepsContext ? own : undefined;

@@ -8,9 +8,12 @@ import { isS3Error, type S3 } from '../../../shared/client/index.js';
 
 export interface LocalLocation {
   readonly kind: 'local';
-  /** As it was typed. */
+  /** The path, which may be relative. For a command-line argument, it is spelled as the user typed it. */
   readonly text: string;
-  /** Set by `--links`: the name of a symbolic link at or below this location ends with `LINK_SUFFIX`. */
+  /**
+   * Set by `--links`: a symbolic link at or below this location is copied as a link. In `text`, its name then has
+   * `LINK_SUFFIX` appended, although the name on disk does not.
+   */
   readonly keepsLinks?: boolean | undefined;
 }
 
@@ -120,15 +123,18 @@ export async function isFolder(location: Location, signal: AbortSignal): Promise
 }
 
 /**
- * Returns the test for the listed keys of an argument. `live` names that object and, recursively, everything under
- * `live/`. It never names `live-old`, whatever exists at the moment.
+ * Returns a predicate that tells whether an argument selects a key. `live` selects the object `live` and, if
+ * `isRecursive`, everything under `live/`. It never selects `live-old`, even if no other key matches.
  */
 export function namedKeys({ key: name }: RemoteLocation, isRecursive: boolean): (key: string) => boolean {
   const prefix = name === '' || name.endsWith('/') ? name : `${name}/`;
   return (key) => key === name || (isRecursive && key.startsWith(prefix));
 }
 
-/** Throws UsageError for `/a` if no key starts with a slash, because MinIO would treat it as `a`. */
+/**
+ * Throws UsageError for a key with a leading slash, such as `/a`, if the bucket lists no key that starts with a slash.
+ * MinIO would drop the slash and act on the different object `a`.
+ */
 export async function refuseOtherKey(location: RemoteLocation, signal: AbortSignal): Promise<void> {
   if (location.key.startsWith('/') && !(await hasPrefix(location, '/', signal)))
     throw new UsageError('Object does not exist.');

@@ -27,7 +27,9 @@ const isTextMap = (value: unknown): value is Record<string, string> =>
   !Array.isArray(value) &&
   Object.values(value).every((each) => typeof each === 'string');
 
-/** Resolves to undefined if the file at `path` has none. Throws UsageError if it is invalid. */
+/**
+ * Reads the metadata file of the data file at `path`; undefined if there is none. Throws UsageError if it is invalid.
+ */
 export async function readMetadataFile(path: string): Promise<VersionDescription | undefined> {
   const stats = (await hasDirectory(path)) ? await lstatIfPresent(fileFor(path)) : undefined;
   if (stats === undefined) return undefined;
@@ -51,7 +53,10 @@ export async function readMetadataFile(path: string): Promise<VersionDescription
   }
 }
 
-/** Stores the description of the file at `path`, which has these attributes, or removes it if it is undefined. */
+/**
+ * Writes the metadata file of the data file at `path`, or removes the metadata file if `description` is undefined. The
+ * last argument holds the data file's owner and mode, which the metadata file gets too, without the execute bits.
+ */
 export async function setMetadataFile(
   path: string,
   description: VersionDescription | undefined,
@@ -69,7 +74,7 @@ export async function setMetadataFile(
   });
 }
 
-/** Makes the name of the metadata file durable, if the file at `path` has one. */
+/** If the data file at `path` has a metadata file, syncs `.mts-metadata` so that its entry there survives a crash. */
 export async function syncMetadataFile(path: string): Promise<void> {
   if ((await hasDirectory(path)) && (await lstatIfPresent(fileFor(path)))) await syncPath(directoryFor(path));
 }

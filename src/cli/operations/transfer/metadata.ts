@@ -28,7 +28,7 @@ export interface CopyChanges {
 export interface PropertyOptions extends CopyChanges {
   /** Also keep the attributes of files, and the lock, storage class, encryption and checksum of objects. */
   readonly isPreserving?: boolean | undefined;
-  /** The source will be removed, so its tags are requested even if its headers do not count any. */
+  /** The source will be removed, so its tags are requested even if `x-amz-tagging-count` does not show any. */
   readonly isMove?: boolean | undefined;
   /** The copy gets no lock. Set for a copy to `mirror --backup-dir`: the locked version itself stays in its bucket. */
   readonly omitsLock?: boolean | undefined;
@@ -53,7 +53,10 @@ export const changedHeaders = ({
   encryption,
 }: CopyChanges): Record<string, string> => descriptionHeaders({ headers: metadata, tags, storageClass, encryption });
 
-/** What a copy of `source` is meant to have, before the overrides. */
+/**
+ * The properties that a copy inherits from `source`. The caller applies the overrides (`CopyChanges`) on top. If
+ * `options.tags` is set, it stands in for an object's own tags, which saves requesting them.
+ */
 export async function describeSource(
   source: ObjectSource | LocalEntry,
   options: PropertyOptions,
@@ -80,11 +83,12 @@ async function tagsOf(source: ObjectSource, options: PropertyOptions): Promise<s
   const { s3, bucket, versionId } = source.location;
   const head = await source.head();
   const isCounted = Number(head.headers['x-amz-tagging-count'] ?? 0) > 0;
-  // If HEAD counts no tags, ask only when tags must be kept, because that costs a request for every object.
+  // A server may omit `x-amz-tagging-count` although the object has tags. Checking costs a request for every object, so
+  // without that header the tags are requested only if they must be kept.
   const isAsked = options.isPreserving === true || options.writesMetadataFiles === true || options.isMove === true;
   if (!isCounted && (!isAsked || s3.support.lacks(bucket, 'tags'))) return '';
   return tagsOfHead(s3, bucket, head, versionId).catch((error: unknown) => {
-    // The service has no tags, or shows none to this user.
+    // These statuses mean that the service does not support tags, or that this user may not read them.
     if (!isS3Error(error) || ![400, 403, 405, 501].includes(error.status)) throw error;
     if (isCounted && (error.status !== 403 || options.onUnreadableTags === undefined)) throw error;
     if (isUnsupported(error)) s3.support.learn(bucket, 'tags', `the server has none (${error.message})`);

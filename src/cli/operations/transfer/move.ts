@@ -30,7 +30,7 @@ const changed = (name: string): Error =>
 const haveSameName = (source: RemoteLocation, target: RemoteLocation): boolean =>
   target.bucket === source.bucket && target.key === source.key;
 
-/** Call it before the copy. */
+/** Throws UsageError if the source and the target are the same file or object. Call it before the copy. */
 export async function refuseMoveOntoItself(item: CopyItem, opened: Source | undefined): Promise<void> {
   const { source, target } = item;
   if (source.kind === 'remote' && target.kind === 'remote') {
@@ -48,8 +48,8 @@ export async function refuseMoveOntoItself(item: CopyItem, opened: Source | unde
 export async function removeSource(item: CopyItem, evidence: Evidence, signal: AbortSignal): Promise<void> {
   const { source, target } = item;
   if (target.kind === 'local') await syncParentDirectory(target);
-  // Two aliases with different URLs can lead to the same server. If both list the same state for the same bucket and
-  // key, the copy may be the source itself, which must not be removed.
+  // Two aliases with different URLs can lead to the same server. If both list the same ETag and time for the same
+  // bucket and key, the copy may be the source itself, which must not be removed.
   else if (source.kind === 'remote' && haveSameName(source, target))
     if ((await listedState(source, signal)) === (await listedState(target, signal))) throw ontoItself(item);
   signal.throwIfAborted();
@@ -63,7 +63,7 @@ export async function removeSource(item: CopyItem, evidence: Evidence, signal: A
   await setMetadataFile(snapshot.name, undefined);
 }
 
-/** Synchronous, so that nothing waits between the check and the removal. */
+/** Removes the file unless it has changed. Synchronous, to keep the gap between the check and the removal short. */
 function removeFile({ name, stats }: FileSource | EntrySource): void {
   const now = (stats.isSymbolicLink() ? lstatSync : statSync)(name, { bigint: true, throwIfNoEntry: false });
   if (now === undefined) return;
@@ -87,7 +87,8 @@ async function removeObject(
         `\`${name}\` was copied but not removed, because without an ETag it is unknown whether it has changed. Check ` +
           'that no proxy in front of the server removes that header.',
       );
-    // An equal ETag does not rule out new metadata. HEAD has whole seconds, which some services round up.
+    // Compare the modification time too, because replacing only the metadata keeps the ETag. Tolerate less than a
+    // second, because HEAD reports whole seconds, and some services round up.
     if (!isSameEtag(now.etag, state) || (now.modifiedMs ?? 0) >= (modifiedMs ?? Infinity) + 1000) throw changed(name);
     await s3.support.attempt(bucket, { 'conditional deletes': '' }, (omitted) =>
       s3.delete(bucket, key, { versionId, headers: omitted.size > 0 ? {} : { 'if-match': `"${state}"` }, signal }),
@@ -100,7 +101,7 @@ async function removeObject(
   }
 }
 
-/** From a listing, whose times are more precise than those of HEAD. */
+/** The ETag and modification time of an object. They come from a listing, whose times are more precise than HEAD's. */
 async function listedState({ s3, bucket, key }: RemoteLocation, signal: AbortSignal): Promise<string> {
   const [entry] = (await s3.listObjects(bucket, { prefix: key, maxKeys: 1, signal })).entries;
   return `${entry?.etag} ${entry?.modifiedAt.getTime()}`;

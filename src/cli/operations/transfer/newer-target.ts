@@ -1,4 +1,7 @@
-/** `--update`. As in rclone, the time of an object is that of its file if it was stored, and otherwise that of its upload. */
+/**
+ * Compares the modification times of a source and its target, for `--update`. As in rclone, the time of an object is
+ * the file modification time in its metadata, if it has one, and otherwise the time of its upload.
+ */
 import { knownTime } from '../../../shared/client/index.js';
 import type { CopyItem } from './copy-plan.js';
 import { storedAttributes } from './file-attributes.js';

@@ -3,13 +3,13 @@
  */
 import { PART_NUMBER_MAX } from '../../../shared/base/index.js';
 
-/** Uploads above this size are multipart, in parts of this size; what mc does, so that ETags come out the same. */
+/** Uploads above this size are multipart, in parts of this size. mc uses the same size, so the ETags match mc's. */
 export const PART_SIZE_DEFAULT = 16 * 1024 * 1024;
 /** Objects up to this size are transferred in memory, without streams. */
 export const SMALL_BYTES_MAX = 128 * 1024;
 /** Parts of one object that are transferred concurrently. The MD5 code hashes this many streams at once, with SIMD. */
 export const PART_PARALLEL_DEFAULT = 8;
-/** S3: the least size of all parts but the last. */
+/** S3's minimum size for every part but the last. */
 export const PART_SIZE_MIN = 5 * 1024 * 1024;
 
 /** Bytes `first`..`last`, both included. `last` is Infinity for the rest of a source whose size is unknown. */

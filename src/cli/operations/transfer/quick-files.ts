@@ -1,16 +1,17 @@
 /**
  * File system calls for many small files. A round trip through the thread pool costs ten times as much CPU time as a
- * cached call, so each call runs on this thread while it is quick. On a network file system, or while the disk is the
- * bottleneck, it moves to the pool, where calls overlap.
+ * call that the kernel serves from its cache, so each function here runs synchronously as long as its calls are quick.
+ * When they get slow, as on a network file system or a busy disk, it uses the thread pool for a while, where calls
+ * overlap.
  */
 import * as fs from 'node:fs';
 import { promisify } from 'node:util';
 import { isErrno, monotonicMs } from '../../../shared/base/index.js';
 import { IS_WINDOWS, rename as renameWithRetries } from '../../../shared/platform/index.js';
 
-/** Longer than a call that needs neither the disk nor the network. */
+/** A call that takes longer than this counts as slow: it has probably waited for the disk or the network. */
 const SLOW_MS = 0.25;
-/** A single slow call may be due to scheduling. */
+/** A function moves to the thread pool after about this many slow calls. A single one may be due to scheduling. */
 const SLOW_CALLS_MAX = 4;
 const POOLED_MS = 1000;
 /** Every so many calls one uses the pool anyway, which lets the event loop handle signals and sockets. */
@@ -79,7 +80,7 @@ export const datasync = adaptive(fs.fdatasyncSync, promisify(fs.fdatasync));
 /** Writes all bytes at the file's offset. */
 export const write = adaptive<[number, Uint8Array], void>(fs.writeFileSync, promisify(fs.writeFile));
 
-/** These take a descriptor or a path. Only `chmod` follows a link. */
+/** `chown`, `chmod` and `utimes` take a descriptor or a path. Only `chmod` follows a symbolic link. */
 export const chown = adaptive(
   (file: number | string, uid: number, gid: number) =>
     typeof file === 'number' ? fs.fchownSync(file, uid, gid) : fs.lchownSync(file, uid, gid),

@@ -18,7 +18,10 @@ interface ReaderOptions {
   readonly signal: AbortSignal;
   /** Called for every chunk, and with a negative count for those that are read again. */
   readonly onBytes: (count: number) => void;
-  /** Called before the last byte is handed over, which it prevents by rejecting. */
+  /**
+   * Verifies the digests once the whole range is read. `chunks` calls it before it yields the last chunk of a range of
+   * known size, so that a rejection keeps the sink from completing its upload.
+   */
   readonly beforeEnd?: ((segments: readonly Segment[]) => Promise<void>) | undefined;
 }
 
@@ -32,7 +35,7 @@ interface Pass {
 }
 
 export class RangeReader {
-  /** Why the source could not be read. An HTTP request would report that as a network error. */
+  /** Why the source could not be read. It is kept here because an upload would report only a network error. */
   failure: Error | undefined;
   #pass: Pass | undefined;
 
@@ -42,7 +45,7 @@ export class RangeReader {
     private readonly options: ReaderOptions,
   ) {}
 
-  /** True if the bytes come as fast as they are taken. */
+  /** True if the source is local and no rate limit applies, so that the sink does not have to wait for the bytes. */
   get isFast(): boolean {
     return this.options.limit === undefined && !this.source.isRemote;
   }
@@ -52,7 +55,7 @@ export class RangeReader {
     const pass = this.#begin({ withMd5 });
     try {
       for await (const chunk of this.#open()) {
-        // A socket of an abandoned request may still ask for more.
+        // Stop if the sink has begun another read or closed the reader. An abandoned request may still pull chunks.
         if (pass !== this.#pass) return;
         this.#count(pass, chunk);
         await pass.digest.add(chunk);
@@ -73,7 +76,7 @@ export class RangeReader {
     const blocks = new Blocks(async (block) => {
       const at = position;
       position += block.length;
-      // Neither may still be reading the block when it is filled again.
+      // Wait for both the write and the digest, even if one fails, because the block's memory is reused afterwards.
       const ends = await Promise.allSettled([store(block, at), pass.digest.addBlock(block)]);
       for (const end of ends) if (end.status === 'rejected') throw end.reason;
     });
@@ -90,7 +93,7 @@ export class RangeReader {
     await this.#end(pass);
   }
 
-  /** Reads the range without counting it, for a checksum that precedes the body. */
+  /** Reads the range without reporting progress, to compute a checksum that must be sent before the body. */
   async *preview(): AsyncGenerator<Uint8Array> {
     try {
       yield* this.source.open(this.range);
@@ -142,7 +145,7 @@ export class RangeReader {
 
   async #end(pass: Pass): Promise<void> {
     if (pass.isComplete) return;
-    // An interrupted stream ends like a complete one.
+    // A source stream that was aborted may end without an error, so check the signal before accepting the data.
     this.options.signal.throwIfAborted();
     assert(this.range.last === Infinity || pass.count === partSize(this.range), 'a source yields exactly its range');
     await this.options.beforeEnd?.(await pass.digest.finish());

@@ -22,7 +22,7 @@ export async function addressOf(location: Location): Promise<string> {
   return [new URL(s3.alias.url).origin, bucket, key].join('/').replace(/\/*$/, '/');
 }
 
-/** Throws UsageError for a link to a directory, where a removal could mean either of the two. */
+/** Throws UsageError for a symbolic link to a directory, because it is unclear which of the two to remove. */
 export async function refuseDirectoryLink(text: string): Promise<void> {
   const path = resolve(text);
   const [link, end] = await Promise.all([lstat, stat].map((look) => look(path).catch(() => undefined)));

@@ -30,7 +30,7 @@ import { walkFiles, walkObjects, walkObjectsAt, walkVersions } from './walk.js';
 
 export interface RemovalOptions {
   readonly isRecursive: boolean;
-  /** All versions of what is named. */
+  /** Remove all versions of the selected keys. */
   readonly isVersions: boolean;
   /** With `isVersions`: keep each key's latest version, unless that is a delete marker. */
   readonly isNonCurrent: boolean;
@@ -51,7 +51,7 @@ interface RemoteRemoval extends RemovalOptions {
   readonly spares: (bucket: string, key: string) => boolean;
 }
 
-/** One thing removed, or that would be (`isDryRun`), or that could not be (`error`). */
+/** An object, version, upload or file that was removed, would be (`isDryRun`), or could not be (`error`). */
 export interface RemovalResult {
   /** alias/bucket/key, or a path. */
   readonly name: string;
@@ -60,7 +60,7 @@ export interface RemovalResult {
   readonly versionId: string;
   /** True if a delete marker was created; `versionId` is then its ID. */
   readonly isDeleteMarker: boolean;
-  /** Dry runs over versions: when the version was written. */
+  /** When the object or version was written. Set only in a dry run, for an entry that comes from a listing. */
   readonly modifiedAt?: Date | undefined;
   readonly isDryRun: boolean;
   readonly error?: Error | undefined;
@@ -86,7 +86,10 @@ const isVerified = (options: RemovalOptions, versionId: string | undefined): boo
   (options.isNonCurrent ||
     [options.beforeMs, options.afterMs, options.rewindMs, options.filter].some((each) => each !== undefined));
 
-/** Removes what `location` names. Failures of single keys are results; a listing that fails is thrown. */
+/**
+ * Removes what `location` names. A key that the server refuses to delete yields a result with `error`. Other failures,
+ * such as that of a listing, are thrown.
+ */
 export async function* removeLocation(location: Location, options: RemovalOptions): AsyncGenerator<RemovalResult> {
   if (location.kind === 'local') {
     yield* removeLocal(location, options);
@@ -144,7 +147,8 @@ async function* removeOne(location: RemoteLocation, options: RemoteRemoval): Asy
         'Omit --older-than and --newer-than, or use --recursive --force, which takes the age from a listing.',
       );
   }
-  // The age of a folder object says nothing about its contents.
+  // Refuse to remove a folder object (the empty object `dir/`) by age if there are objects under it, because its age
+  // says nothing about theirs.
   if (hasAge(options) && key.endsWith('/'))
     for await (const entry of walkObjects(s3, bucket, key, signal))
       if (entry.key !== key) throw isPrefixError(location);
@@ -167,9 +171,15 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     : rewindMs === undefined
       ? walkObjects(s3, bucket, key, signal)
       : walkObjectsAt(s3, bucket, key, rewindMs, signal);
-  /** The keys that keep a version. Their delete markers stay too, or that version would become visible. */
+  /**
+   * The names of the keys of which a version remains, because it was not selected or its deletion failed. The delete
+   * markers of these keys must stay too, or that version would become current.
+   */
   let surviving = new Set<string>();
-  /** The selected folder objects above the current key. They hold attributes, so they go only with all their contents. */
+  /**
+   * The selected folder objects (the empty objects `dir/`) above the current key. They hold the attributes of their
+   * directories, so each is deleted only if everything under it is selected too.
+   */
   let folders: Victim[] = [];
   const leaveFolders = (next = ''): void => {
     batch.push(...folders.filter((each) => !next.startsWith(each.key)));
@@ -198,7 +208,8 @@ async function* removeMany(location: RemoteLocation, options: RemoteRemoval): As
     [batch, startAfter, listedCount] = [markers.filter((each) => each.key === openKey), previousKey, 0];
   }
   for await (const entry of walk) {
-    // A batch covers at most one listing page, however few keys are selected, so that one request can list it again.
+    // A batch spans at most one listing page, however few of its keys are selected. `deleteVerified` can then check
+    // with a single listing request that the objects have not changed.
     if (listedCount === LIST_KEYS_MAX) yield* flush(entry.key);
     if (entry.key !== lastKey) [previousKey, lastKey] = [lastKey, entry.key];
     if (batch.length === 0) [startAfter, listedCount] = [previousKey, 0];

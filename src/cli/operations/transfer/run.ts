@@ -17,8 +17,8 @@ import type { Evidence } from './transfer.js';
 import { NoFile } from './walk.js';
 
 /**
- * Concurrent objects that are not small, unless `--max-workers` is set. The MD5 code hashes eight streams at once, and
- * two more objects keep it busy while others start or end.
+ * The number of objects above `SMALL_BYTES_MAX` that are copied at once, unless `--max-workers` is set. The MD5 code
+ * hashes eight streams at once, and two more objects keep it busy while others start or end.
  */
 const LARGE_PARALLEL_DEFAULT = 10;
 /** Items planned ahead of the work, so that totals are known early. */
@@ -27,7 +27,7 @@ const PLAN_AHEAD_MAX = 10_000;
 export type Planned = Pick<TransferTotals, 'itemCount' | 'sizeBytes'>;
 
 export interface TransferListener {
-  /** Before an item's first byte moves. */
+  /** Called before the first byte of an item is transferred. */
   onStart(item: CopyItem, planned: Planned): void;
   onDone?(item: CopyItem, evidence: Evidence): void;
   onSkipped?(item: CopyItem): void;
@@ -41,7 +41,7 @@ export type CopyResult =
   | { readonly kind: 'failed'; readonly error: unknown };
 
 export interface RunOptions<Item = CopyItem> extends CopyOptions {
-  /** 0 or undefined: the default. */
+  /** The number of items that are copied at once. If it is 0 or undefined, the number is chosen automatically. */
   readonly itemParallel?: number | undefined;
   /** If set, items are only checked. */
   readonly dryRun?: DryRun | undefined;
@@ -49,7 +49,10 @@ export interface RunOptions<Item = CopyItem> extends CopyOptions {
   readonly prepare?: ((item: Item) => Promise<unknown>) | undefined;
   /** Counts and reports each result. By default, it goes to the totals and the listener. */
   readonly settle?: (item: Item, result: CopyResult) => Promise<void> | void;
-  /** Plans the items after `last` a second time, to count them. */
+  /**
+   * Lists the items after `last` in a separate pass, only to complete the totals for the progress display. Used when
+   * planning has paused because it is `PLAN_AHEAD_MAX` items ahead.
+   */
   readonly planAfter?: (last: Item, signal: AbortSignal) => AsyncIterable<Pick<CopyItem, 'sizeBytes'>>;
 }
 
@@ -87,7 +90,8 @@ export async function runTransfers<Item extends CopyItem>(
     if (item.refusal !== undefined) throw item.refusal;
     const needsAge = options.keepsNewer === true && item.finding === undefined;
     if (needsAge && (await ageOfTarget(item, context.signal)) !== 'outdated') return { kind: 'skipped' };
-    // Refuse a move to a key that MinIO would not list, because the hidden copy would be the only one.
+    // MinIO does not list `a/b` while the object `a` exists. Refuse a move that would hide an object in this way,
+    // because the hidden object may be the only copy.
     if (options.isMove) await hidden.refuse(item.target);
     if (dryRun !== undefined && update === undefined) await dryRun.checkCopy(item, options.isMove);
     if (prepare !== undefined) await prepare(item);
@@ -114,7 +118,7 @@ export async function runTransfers<Item extends CopyItem>(
     if (result.kind === 'failed') context.signal.throwIfAborted();
     await (options.settle ?? report)(item, result);
   };
-  // A dry run reports in order, unless it needs a request for each item.
+  // A dry run handles one item at a time, so that its output is in order, unless it needs a request for each item.
   const itemParallel =
     dryRun !== undefined && options.keepsExisting !== true && prepare === undefined ? 1 : (options.itemParallel ?? 0);
   // Limit the large items, because each holds a response or a file open.

@@ -31,7 +31,9 @@ export interface ReadChoice {
   readonly tail?: number | undefined;
 }
 
-/** For a block device or a directory, `process.stdin` is empty. */
+/**
+ * Standard input. If it is a block device or a directory, `process.stdin` is empty, so descriptor 0 is read instead.
+ */
 function standardInput(signal: AbortSignal): Source {
   const stats = fstatSync(0);
   const input: Readable =
@@ -72,7 +74,8 @@ async function openSource(location: Location, choice: ReadChoice, context: Trans
   const path = resolve(location.text);
   const stats = await stat(path);
   if (stats.isDirectory()) throw new UsageError(`\`${location.text}\` is a folder.`);
-  // Accept a file that grows even on the first attempt, because printed output cannot be taken back for a second one.
+  // Accept a file that grows while it is read, such as a log. Starting again is no option here, because printed output
+  // cannot be taken back.
   // Read a file of size 0 as a stream: the files in /proc state that size but have content.
   if (stats.isFile() && (stats.size > 0 || isPartial(choice))) return FileSource.open(path, true);
   return streamSource(path, createReadStream(path, { signal: context.signal }));
@@ -96,7 +99,10 @@ function rangeOf({ name, sizeBytes, isRemote }: Source, { offset = 0, tail }: Re
   return { first: tail === undefined ? offset : Math.max(0, sizeBytes - tail), last: sizeBytes - 1 };
 }
 
-/** Stores all of standard input and resolves to its length. `options` apply to an object. Empty input replaces no content. */
+/**
+ * Stores all of standard input and resolves to its length. `options` apply only if the target is an object. Throws
+ * UsageError if the input is empty and would overwrite existing content.
+ */
 export async function copyFromInput(
   target: Location,
   options: ObjectSinkOptions,
@@ -105,7 +111,8 @@ export async function copyFromInput(
   const own = { ...options, keepsExisting: false };
   const sink = await openSink(target, own, context);
   const input = standardInput(context.signal);
-  // Empty input shows only at its end. The sink commits after that, so it still sees `keepsExisting` if it is set here.
+  // Whether the input is empty is known only at its end. The sink reads `own.keepsExisting` later, when it commits, so
+  // setting it here still makes the write conditional on the object being absent.
   async function* open(range: ByteRange): AsyncGenerator<Uint8Array> {
     let isEmpty = true;
     for await (const chunk of input.open(range)) {

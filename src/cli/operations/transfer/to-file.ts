@@ -21,14 +21,14 @@ import { transfer, type Evidence, type TransferOptions } from './transfer.js';
 interface FileCopy extends PropertyOptions, TransferOptions {
   readonly keepsExisting?: boolean | undefined;
   readonly isLink: boolean;
-  /** The modification time of a copy that keeps no attributes. */
+  /** The modification time to give the file if `isPreserving` is not set. */
   readonly timeMs?: number | undefined;
 }
 
 /** The metadata in which mc and rclone describe a file. */
 const OF_FILE = /^x-amz-meta-(?:mc-attrs|[abm]time|mode|[ug]id|md5chksum)$/;
 
-/** The attributes for a copy of `source`. An object without any has only its time. */
+/** The file attributes for a copy of `source`. An object without stored attributes gives only its modification time. */
 export async function sourceAttributes(source: ObjectSource | LocalEntry): Promise<FileAttributes> {
   if (!(source instanceof ObjectSource)) return attributesOf(source.stats);
   return storedAttributes((await source.head()).headers) ?? { mtimeMs: source.modifiedMs };
@@ -61,7 +61,8 @@ export async function copyToFile(
         mtimeMs: options.timeMs,
         mode: source.isRemote && storedMode !== undefined ? (storedMode & 0o755) | 0o600 : undefined,
       };
-  // A new file never appears without its metadata, and an old one keeps its own if the transfer fails.
+  // For a new file, write the metadata file first, so that the file never appears without it. For an existing file,
+  // write it afterwards, so that the old content keeps its old metadata if the transfer fails.
   const isMetadataFirst = present === undefined && metadata !== undefined;
   if (isMetadataFirst) await setMetadataFile(path, metadata, attributes);
   const publishing = { attributes, keepsExisting, onLoss: context.onLoss };

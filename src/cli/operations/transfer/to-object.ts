@@ -29,7 +29,7 @@ interface ObjectCopy extends PropertyOptions, TransferOptions {
   readonly keepsExisting?: boolean | undefined;
   readonly isOnOneServer: boolean;
   readonly origin: VersionOrigin | undefined;
-  /** The modification time to store, unless the copy gets one from its source. */
+  /** The modification time to store in the copy's metadata, unless the metadata from the source already has one. */
   readonly timeMs?: number | undefined;
   /**
    * True if the target already has this content. A new copy that would lack the source's lock or encryption is then
@@ -55,7 +55,8 @@ export async function copyToObject(
     object && isPreserved
       ? await wantedOf(object, target, options, context)
       : { ...(isStandardCopy ? { headers: {}, tags: '' } : await describeSource(source, options)), encryption: kept };
-  // Another server may have no KMS, so a copy may lose its encryption there, as a download does. A move may not.
+  // Whether the copy is retried without encryption if the target refuses it, as another server without a KMS does.
+  // `ifUnprotected` then decides the outcome: a plain copy only warns, while a move or --preserve fails.
   const mayDecrypt = isPreserved || (object !== undefined && !isSameServer(object, target));
   const acceptance: Acceptance = {
     optional: {
@@ -99,7 +100,9 @@ export async function copyToObject(
   });
 }
 
-/** Uploads an object in the parts of its source, so that the copy can keep the checksum and the ETag. */
+/**
+ * Uploads an object with the same part boundaries as its source, so that the copy can keep the checksum and the ETag.
+ */
 async function uploadAlike(
   source: ObjectSource,
   target: RemoteLocation,
@@ -114,7 +117,8 @@ async function uploadAlike(
     wanted.checksum && size < Infinity ? await remoteLayout(version, await source.head(), { size }) : undefined;
   // The checksum of an object without parts can be verified only in one request.
   const hasWholeChecksum = layout?.checksum !== undefined && !layout.parts;
-  // A version keeps its ETag only if it is uploaded as its original was.
+  // With `origin`, the copy recreates a version under its original ID and should have the same ETag. That requires the
+  // same kind of upload: a plain PUT (no `-N` in the ETag), or a multipart upload of N parts, even if N is 1.
   const partCount = origin && Number(/-(\d+)$/.exec(source.state)?.[1] ?? 0);
   const isWhole = size <= PUT_SIZE_MAX && (hasWholeChecksum || partCount === 0 || partCount === 1);
   const isOnePart = isWhole && partCount === 1 && !hasWholeChecksum && !context.isMultipartDisabled;
@@ -151,7 +155,8 @@ async function withTime(source: ObjectSource | LocalEntry, options: ObjectCopy):
 }
 
 /**
- * The source's ETag, if it is no MD5 because of an encryption that the copy gets too. The copy then keeps that ETag.
+ * The source's ETag, if encryption has made it differ from the MD5 of the content and the copy gets the same kind of
+ * encryption. The target cannot compute such an ETag, so it is sent with the upload.
  */
 async function opaqueEtag(source: ObjectSource, { encryption }: Wanted): Promise<string | undefined> {
   if (encryption === undefined) return undefined;
@@ -161,7 +166,10 @@ async function opaqueEtag(source: ObjectSource, { encryption }: Wanted): Promise
   return algorithm === 'aws:kms' || (await source.parts()) !== undefined ? source.state : undefined;
 }
 
-/** Flags and the default encryption of the target's bucket take precedence over the source. */
+/**
+ * The properties that a copy with --preserve should have. Command-line flags and the default encryption of the target's
+ * bucket take precedence over the properties of the source.
+ */
 async function wantedOf(
   source: ObjectSource,
   target: RemoteLocation,

@@ -25,7 +25,7 @@ export class TransferTotals {
   skippedCount = 0;
   /** Of the failed entries, those that differ but may not be overwritten. */
   conflictCount = 0;
-  /** The removals that a mirror has planned, and those that are done. */
+  /** The removals that a mirror has planned. `removedCount` counts those that are done. */
   extraCount = 0;
   removedCount = 0;
   backedUpCount = 0;
@@ -33,10 +33,10 @@ export class TransferTotals {
   isCounted = false;
   /** The large files in flight. */
   readonly active = new Set<ActiveFile>();
-  /** What `countAhead` has seen and the plan has not reached. */
+  /** The items and bytes that `countAhead` has counted and that `plan` has not been called for yet. */
   #ahead: { itemCount: number; sizeBytes: number; readonly stop: AbortController } | undefined;
 
-  /** @param isShown the totals are displayed during the run, which justifies a second listing */
+  /** @param isShown the totals are displayed during the run. Only then does `countAhead` list the source again. */
   constructor(private readonly isShown = false) {}
 
   get expected(): { readonly itemCount: number; readonly sizeBytes: number } {
@@ -60,7 +60,7 @@ export class TransferTotals {
     this.sizeBytes -= sizeBytes;
   }
 
-  /** Records the outcome of a planned item. `movedBytes` of a copy are added as they move. */
+  /** Records the outcome of a planned item. It leaves `movedBytes` alone, which the caller updates during the copy. */
   settle(outcome: 'done' | 'skipped' | 'failed', sizeBytes = 0): void {
     if (outcome === 'done') this.doneCount += 1;
     else if (outcome === 'skipped') {
@@ -72,7 +72,7 @@ export class TransferTotals {
     }
   }
 
-  /** Undefined unless the file gets a line in the display. The caller deletes it from `active`. */
+  /** Adds a file to `active`, from which the caller later deletes it. Undefined if it gets no line in the display. */
   activate(name: string, sizeBytes = 0): ActiveFile | undefined {
     if (!this.isShown || sizeBytes < ACTIVE_BYTES_MIN) return undefined;
     const file = { name, sizeBytes, movedBytes: 0 };
@@ -81,8 +81,9 @@ export class TransferTotals {
   }
 
   /**
-   * Shows the progress of work that reads a file `passCount` times, and may read it again. The bytes count only while
-   * it runs, so the caller adds them once it knows the outcome.
+   * Shows the progress of `work`, which reads the bytes of a file `passCount` times. The progress is capped at the
+   * file's size, in case `work` reads more. It is subtracted from `movedBytes` again when `work` ends, so the caller
+   * adds the bytes once it knows the outcome.
    */
   async whileReading<T>(
     { name, sizeBytes }: Omit<ActiveFile, 'movedBytes'>,
@@ -105,8 +106,9 @@ export class TransferTotals {
   }
 
   /**
-   * Counts the items that are not planned yet in the background, because a whole plan may not fit into memory. Only the
-   * first call has an effect. If the count fails, the total stays a lower bound, and the run reports the error itself.
+   * Counts, in the background, the items that are not planned yet. Planning runs only a limited distance ahead, because
+   * a whole plan may not fit into memory. Only the first call has an effect. If the count fails, the total stays a
+   * lower bound. The error is ignored, because planning lists the same items and reports its own errors.
    */
   countAhead(rest: (signal: AbortSignal) => AsyncIterable<Sized>): void {
     if (!this.isShown || this.#ahead !== undefined) return;

@@ -28,7 +28,9 @@ class Evidence<S extends Source = Source> {
     readonly digest: StoredDigest | undefined,
     /** The digests of the bytes that were moved; none if a server copied them. */
     readonly segments: readonly Segment[],
-    /** The ETag of the copy or the state of its file; empty if unknown. */
+    /**
+     * Identifies the copy as it was written: the ETag of an object, or the `state` string of a file. Empty if unknown.
+     */
     readonly targetState: string,
   ) {
     this.#source = source;
@@ -43,7 +45,7 @@ class Evidence<S extends Source = Source> {
 export type { Evidence };
 
 export interface TransferOptions {
-  /** Reports moved bytes; a negative count means that they must be moved again. */
+  /** Reports transferred bytes. A negative count takes back bytes that were reported for a failed attempt. */
   readonly onBytes?: (count: number) => void;
   /** If the source has no stored digest to verify the bytes by, read it a second time and compare. */
   readonly requiresDigest?: boolean;
@@ -122,7 +124,10 @@ async function moveInMemory({ source, sink, verification, count }: Move): Promis
   return { segments, state };
 }
 
-/** Several ranges are moved concurrently and can be resumed, but only if the result can still be verified. */
+/**
+ * Chooses the byte ranges to transfer. Several ranges can be moved concurrently and resumed, but the source is split
+ * only if the copy can still be verified against the source's stored digest.
+ */
 function planRanges({ source, sink, verification, context }: Move, parts?: readonly PartRange[]): readonly PartRange[] {
   const { sizeBytes } = source;
   const whole = [{ number: 1, first: 0, last: (sizeBytes ?? Infinity) - 1 }];
@@ -140,7 +145,7 @@ async function moveInRanges(move: Move, ranges: readonly PartRange[]): Promise<M
   const { source, sink, verification, context, count } = move;
   const { signal, uploadLimit, downloadLimit } = context;
   const isSingle = ranges.length === 1;
-  // Loaded here, so that small transfers start without the WebAssembly that it needs.
+  // Import the reader only here, so that small transfers do not load the WebAssembly that it needs for hashing.
   const { RangeReader } = await import('./range-reader.js');
   const resumed = await sink.begin(source, ranges);
   const stored = isSingle || verification.followsFrom(ranges) ? verification.stored : undefined;

@@ -1,7 +1,7 @@
 /**
- * The directories of a recursive copy. With `--preserve`, their attributes are copied too; on a server they are the
- * metadata of a folder object, the empty object `dir/`. They are set after the last file, because writing a file
- * changes the time of its directory and needs permission for it.
+ * The directories of a recursive copy. With `--preserve`, their attributes (owner, mode and times) are copied too; on a
+ * server they are the metadata of a folder object, the empty object `dir/`. The attributes are set after the last file,
+ * because writing a file changes the time of its directory and needs write permission there.
  */
 import type { BigIntStats } from 'node:fs';
 import { readdir } from 'node:fs/promises';
@@ -35,8 +35,8 @@ import { directoryOf, TargetTree } from './sink/target-tree.js';
 import { LOST_AND_FOUND } from './walk.js';
 
 /**
- * The mode of a new directory until it gets its own: private, with the sticky bit as a sign for the next run that the
- * directory is unfinished.
+ * The mode of a new directory until it gets the mode of its source. It is private, and the sticky bit tells the next
+ * run that the directory is unfinished.
  */
 const UNFINISHED_MODE = 0o1700;
 const REQUEST_PARALLEL = 16;
@@ -44,16 +44,19 @@ const REQUEST_PARALLEL = 16;
 export interface TreeOptions {
   readonly isPreserving: boolean;
   readonly isDryRun: boolean;
-  /** Which existing directories may get another owner or mode. The root often holds other data too. */
+  /**
+   * Which existing directories may get another owner or mode. `below-root` excludes the target directory itself (the
+   * root), which often holds other data too.
+   */
   readonly overwrites: 'none' | 'below-root' | 'all';
   readonly isExact?: boolean;
-  /** The source's root is only the parent of what is copied. */
+  /** Do not copy the attributes of `source` itself, because it is only the parent of the directory that is copied. */
   readonly omitsRoot?: boolean;
   /**
    * True with `--rewind`: the source is read as of an earlier time, and its folder objects of that time may be gone.
    */
   readonly isRewound?: boolean;
-  /** Local directories stay writable for their owner, so that they can be pruned. */
+  /** Keep local directories writable for their owner, so that the files in them can be removed later. */
   readonly staysWritable?: boolean;
 }
 
@@ -61,7 +64,7 @@ type Headers = Readonly<Record<string, string>>;
 
 export class TreeCopy {
   readonly #local: TargetTree | undefined;
-  /** The directories that take part, each with the metadata of its source once that is requested. */
+  /** The selected directories and the parents of selected files, each with its source's metadata once requested. */
   readonly #used = new Map<string, Promise<Headers | undefined> | undefined>();
   readonly #skipped = new Set<string>();
   /** The read-only directories that were made writable, as they were before. */
@@ -108,7 +111,7 @@ export class TreeCopy {
     await this.#local?.prepare(this.target.kind === 'local' && this.target.keepsLinks ? withoutLinkSuffix(name) : name);
   }
 
-  /** Runs the removal of names from the target. */
+  /** Runs `remove`, which removes `names` from the target, after checking their local parent directories. */
   async removing(names: readonly string[], remove: () => Promise<void>): Promise<void> {
     // The listing may be hours old, and a directory may have become a link since.
     for (const name of names) await this.#local?.enter(directoryOf(name.replace(/\/$/, '')));
@@ -124,7 +127,8 @@ export class TreeCopy {
       await work(name).catch((error: unknown) => {
         this.#used.delete(name);
         if (!signal.aborted && !isStopped) onFailed(childLocation(this.source, name), error);
-        // Stop unless only this name was refused: any other refusal would be repeated for every directory.
+        // Stop after a connection error or an S3 error, which would recur for every directory. The exception is an S3
+        // error about the name of this one directory.
         isStopped ||=
           error instanceof ConnectionError || (isS3Error(error) && !/KeyTooLong|ObjectName/.test(error.code));
       });
@@ -152,8 +156,8 @@ export class TreeCopy {
   }
 
   /**
-   * Stores the folder object of a private directory before its files, so that even an interrupted backup restores the
-   * directory as private.
+   * Reads the attributes of a source directory. If it is private (other users may not list or enter it), stores its
+   * folder object at once, before its files, so that even an interrupted backup restores the directory as private.
    */
   async #begin(name: string): Promise<void> {
     const headers = await this.#read(name);
@@ -210,7 +214,11 @@ export class TreeCopy {
       });
   }
 
-  /** The mode for a new directory. It is private if its folder object was removed, because it may have been private. */
+  /**
+   * The mode with which a local directory is created. A directory whose folder object seems to have been removed gets
+   * mode 700, because it may have been private. That is assumed if its parent has a stored mode and it has none, or if
+   * the copy is rewound and the prefix has since been deleted.
+   */
   async #modeOfNew(name: string): Promise<number> {
     const hasMode = async (each: string): Promise<boolean> =>
       storedAttributes((await this.#read(each)) ?? {})?.mode !== undefined;
@@ -238,7 +246,8 @@ export class TreeCopy {
       );
     const { uid, mode = 0 } = attributesOf(stats);
     if ((mode & 0o700) === 0o700 || uid !== process.geteuid?.()) return;
-    // A directory that is read-only in the target but not in the source is protected on purpose, so leave it so.
+    // If the read-only mode of this directory is not a copy of its source's mode, the user has protected it on purpose,
+    // so do not make it writable.
     if (this.options.overwrites !== 'all' && storedAttributes((await this.#read(name)) ?? {})?.mode !== mode) return;
     this.#unlocked.set(name, stats);
     await chmod(path, mode | 0o700);
@@ -262,7 +271,7 @@ export class TreeCopy {
     const mayChange =
       IS_WINDOWS ||
       mode === UNFINISHED_MODE ||
-      // Never change the attributes of a root with the sticky bit, which marks a shared directory such as /tmp.
+      // Leave a root with the sticky bit alone, because that bit marks a shared directory such as /tmp.
       (name === '' ? mode < 0o1000 && (overwrites === 'all' || this.#isRootEmpty === true) : overwrites !== 'none');
     const isAlike = !needsAttributes(stats, { ...wanted, mtimeMs: undefined });
     const attributes =

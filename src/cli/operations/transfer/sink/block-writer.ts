@@ -6,7 +6,10 @@ import { close, open, statfs } from '../quick-files.js';
 
 /** `f_type` of ext4 and XFS. Elsewhere direct I/O may be emulated, or cost a network round trip for each write. */
 const DIRECT_FILE_SYSTEMS = new Set([0xef53, 0x58465342]);
-/** Smaller files gain nothing. Larger ones are written faster by the kernel, which keeps many writes in flight. */
+/**
+ * The file sizes for which direct I/O is used. Smaller files gain nothing from it. Larger ones are written faster
+ * through the page cache, from which the kernel keeps many writes in flight.
+ */
 const DIRECT_BYTES = { min: 2 * 1024 * 1024, max: 64 * 1024 * 1024 };
 /** A multiple of every device's block size. */
 const DIRECT_ALIGNMENT = 64 * 1024;
@@ -33,8 +36,8 @@ export class BlockWriter {
   }
 
   /**
-   * Opens the file for direct I/O. A download is synced anyway, and filling the page cache costs as much CPU as
-   * receiving it.
+   * Opens the file a second time for direct I/O, if its size and file system are suitable. A download is synced to disk
+   * anyway, and copying the data into the page cache costs as much CPU time as receiving it.
    */
   async openDirect(path: string, sizeBytes: number): Promise<void> {
     if (process.platform !== 'linux' || sizeBytes < DIRECT_BYTES.min || sizeBytes > DIRECT_BYTES.max) return;
@@ -43,7 +46,7 @@ export class BlockWriter {
       this.#directFd = await open(path, fs.constants.O_WRONLY | fs.constants.O_DIRECT);
       this.#isDirect = true;
     } catch {
-      // Buffered writes work without it, and report a failing disk.
+      // Fall back to buffered writes. If the disk is failing, they will report that.
     }
   }
 
@@ -61,7 +64,7 @@ export class BlockWriter {
     await writeFully(this.fd, block, at);
   }
 
-  /** Starts a sync to shorten the final one. */
+  /** Starts an fdatasync in the background, so that the final `sync` has less to write. */
   writeBack(): void {
     if (this.#writingBack !== undefined) return;
     const writing = promisify(fs.fdatasync)(this.fd).then(() => {
@@ -77,7 +80,7 @@ export class BlockWriter {
     await promisify(fs.fdatasync)(this.fd);
   }
 
-  /** Leaves the descriptor of the constructor open. */
+  /** Closes the descriptor for direct I/O. The descriptor that was passed to the constructor stays open. */
   async close(): Promise<void> {
     const directFd = this.#directFd;
     this.#directFd = undefined;

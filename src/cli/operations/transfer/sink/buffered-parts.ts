@@ -2,8 +2,8 @@
 import { PART_NUMBER_MAX, PUT_SIZE_MAX, UsageError } from '../../../../shared/base/index.js';
 
 /**
- * Some services accept only parts of equal size, so they stay equal for the first half of the part numbers. They then
- * double at intervals, which lets 10,000 parts that begin at 16 MiB reach 5 TiB.
+ * Some services accept only parts of equal size, so the first 5,000 parts have the same size. After that, the size
+ * doubles every `GROWTH_EVERY` parts, which lets 10,000 parts that begin at 16 MiB reach 5 TiB.
  */
 const EQUAL_PARTS = PART_NUMBER_MAX / 2;
 const GROWTH_EVERY = 500;
@@ -16,7 +16,7 @@ export function bufferedPartSize(partNumber: number, firstBytes: number, mayGrow
 export interface BufferedPart {
   readonly number: number;
   readonly bytes: Buffer;
-  /** Returns the memory for a later part. */
+  /** Call it once the part is sent, so that its buffer can be reused for a later part. */
   readonly release: () => void;
 }
 

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from '../../../../shared/platform/index.js';
 import { UsageError } from '../../../../shared/base/index.js';
 
-/** The files of this process on case-insensitive volumes, by their path in lower case. */
+/** The files that this process has saved on case-insensitive volumes, by their path in lower case. */
 const saved = new Map<string, { readonly path: string; readonly temporary: string }>();
 /**
  * The last directory that was found to be case-sensitive. One suffices, because files arrive directory by directory.
@@ -25,7 +25,8 @@ export function refuseCaseCollision(temporary: string, target: string): void {
   const path = resolve(target);
   const folded = path.normalize('NFC').toLowerCase();
   const other = saved.get(folded);
-  // Check the temporary name first, so that a rename between the two calls is not missed.
+  // The other file may be renamed from `other.temporary` to `other.path` at any moment. Checking the two names in that
+  // order finds it either way.
   if (other !== undefined && other.path !== path && (existsSync(other.temporary) || existsSync(other.path)))
     throw new UsageError(
       `\`${path}\` would overwrite \`${other.path}\`, because this file system ignores letter case.`,

@@ -1,4 +1,4 @@
-/** Creates the directory that an empty object or directory stands for. */
+/** Creates a local directory as the copy of a source directory or of a folder object (the empty object `dir/`). */
 import { mkdir } from 'node:fs/promises';
 import { StreamSink } from './stream-sink.js';
 

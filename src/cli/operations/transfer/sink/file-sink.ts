@@ -24,8 +24,8 @@ import type { Sink } from './sink.js';
 import { removeLeftovers, temporaryOwner, temporaryPath } from './temporary-files.js';
 
 /**
- * A download follows the parts of its object only if they have these sizes. Smaller ones would take too many requests,
- * and larger ones would leave too few to run in parallel.
+ * A multipart object is downloaded with one range per part only if its parts are within these sizes (the last may be
+ * smaller). Smaller parts would take too many requests, and larger ones would leave too few to run in parallel.
  */
 const RANGE_BYTES = { min: 1024 * 1024, max: 128 * 1024 * 1024 };
 const EVERYTHING = { first: 0, last: Infinity };
@@ -34,7 +34,7 @@ export class FileSink implements Sink {
   readonly isRemote = false;
   readonly takesRanges = true;
   readonly needsMd5 = false;
-  /** The temporary file, until it is published or removed. */
+  /** The path of the temporary file, until the file is renamed to the target. */
   #path: string | undefined;
   #fd: number | undefined;
   #writer: BlockWriter | undefined;
@@ -130,7 +130,10 @@ export class FileSink implements Sink {
     return isNewDirectory;
   }
 
-  /** Moves the session's file to `path`, and resolves to the ranges that still match their recorded digest. */
+  /**
+   * Moves the temporary file of an earlier run (`handle`) to `path`, and resolves to the ranges in it that still match
+   * their recorded digest.
+   */
   async #adopt({ handle, parts }: Session, path: string): Promise<SessionPart[]> {
     const owner = temporaryOwner(handle, this.target.path);
     if (owner === undefined) return [];
@@ -153,8 +156,8 @@ export class FileSink implements Sink {
 
   async #publish(): Promise<string> {
     let written = await fstat(this.#file.fd);
-    // Restore the file if another process has removed it. NFS keeps the link count of an open file, so for a long
-    // download the name is checked too.
+    // Restore the temporary file if another process has removed it. On NFS, the link count of an open file may not drop
+    // to 0, so the name is checked too, except for a small download that was written at once by `store`.
     if (written.nlink === 0n || (this.#writer !== undefined && (await lstatIfPresent(this.#file.path)) === undefined)) {
       await this.#restore();
       written = await fstat(this.#file.fd);
@@ -165,7 +168,7 @@ export class FileSink implements Sink {
     await publish(path, this.target.path, this.options.keepsExisting);
     this.#path = undefined;
     this.#session?.remove();
-    // Another process may have replaced the file already.
+    // Return the state of the new file (size, times and inode), or '' if another process has already replaced it.
     const now = await lstatIfPresent(this.target.path);
     return now?.ino === written.ino && now.size === written.size ? stateOf(now) : '';
   }

@@ -8,7 +8,7 @@ import { publish, reportAttributes, type PublishOptions } from './local-file.js'
 import { StreamSink } from './stream-sink.js';
 import { temporaryPath } from './temporary-files.js';
 
-/** Linux's limit. */
+/** The longest destination that Linux allows for a symbolic link. */
 const DESTINATION_BYTES_MAX = 4095;
 
 const invalid = (path: string): Error =>

@@ -1,4 +1,7 @@
-/** Every local file is written in these steps: private under a temporary name, synced, given its attributes, renamed. */
+/**
+ * Every local file is written in these steps: it is created under a temporary name with mode 600, filled, synced, given
+ * its attributes, and renamed into place.
+ */
 import type { BigIntStats } from 'node:fs';
 import { open as openHandle, rm, type FileHandle } from 'node:fs/promises';
 import { getOrInsert, isErrno } from '../../../../shared/base/index.js';
@@ -28,7 +31,10 @@ export function reportAttributes(lost: readonly string[], path: string, onLoss: 
 
 const defaultModes = new Map<string, Promise<number>>();
 
-/** The mode of a new file depends on the umask, a default ACL and the file system, so an empty file is created to see it. */
+/**
+ * The mode that a new file gets in the directory of `path`. It depends on the umask, a default ACL and the file system,
+ * so it is read from an empty file that is created for the purpose.
+ */
 function defaultMode(path: string): Promise<number> {
   if (defaultModes.size >= DIRECTORIES_MAX) defaultModes.clear();
   return getOrInsert(defaultModes, dirname(path), async () => {
@@ -62,8 +68,8 @@ export async function publish(temporary: string, path: string, keepsExisting = f
   refuseCaseCollision(temporary, path);
   if (!keepsExisting) return rename(temporary, path);
   try {
-    // A hard link fails if `path` exists, which a rename does not. If `temporary` is a symbolic link, use this only on
-    // Linux: other systems would link the file that it leads to.
+    // Create a hard link, which unlike a rename fails if `path` exists. If `temporary` is a symbolic link, do that only
+    // on Linux: other systems would link the file that it leads to.
     if (process.platform === 'linux' || (await lstatIfPresent(temporary))?.isFile() === true) {
       await link(temporary, path);
       return await unlink(temporary).catch(absent);
@@ -76,7 +82,10 @@ export async function publish(temporary: string, path: string, keepsExisting = f
   await rename(temporary, path);
 }
 
-/** All steps, for content that does not come from a transfer. The directory must exist. A link at `path` is replaced. */
+/**
+ * Writes a file with all the steps listed at the top of this module; `write` supplies the content. The directory must
+ * exist. A symbolic link at `path` is replaced.
+ */
 export async function writeLocalFile(
   path: string,
   write: (file: FileHandle) => Promise<unknown>,

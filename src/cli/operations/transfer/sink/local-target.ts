@@ -1,6 +1,6 @@
 /**
- * What a local path is as a target. A file is replaced by renaming a complete one. A device, pipe or open descriptor is
- * written directly, as cp(1) does.
+ * Determines how to write to a local path. A regular file is replaced by renaming a complete temporary file over it. A
+ * device, pipe or open descriptor is written directly, as cp(1) does.
  */
 import type { Stats } from 'node:fs';
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
@@ -16,10 +16,13 @@ export interface FileTarget {
   readonly present: Stats | undefined;
 }
 
-/** As many as Linux follows. */
+/** The longest chain of symbolic links that is followed. Linux has the same limit. */
 const LINKS_MAX = 40;
 
-/** Determines the type of `path`. Only a link that the user has named is followed; any other is replaced. */
+/**
+ * Determines whether `path` is written as a file or as a stream. Callers set `followsLink` only for a path that the
+ * user has named. Without it, a symbolic link at `path` is replaced instead of followed.
+ */
 export async function openTarget(
   path: string,
   followsLink: boolean,

@@ -34,11 +34,11 @@ export interface ObjectSinkOptions {
   readonly headers: Readonly<Record<string, string>>;
   /** Throw TargetExists instead of replacing an object. */
   readonly keepsExisting?: boolean | undefined;
-  /** The parts in memory at once, for a source that is read in order. */
+  /** The number of parts that are held in memory at once, for a source that must be read in order. */
   readonly bufferCount?: number;
   /** The user has chosen the part size, so it does not grow with a source of unknown size. */
   readonly hasFixedParts?: boolean;
-  /** Also take parts of unequal size from the source, so that the ETag stays the same. */
+  /** Reuse the part boundaries of the source even if its parts differ in size, so that the ETag stays the same. */
   readonly keepsParts?: boolean;
   /**
    * The parts and the checksum of the source. The checksum is sent only if this upload has the same part sizes, or if
@@ -47,7 +47,10 @@ export interface ObjectSinkOptions {
   readonly layout?: VersionLayout | undefined;
   /** The ID and time of the new version, on MinIO and mts. An empty ID replaces the object of an unversioned bucket. */
   readonly origin?: VersionOrigin | undefined;
-  /** With `origin`: an ETag that the content does not determine. It is kept if it states the number of parts correctly. */
+  /**
+   * With `origin`: the ETag that the new version should get, if the server cannot compute it from the content, as for
+   * an encrypted source. It is sent only if its suffix (`-3` for three parts, none for a PUT) matches this upload.
+   */
   readonly etag?: string | undefined;
   readonly isOnePart?: boolean;
 }
@@ -65,7 +68,7 @@ export class ObjectSink implements Sink {
   #isBuffered = false;
   #sizeBytes = 0;
   #etag = '';
-  /** `-3` for an upload in three parts, and only the dash if their number is unknown. */
+  /** The expected end of the ETag: empty for a PUT, `-3` for three parts, and `-` if the number of parts is unknown. */
   #etagSuffix = '';
 
   constructor(
@@ -199,7 +202,7 @@ export class ObjectSink implements Sink {
     const mayGrow = isOpenEnded && options.hasFixedParts !== true && !EQUAL_PARTS_ONLY.test(target.s3.alias.url);
     const parts = bufferedParts(reader.chunks(), (number) => bufferedPartSize(number, firstBytes, mayGrow));
     this.#sizeBytes = 0;
-    // An idle source must not delay the report of a failed part.
+    // Race each read against `failure`, so that a failed part is reported even while the source delivers no data.
     let fail: (error: unknown) => void;
     const failure = new Promise<never>((_, reject) => (fail = reject));
     failure.catch(() => undefined);
@@ -213,7 +216,7 @@ export class ObjectSink implements Sink {
         part.release();
       });
     } finally {
-      // Not awaited: it takes effect only when a pending read ends.
+      // Do not await the end of the generator, which may be blocked in a read from an idle source.
       parts.return().catch(() => undefined);
     }
   }

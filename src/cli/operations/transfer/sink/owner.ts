@@ -10,7 +10,7 @@ import { isProcessRunning } from '../../../../shared/base/index.js';
 /** `unknown` is an owner in another container, on another machine or from before a reboot. */
 export type OwnerState = 'running' | 'ended' | 'unknown';
 
-/** Namespace, process ID, a random number for the process, and a serial number. */
+/** A tag has four fields: a hash of the namespace, the process ID, a random number per process, and a counter. */
 export const TAG_PATTERN = '[0-9a-f]{12}-\\d+-[0-9a-f]{8}-\\d+';
 
 /**
@@ -38,7 +38,7 @@ function identity(): NonNullable<typeof self> {
 /** A tag that no other file has. */
 export const newTag = (): string => `${identity().prefix}${++tagCount}`;
 
-/** Lets a later transfer of this process take the file over. */
+/** Makes the owner of this tag count as `ended`, so that a later transfer in this process can take over its file. */
 export const releaseTag = (tag: string): void => void released.add(tag);
 
 export function ownerState(tag: string): OwnerState {

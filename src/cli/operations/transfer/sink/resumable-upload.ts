@@ -33,7 +33,7 @@ export async function clearUploads(
   return resumable;
 }
 
-/** If the server cannot be reached, the next run aborts the upload. */
+/** Aborts an upload and removes its session. After a transient failure, the session stays for the next run to retry. */
 async function drop({ s3, bucket, key }: ObjectLocation, id: string, session: Session | undefined): Promise<void> {
   if (await s3.dropUpload(bucket, key, id)) session?.remove();
   else session?.release();
@@ -55,7 +55,10 @@ export class ResumableUpload {
     private readonly isResumable: boolean,
   ) {}
 
-  /** Resumes the upload with this stamp if the server still has it, or creates one. `versionId` is that of the new version. */
+  /**
+   * Resumes the upload with this stamp if the server still has it, or creates one. `location.versionId`, if set, is the
+   * ID that the new version gets.
+   */
   static async open(
     location: ObjectLocation & Pick<UploadOptions, 'layout'>,
     headers: Headers,
@@ -99,7 +102,8 @@ export class ResumableUpload {
     const { etag, versionId } = await this.upload.complete(sizeBytes, headers).catch(rethrow);
     this.session?.remove();
     if (etag === compositeEtag(this.upload.parts.map((part) => part.etag))) return etag;
-    // The multipart ETag algorithm varies by server, so verify the length instead, if the user may read it.
+    // The ETag is not the usual MD5 of the parts' MD5s. That proves no corruption, because some servers compute it
+    // differently. So verify the object's size instead, if the user may read the object.
     const head = await s3.head(bucket, key, { versionId, signal }).catch((error: unknown) => {
       if (!isS3Error(error) || error.status !== 403) throw error;
     });
@@ -120,7 +124,7 @@ export class ResumableUpload {
     try {
       stored = await this.upload.storedParts();
     } catch (error) {
-      // Uploading does not require s3:ListMultipartUploadParts.
+      // Start a new upload if this one is gone, or if the user may upload but lacks s3:ListMultipartUploadParts.
       if (isS3Error(error, 'NoSuchUpload', 'AccessDenied')) return false;
       session.release();
       throw error;

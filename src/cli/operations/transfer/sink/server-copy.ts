@@ -62,8 +62,9 @@ export class ServerCopy implements CopyingSink {
   }
 
   /**
-   * S3 rejects a copy onto itself that changes nothing, so a self-copy always replaces all metadata. The tags are sent only
-   * if they change, because services without tags refuse their directive.
+   * The CopyObject headers for metadata, tags and other properties. S3 rejects a copy onto itself that changes nothing,
+   * so a self-copy always replaces all metadata. `x-amz-tagging-directive` is sent only if new tags are given, because
+   * services without tagging refuse that header.
    */
   async #directives(): Promise<Headers> {
     const { source, options } = this;
@@ -105,8 +106,9 @@ export class ServerCopy implements CopyingSink {
   }
 
   /**
-   * Some servers, such as SeaweedFS, compare the condition with another ETag than they report for a multipart object.
-   * There, the source is checked before and after an unconditional copy.
+   * Runs `copy` on the condition that the source still has its ETag. For a multipart object, some servers, such as
+   * SeaweedFS, fail that condition although they report the same ETag. So after a 412, the copy is sent without the
+   * condition, and the source's ETag is checked before and after it.
    */
   async #copySnapshot(copy: (condition: Headers) => Promise<Written>): Promise<Written> {
     const { source } = this;
@@ -121,7 +123,7 @@ export class ServerCopy implements CopyingSink {
       if (!isS3Error(error, 'PreconditionFailed')) throw error;
       await confirm();
       const written = await withRetry(() => copy({}), signal, retry);
-      // A copy onto itself can change the ETag.
+      // Skip the second check for a copy onto itself, which can change the source's ETag.
       if (!this.#isSameKey) await confirm();
       return written;
     }

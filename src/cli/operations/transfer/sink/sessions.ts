@@ -30,12 +30,15 @@ interface SessionHead {
 export interface SessionPart {
   readonly number: number;
   readonly segment: Segment;
-  /** For an upload, what the server returned and what completes the part. */
+  /** Uploads only: the part's ETag and, in `checksum`, its checksum element. CompleteMultipartUpload needs both. */
   readonly etag?: string;
   readonly checksum?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Equal for two transfers that write the same bytes in the same ranges with the same `settings`. */
+/**
+ * A hash that is equal for two transfers that write the same bytes in the same ranges with the same `settings`. Empty
+ * if the transfer cannot be resumed: it has only one range, or a change of the source could not be detected.
+ */
 export const sessionStamp = (source: Source, ranges: readonly PartRange[], settings: unknown = ''): string =>
   source.state === '' || ranges.length === 1
     ? ''
@@ -52,7 +55,7 @@ export class Session {
   ) {}
 
   add(part: SessionPart): void {
-    // Does not create the file again after another process has taken it over.
+    // Open without O_CREAT, so that the file is not created again after another process has taken it over.
     attempt(() => {
       const fd = fs.openSync(this.path, fs.constants.O_WRONLY | fs.constants.O_APPEND);
       try {
@@ -63,7 +66,7 @@ export class Session {
     });
   }
 
-  /** The transfer is complete or given up. */
+  /** Deletes the session file. Call it when the transfer is complete or has been given up. */
   remove(): void {
     attempt(() => fs.unlinkSync(this.path));
   }
@@ -78,7 +81,7 @@ interface Leftovers {
 const NO_LEFTOVERS: Leftovers = { obsolete: [] };
 
 export class SessionStore {
-  /** The owners' tags by the digest of the target, as read at the first use. */
+  /** The tags of the session files, by the hash of their target. The directory is listed once, at the first use. */
   #known: Map<string, string[]> | undefined;
 
   constructor(private readonly folder: string) {}

@@ -1,6 +1,7 @@
 /**
- * The target of a transfer. A sink has one owner, and a file or object appears only when it is committed, complete. It
- * receives either `store`, or `begin`, `write` for each range and `commit`; after any failure, `abort`.
+ * A sink writes the target of a transfer. A file or object appears only when it is complete and committed. A transfer
+ * either calls `store`, or calls `begin`, then `write` for each range, then `commit`. After any failure, it calls
+ * `abort`.
  */
 import type { Segment } from '../body-digest.js';
 import type { PartRange } from '../parts.js';
@@ -13,19 +14,22 @@ export interface Sink {
   readonly takesRanges: boolean;
   /** The source is stored as the only part of a multipart upload, however small it is. */
   readonly isOnePart?: boolean;
-  /** True if the sink asks its readers for MD5s, which then need no second digest. Known after `begin`. */
+  /**
+   * True if the sink needs the MD5 of each range. The transfer then prefers MD5 for its own checks too, so that the
+   * bytes are hashed only once. Valid only after `begin`.
+   */
   readonly needsMd5: boolean;
-  /** True if the parts of the source make good ranges. */
+  /** True if the parts of a multipart source have sizes that this sink can use as its ranges. */
   takesParts(parts: readonly PartRange[]): boolean;
   /** Stores and commits a small source. Resolves like `commit`. */
   store(bytes: Uint8Array): Promise<string>;
   /** Resolves to the ranges that an earlier run has written, by number. */
   begin(source: Source, ranges: readonly PartRange[]): Promise<ReadonlyMap<number, Segment>>;
-  /** A sink may commit with the last byte of its only range. */
+  /** Writes one range. If it is the only range, the target may appear as soon as this ends, as with a single PUT. */
   write(range: PartRange, reader: RangeReader): Promise<void>;
   /** Everything that was written, if it can be read before the commit. */
   readonly readBack?: () => AsyncIterable<Uint8Array>;
-  /** Resolves to the state of the copy: its ETag or the state of the file; empty if unknown. */
+  /** Resolves to the object's ETag, or to a string of the file's size, times and inode. Empty if that is unknown. */
   commit(): Promise<string>;
   /** Never rejects. If `mayResume`, what was written is kept for the next run. */
   abort(mayResume: boolean): Promise<void>;

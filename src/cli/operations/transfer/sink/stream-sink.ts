@@ -26,12 +26,12 @@ export class StreamSink implements Sink {
   readonly isRemote = false;
   readonly takesRanges = false;
   readonly needsMd5 = false;
-  /** Once it is set, the transfer cannot start again. */
+  /** True once bytes have been written. The transfer must then not be restarted, or it would repeat them. */
   hasOutput = false;
 
   constructor(
     private readonly writeChunk: WriteChunk,
-    /** The owner of the sink calls this after the last transfer. */
+    /** The code that created the sink calls this after the last transfer. */
     readonly close: () => Promise<void> = () => Promise.resolve(),
   ) {}
 

@@ -1,4 +1,7 @@
-/** The directories of a local target. Only its root may be a symbolic link, so nothing is written outside it. */
+/**
+ * Creates and checks the directories below a local target. Only the target directory itself (the root) may be a
+ * symbolic link, so nothing is written outside it.
+ */
 import { existsSync, type BigIntStats } from 'node:fs';
 import { getOrInsert, isErrno, UsageError } from '../../../../shared/base/index.js';
 import { dirname, ExactNames, resolve } from '../../../../shared/platform/index.js';
@@ -9,7 +12,10 @@ const DIRECTORIES_MAX = 10_000;
 interface TreeOptions {
   /** Nothing is created. */
   readonly isDryRun?: boolean | undefined;
-  /** Also refuse a new file in a directory that exists under another spelling, which a mirror would then remove. */
+  /**
+   * Check the spelling of every path element, not only of a file that would be overwritten. On a case-insensitive
+   * volume, `Docs/a` would be saved into an existing `docs/`, and a mirror would then remove `docs/a` as extraneous.
+   */
   readonly isExact?: boolean | undefined;
   /** The mode of a new directory, before the umask. */
   readonly modeOf?: (directory: string) => Promise<number>;
@@ -23,7 +29,7 @@ export const directoryOf = (name: string): string => name.slice(0, name.lastInde
 const inOtherCase = (name: string): string => (name === name.toLowerCase() ? name.toUpperCase() : name.toLowerCase());
 
 export class TargetTree {
-  /** The value says whether the directory is new. */
+  /** The directories that `enter` has handled, each with a promise of whether it had to be created. */
   readonly #entered = new Map<string, Promise<boolean>>();
   readonly #names: ExactNames;
 
@@ -45,7 +51,7 @@ export class TargetTree {
       this.#refuseOtherSpelling(name);
   }
 
-  /** Resolves to true if the directory had to be created. */
+  /** Checks a directory and its parents, and creates the missing ones. Resolves to true if `directory` was missing. */
   enter(directory: string): Promise<boolean> {
     if (this.#entered.size >= DIRECTORIES_MAX) this.forget();
     return getOrInsert(this.#entered, directory, () =>
@@ -56,7 +62,7 @@ export class TargetTree {
     );
   }
 
-  /** Call it after directories were removed. */
+  /** Forgets which directories exist. Call it after directories were removed. */
   forget(): void {
     this.#entered.clear();
   }

@@ -1,7 +1,8 @@
 /**
  * The temporary files of downloads: `.TARGET.TAG.part.mts` beside the target. TARGET is a digest of the target's name,
- * and TAG identifies the owner, the process that writes the file. No two processes ever write one file. Removing one is
- * safe even if its owner is running: the owner then copies the content from its open descriptor into a new file.
+ * and TAG identifies the owner, the process that writes the file. An `r` after TAG marks a resumable download. No two
+ * processes ever write one file. Removing one is safe even if its owner is running: the owner then copies the content
+ * from its open descriptor into a new file.
  */
 import { lstat, readdir, unlink } from 'node:fs/promises';
 import { basename, dirname, join } from '../../../../shared/platform/index.js';
@@ -10,13 +11,16 @@ import { getOrInsert } from '../../../../shared/base/index.js';
 import { stat } from '../quick-files.js';
 import { ABANDONED_MS, newTag, ownerState, TAG_PATTERN, type OwnerState } from './owner.js';
 
-/** Version 0.3.0 wrote a process ID or nothing in place of the tag. */
+/** Also matches the files that mts 0.3.0 leaves behind, which have a process ID or nothing in place of the tag. */
 const TEMPORARY_NAME = new RegExp(`^\\.([0-9a-f]{16})(?:\\.(${TAG_PATTERN})(r?)|\\.\\d+)?\\.part\\.mts$`);
-/** How long an interrupted download can be resumed if others use its directory meanwhile. */
+/** How long the file of a resumable download is kept before a download of another file in its directory removes it. */
 const RESUMABLE_MS = 7 * 24 * 3_600_000;
 /** A running download writes more often than this, except during an outage. */
 const IDLE_MS = 60_000;
-/** Reading a larger directory, of some 30,000 names, would cost more than a small download. */
+/**
+ * A directory above this size (some 30,000 names) is searched for leftovers only if the download is at least as large
+ * as the directory. Otherwise reading the directory would cost more than the download.
+ */
 const DIRECTORY_BYTES_MAX = 1024 * 1024;
 const DIRECTORIES_MAX = 1000;
 
@@ -28,7 +32,7 @@ export const isTemporary = (name: string): boolean => name.endsWith('.part.mts')
  */
 const digestOf = (target: string): string => crc32(basename(target)).toString(16).padStart(16, '0');
 
-/** A new name for the content of `target`. */
+/** A new, unique path for a temporary file of `target`. */
 export const temporaryPath = (target: string, isResumable = false): string =>
   join(dirname(target), `.${digestOf(target)}.${newTag()}${isResumable ? 'r' : ''}.part.mts`);
 
@@ -51,7 +55,7 @@ export function temporaryOwner(path: string, target: string): OwnerState | undef
   return dirname(path) === dirname(target) && file?.target === digestOf(target) ? file.owner : undefined;
 }
 
-/** Failures are ignored, because they do not affect the transfer. */
+/** Removes the file if it has not been written for `idleMs`. Failures are ignored: they do not affect the transfer. */
 async function removeIfIdle(path: string, idleMs: number): Promise<void> {
   try {
     if (idleMs === 0 || Date.now() - (await lstat(path)).mtimeMs > idleMs) await unlink(path);
@@ -72,8 +76,9 @@ export async function removeTemporaries(paths: Iterable<string>): Promise<void> 
 const directories = new Map<string, Promise<Map<string, Temporary[]>>>();
 
 /**
- * Removes what killed runs left for `target`, and at the first call for its directory, what they left for others and no
- * run will resume. `isNew` says that the directory was just created.
+ * Removes the temporary files that killed runs left for `target`. The first call for a directory also removes those of
+ * other targets that no run will resume. `isNew` says that the directory was just created, and `sizeBytes` is the size
+ * of the download.
  */
 export async function removeLeftovers(target: string, isNew: boolean, sizeBytes: number): Promise<void> {
   const directory = dirname(target);
@@ -92,7 +97,7 @@ async function sweep(directory: string, sizeBytes: number): Promise<Map<string, 
   const found = new Map<string, Temporary[]>();
   const stats = await stat(directory).catch(() => undefined);
   if (stats === undefined || stats.size > Math.max(DIRECTORY_BYTES_MAX, sizeBytes)) return found;
-  // A drop directory can be written but not read.
+  // Ignore a failure to list the directory: the user may have write permission there but no read permission.
   for (const name of await readdir(directory).catch(() => [])) {
     const file = isTemporary(name) ? parse(join(directory, name)) : undefined;
     if (file === undefined) continue;

@@ -22,7 +22,7 @@ const contentMd5 = (hex: string): Record<string, string> => ({
   'content-md5': Buffer.from(hex, 'hex').toString('base64'),
 });
 
-/** The server rejects bytes that do not match their Content-MD5. */
+/** Sends bytes from memory with a Content-MD5, so that the server rejects them if they arrive corrupted. */
 export async function sendBytes(bytes: Uint8Array, send: Send, context: TransferContext): Promise<Sent> {
   const checksum = context.checksum && (await context.checksum.compute([bytes]));
   const headers = { ...checksum?.headers, 'content-md5': hash('md5', bytes, 'base64') };
@@ -42,7 +42,8 @@ export function sendRange(
 ): Promise<Sent> {
   const attempt = async (): Promise<Sent> => {
     const checksum = await context.checksum?.compute(reader.preview());
-    // If the server's ETags are no MD5s, read the range once beforehand to send a Content-MD5 (`proof`).
+    // If the server neither verifies signed chunks nor returns MD5s as ETags, read the range once beforehand to send a
+    // Content-MD5 (`proof`).
     const comparesEtag = !s3.hasVerifiedChunks && !s3.support.lacks(bucket, 'MD5 as ETag');
     const needsProof = !s3.hasVerifiedChunks && !comparesEtag;
     const body = {
@@ -64,7 +65,8 @@ export function sendRange(
     return { etag: written.etag, checksum: checksum?.element };
   };
   return withRetry(attempt, context.signal, context.retry).catch((error: unknown) => {
-    // The read for the checksum and the read for the body have returned different bytes, so start the transfer again.
+    // A digest that was sent does not match the body, as when the source changed between the read for the digest and
+    // the read for the body. Start the transfer again.
     throw isS3Error(error, 'BadDigest', 'XAmzContentChecksumMismatch') ? new Repeatable(error.message) : error;
   });
 }

@@ -1,4 +1,4 @@
-/** A directory, which has no content, or a symbolic link, whose content is its destination. */
+/** The source of a transfer for a local directory (no content) or symbolic link (its content is its destination). */
 import type { BigIntStats } from 'node:fs';
 import { readlink } from 'node:fs/promises';
 import { Readable } from 'node:stream';

@@ -1,14 +1,18 @@
-/** Reads a range of a file into reused buffers. A new buffer for each chunk would cost page faults and full collections. */
+/**
+ * Reads a range of a file into reused buffers. A new buffer for each chunk would cost page faults and full garbage
+ * collections.
+ */
 import { read } from 'node:fs';
 import { promisify } from 'node:util';
 import type { ByteRange } from '../parts.js';
 
-/** The size of a signed chunk of a fast upload, which is then sent without a copy. */
+/** Equals the chunk size of a chunk-signed upload from a local file, so that the upload need not copy the chunks. */
 const CHUNK_BYTES = 512 * 1024;
 
 /**
  * Reusable buffers, one for each range that was read concurrently. Each holds two chunks: the one in use and the one
- * that is read ahead. A consumer may call `freeMemory` on a chunk, which has no effect on a part of a larger buffer.
+ * that is read ahead. Consumers may pass a chunk to `freeMemory`, which releases a buffer at once. That does no harm
+ * here, because `freeMemory` ignores a view of a larger buffer.
  */
 const spare: Buffer[] = [];
 
@@ -20,7 +24,7 @@ export async function* fileChunks(fd: number, { first, last }: ByteRange): Async
   let position = first;
   const readAhead = (): Promise<{ readonly bytesRead: number }> => {
     const result = promisify(read)(fd, ahead, 0, Math.min(CHUNK_BYTES, last + 1 - position), position);
-    // Its failure is thrown when the chunk is requested.
+    // Prevent an unhandled rejection. The error is thrown when this chunk is requested.
     result.catch(() => undefined);
     return result;
   };

@@ -9,7 +9,10 @@ import { close, fstat, open, readAt } from '../quick-files.js';
 import { fileChunks } from './file-chunks.js';
 import type { Source } from './source.js';
 
-/** A file modified this recently can change again with the same timestamps; for longer if they have 1 s resolution. */
+/**
+ * File timestamps advance in ticks, so a file that was modified less than a tick ago can change again and keep its
+ * timestamps. `COARSE_TICK_MS` applies to file systems that store only whole seconds.
+ */
 const TICK_MS = 20;
 const COARSE_TICK_MS = 2_000;
 /**
@@ -17,13 +20,16 @@ const COARSE_TICK_MS = 2_000;
  */
 const TAIL_BYTES = 4096;
 
-/** Changes whenever the file is modified, because ctime cannot be set. */
+/** The state of a file: a string that changes when the file is modified. It includes ctime, which cannot be set. */
 export const stateOf = ({ size, mtimeNs, ctimeNs, ino }: BigIntStats): string => `${size}-${mtimeNs}-${ctimeNs}-${ino}`;
 
 /** The inode number in a file's state. */
 export const inodeOf = (state: string): string => state.slice(state.lastIndexOf('-') + 1);
 
-/** False if a file could change again without changing its state. ETags are always settled. */
+/**
+ * True if any further change would alter `state`. False for a file that was modified within the last tick, and for an
+ * empty (unknown) state. The state of an object is its ETag, for which this is always true.
+ */
 export function isSettled(state: string): boolean {
   const changedNs = /^\d+--?\d+-(\d+)-\d+$/.exec(state)?.[1];
   if (changedNs === undefined) return state !== '';
@@ -59,7 +65,7 @@ export class FileSource implements Source {
    * log, growth is accepted if the bytes of the snapshot are still there.
    */
   static async open(path: string, mayGrow = false): Promise<FileSource> {
-    // A named pipe that has replaced the file must not block.
+    // O_NONBLOCK keeps `open` from hanging if the file has been replaced with a named pipe.
     const fd = await open(path, constants.O_RDONLY | constants.O_NONBLOCK);
     try {
       const stats = await fstat(fd);
@@ -81,7 +87,7 @@ export class FileSource implements Source {
   async *open(range: ByteRange): AsyncGenerator<Uint8Array> {
     let position = range.first;
     for await (const chunk of fileChunks(this.fd, range)) {
-      // The descriptor's number may belong to another file by now.
+      // After `close`, the descriptor's number may belong to another file, so this chunk must not be used.
       if (this.#isClosed) break;
       // Check the size during the read, only to end a long transfer early. The final check is in `confirm`.
       if (position <= range.last - chunk.length) this.#checkSize(await fstat(this.fd));
@@ -102,7 +108,10 @@ export class FileSource implements Source {
     return bytes;
   }
 
-  /** If the timestamps do not rule out a change, as after a rename, a second read must return the same bytes. */
+  /**
+   * Throws SourceChanged if the bytes that were read (`segments`, each with its digest) are no longer in the file. They
+   * are read a second time only if the timestamps cannot rule out a change, as after a rename, which updates ctime.
+   */
   async confirm(segments: readonly Segment[]): Promise<void> {
     const now = await fstat(this.fd);
     if (this.#isSettled && stateOf(now) === this.state) return;

@@ -6,7 +6,7 @@ const HEAD_PARALLEL = 8;
 
 /**
  * Resolves to the parts, or to undefined if their sizes are unknown or do not add up, as on a server that ignores
- * `partNumber`. Equal parts take two calls of `sizeOf`.
+ * `partNumber`. If the sizes of the first and the last part fit an upload in equal parts, the others are not requested.
  */
 export async function findParts(
   sizeBytes: number,

@@ -23,8 +23,8 @@ import { collect, type Source } from './source.js';
 import { storedDigests, type StoredDigest } from './stored-digests.js';
 
 /**
- * From this size, a download uses a way of reading that saves CPU time but may need a connection of its own. For a
- * smaller object, opening that connection would cost more than it saves.
+ * From this size, requests set `isLargeDownload`. The client then reads the response in a way that saves CPU time but
+ * may need a connection of its own. For a smaller object, opening that connection would cost more than it saves.
  */
 const LARGE_BYTES_MIN = 8 * 1024 * 1024;
 
@@ -94,7 +94,7 @@ export class ObjectSource implements Source {
     return (this.#parts ??= findParts(this.sizeBytes, Number(count), (number) => this.#partSize(number)));
   }
 
-  /** Where one part is. An object that was not uploaded in parts has one. */
+  /** The byte range of one part. An object that was not uploaded in parts counts as a single part. */
   async partRange(partNumber: number): Promise<ByteRange> {
     const { s3, bucket, key } = this.location;
     const answer = await this.#request((all) => s3.get(bucket, key, { ...all, partNumber }), false);
@@ -138,7 +138,9 @@ export class ObjectSource implements Source {
     return { first: 0, last: (this.sizeBytes ?? Infinity) - 1 };
   }
 
-  /** False if two requests could return different states unnoticed. */
+  /**
+   * True if an ETag or version ID identifies the snapshot. Otherwise an overwrite between requests can go unnoticed.
+   */
   get #isPinned(): boolean {
     return this.state !== '' || (this.#versionId ?? 'null') !== 'null';
   }
@@ -146,7 +148,7 @@ export class ObjectSource implements Source {
   #keep(head: ObjectHead | ObjectBody): ObjectHead {
     if ('body' in head) {
       this.#held = head;
-      // The reader gets the error when it takes the body.
+      // Prevent an unhandled 'error' event while the body is held. The error surfaces when the body is read.
       head.body.on('error', () => undefined);
     }
     this.digests = storedDigests(this.state, head.headers);
@@ -160,7 +162,10 @@ export class ObjectSource implements Source {
     return held;
   }
 
-  /** Sends a request for the snapshot. If the object was overwritten in a versioned bucket, its version is still there. */
+  /**
+   * Sends a request for the snapshot. If the object has been overwritten and the snapshot's version ID is known,
+   * repeats the request for that version. Throws SourceChanged if the snapshot is no longer available.
+   */
   async #request<T extends ObjectHead | ObjectBody>(
     send: (options: GetOptions) => Promise<T>,
     statesSize = true,
@@ -205,11 +210,12 @@ export class ObjectSource implements Source {
     }
   }
 
-  /** After an interruption, requests only the remaining bytes. */
+  /** Yields the bytes of a range. After an interruption, requests only the remaining bytes. */
   async *#resuming({ first, last }: ByteRange): AsyncGenerator<Uint8Array> {
     const { signal, retry } = this.context;
     for (let position = first; ;) {
-      // Each round delivers at least one chunk, so the retries end.
+      // `begin` includes the first chunk, so a response that fails before it counts against the limit of `withRetry`.
+      // Every pass of this loop therefore makes progress, and the loop cannot run forever.
       const begin = async () => {
         const answer = await this.#get({ first: position, last });
         const chunks = this.#chunksOf(answer, { first: position, last });
@@ -251,7 +257,10 @@ export class ObjectSource implements Source {
     return answer;
   }
 
-  /** Withholds the last chunk until the response has ended, so that a longer one never looks complete. */
+  /**
+   * Yields the requested range from a response. Withholds the last chunk until the response has ended, so that a
+   * response with too many bytes fails before the consumer has a seemingly complete range.
+   */
   async *#chunksOf(answer: ObjectBody, { first, last }: ByteRange): AsyncGenerator<Uint8Array, void> {
     const endsLater = isWholeObject(answer) && last < this.#whole.last;
     // A chunk that reaches the Content-Length need not be withheld, because HTTP ends the body there.

@@ -1,4 +1,7 @@
-/** What identifies one state of an object. Proxies omit and alter headers, so a listing completes doubtful ones. */
+/**
+ * Determines the state of an object: its ETag, size and modification time. A proxy may omit or alter these headers in a
+ * HEAD response, so a listing is used if they are incomplete or doubtful.
+ */
 import {
   isS3Error,
   isTransient,
@@ -39,8 +42,9 @@ export async function currentState(location: ObjectLocation, signal: AbortSignal
 }
 
 /**
- * The listed state of the object if `head` lacks a field or may describe a compressed form, and the listing
- * differs from it. Undefined also if the object cannot be listed.
+ * The state of the object according to a listing, if `head` cannot be trusted: it lacks a field, or it has a
+ * Content-Encoding and so may describe a response that a proxy has compressed. Undefined if `head` should be used: it
+ * is trustworthy or agrees with the listing, a version is named, or the object cannot be listed.
  */
 export async function listedInstead(
   { s3, bucket, key, versionId }: ObjectLocation,

@@ -26,7 +26,7 @@ export function streamSource(name: string, chunks: Readable): Source {
   return { ...UNCHECKED, name, sizeBytes: undefined, open, read: () => collect(open()), close };
 }
 
-/** One range of `source`, for which no digest is stored. Closing it closes `source`. */
+/** A source for one range of `source`. It has no stored digest to be verified by. Closing it closes `source`. */
 export function sliceOf(source: Source, range: ByteRange): Source {
   if (range.first === 0 && partSize(range) === (source.sizeBytes ?? Infinity)) return source;
   const shifted = <R extends ByteRange>(inner: R): R => ({

@@ -1,4 +1,7 @@
-/** The source of a transfer is a snapshot: every read returns bytes of one state, or the transfer fails. */
+/**
+ * The source of a transfer is a snapshot of a file or object: all reads return the same revision of the content, or the
+ * transfer fails.
+ */
 import type { Segment } from '../body-digest.js';
 import type { ByteRange, PartRange } from '../parts.js';
 import type { StoredDigest } from './stored-digests.js';
@@ -6,9 +9,9 @@ import type { StoredDigest } from './stored-digests.js';
 export interface Source {
   /** Absolute path, or URL with version ID. */
   readonly name: string;
-  /** Differs when the content may differ. Empty if that cannot be known. */
+  /** Identifies the revision: an object's ETag, or a file's size, times and inode. Empty if unknown. */
   readonly state: string;
-  /** Undefined until the end of a stream, and for an object whose server does not state it. */
+  /** Undefined for a stream, and for an object whose server does not state its size. */
   readonly sizeBytes: number | undefined;
   readonly isRemote: boolean;
   /** True if ranges can be read separately and in any order. */
@@ -22,7 +25,7 @@ export interface Source {
   /** All of a small source whose size is known. */
   read(): Promise<Buffer>;
   /**
-   * Throws SourceChanged unless all bytes that were read belong to one state. Each segment is a range that was read,
+   * Throws SourceChanged unless all bytes that were read belong to one revision. Each segment is a range that was read,
    * with the digest of its bytes.
    */
   confirm(segments: readonly Segment[]): Promise<void>;
