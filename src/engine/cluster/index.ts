@@ -1,8 +1,8 @@
 /**
  * cluster: the drives of a deployment, their erasure sets, object placement and quorums. `layout/` parses arguments
- * into pools and sets, `identity/` interprets each drive's format.json, `pools/` assigns drives to slots and monitors
- * them, `maintenance/` stores which drives and nodes are out of service, and `locks/` has the distributed locks. It
- * knows nothing about objects.
+ * into pools and sets, `identity/` interprets each drive's format.json, `pools/` assigns drives to slots (positions in
+ * an erasure set) and monitors them, `maintenance/` stores which drives and nodes are out of service, and `locks/` has
+ * the distributed locks. This module does not read or write objects.
  */
 export {
   openDeployment,

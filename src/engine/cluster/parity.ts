@@ -1,4 +1,4 @@
-/** Parity of sets and objects. */
+/** Chooses the number of parity shards for each storage class and for each new object. */
 import { UsageError } from '../../shared/base/index.js';
 import { majorityOf } from './quorum.js';
 
@@ -61,8 +61,9 @@ interface PoolShape {
 }
 
 /**
- * The parities of a pool. During a resize, each layout has those that it would have alone, and a setting that is too
- * high for only one of them is lowered there. Throws a UsageError if the setting suits no layout.
+ * The parity of both storage classes in `pool`. During a resize (a move to other drives), `pools` has two layouts: the
+ * current pools and the new ones (`isAdded`). Each layout gets the parities that it would have alone. A setting that is
+ * too high for only one layout is lowered for that layout. Throws a UsageError if the setting suits no layout.
  */
 export function poolClasses(pools: readonly PoolShape[], wanted: StorageClassOptions, pool = pools[0]): StorageClasses {
   const sizesOf = (isOwn: boolean): number[] =>
@@ -97,8 +98,9 @@ interface WriteShape {
 }
 
 /**
- * Shards of a new object: each drive that is offline adds one parity shard, up to half of the set, so that the object
- * tolerates as many further losses as others. undefined if half of the drives or more are offline: no write quorum.
+ * The shard counts of a new object. Each offline drive adds one parity shard, up to half of the set, so that the object
+ * tolerates as many further drive losses as one written with all drives online. Returns undefined if more than half of
+ * the drives are offline.
  */
 export function writeShape(setSize: number, parity: number, offlineCount: number): WriteShape | undefined {
   if (offlineCount >= majorityOf(setSize)) return undefined;

@@ -1,6 +1,7 @@
 /**
- * Where an object goes: the set that its key hashes to, the order of its shards over the drives of that set, and the pool
- * that takes a new object. Layout as real servers wrote it (test vectors in test/engine/cluster/placement.test.ts).
+ * Where an object goes: the set that its key hashes to, the order of its shards over the drives of that set, and the
+ * pool that takes a new object. The set and the shard order match MinIO's (test vectors in
+ * test/engine/cluster/placement.test.ts).
  */
 import { crc32 } from 'node:zlib';
 
@@ -40,19 +41,19 @@ export interface PoolSpace {
   readonly drives: readonly (DriveInfo | undefined)[];
   /** Parity shards of the STANDARD storage class. */
   readonly parity: number;
-  /** Being drained: accepts no new objects. */
+  /** True if the pool accepts no new objects. */
   readonly isSuspended: boolean;
   /** Reject the pool if any of its drives is full, so that moving a version there does not reduce its redundancy. */
   readonly needsEveryDrive?: boolean;
 }
 
 export const UNKNOWN_SIZE_BYTES = 1024 ** 3;
-/** A pool with a fuller drive is avoided while another pool has free space. */
+/** A pool with a drive that is fuller than this fraction is avoided, if another candidate pool has no such drive. */
 const USED_FRACTION_PREFERRED = 0.85;
 
 /**
- * Index of the pool for a new object: random among those with write quorum, weighted by free space. undefined if none
- * has space (storage-full).
+ * Index of the pool for a new object. Among the pools with space, those that pass the tests below are preferred, and
+ * one of them is chosen at random, weighted by free space. Returns undefined if no pool has space.
  * `size` is undefined if the client did not send it; `fraction` is a random number in [0, 1).
  */
 export function choosePool(

@@ -5,20 +5,26 @@
  * | decision                                       | drives that must succeed or agree |
  * |------------------------------------------------|-----------------------------------|
  * | write an object or its metadata                | k, or k + 1 if k = m              |
- * | write a delete marker or a bucket; remove      | a majority                        |
+ * | write a delete marker or a bucket; delete      | a majority                        |
  * | read an object                                 | k                                 |
- * | read a delete marker, an empty object, a list  | half                              |
+ * | read a delete marker or an empty object; list  | half                              |
  * | read a deleted version that awaits replication | half, at most k                   |
- * | read the record of a tiered object             | a majority, at most k             |
- * | "there is no such object"                      | half, none of them being healed   |
+ * | read the metadata of a tiered object           | a majority, at most k             |
+ * | conclude that an object does not exist         | half, none of them being healed   |
  */
 
-/** More than half: 3 of 4, 3 of 5. Every acknowledged change is on at least this many, so any two of them overlap. */
+/**
+ * More than half: 3 of 4, 3 of 5. Every acknowledged change is on at least this many drives, so any two changes have a
+ * drive in common.
+ */
 export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** At least half: 2 of 4, 3 of 5. This many overlap every majority, so one of them has each acknowledged change. */
+/**
+ * At least half: 2 of 4, 3 of 5. Any group of this many drives overlaps every majority, so each acknowledged change is
+ * on at least one drive of the group.
+ */
 export function halfOf(count: number): number {
   return Math.ceil(count / 2);
 }

@@ -1,13 +1,17 @@
 /**
  * The topology of a running deployment: pools, their erasure sets, and the drive in each slot (position in a set). The
- * store sends its calls to `drives` and counts quorums itself. Slots are reassigned here when drives come and go.
+ * object store (engine/store) calls the drives in `ErasureSet.drives` directly and counts quorums itself. A slot is
+ * reassigned when its drive is replaced or moved.
  */
 import type { Drive } from '../drive/index.js';
 import type { StorageClasses } from './parity.js';
 import type { SetChooser } from './placement.js';
 
 export interface ErasureSet {
-  /** The UUID of its first slot. Unlike the indexes, it stays the same when a pool is removed or renamed. */
+  /**
+   * The drive UUID that format.json lists for the set's first slot. Unlike the indexes, it stays the same when a pool
+   * is removed or its drive arguments change.
+   */
   readonly id: string;
   readonly poolIndex: number;
   readonly setIndex: number;
@@ -30,7 +34,10 @@ export interface ErasureSet {
   setHealing(drive: Drive, isHealing: boolean | undefined): void;
 }
 
-/** True only if the drive is known to be healing. Reports and the start of a rebuild need that certainty. */
+/**
+ * True only if the drive is known to be healing, not if its tracker is merely unreadable. Status reports and the
+ * decision to start rebuilding a drive need that certainty.
+ */
 export function isKnownHealing(set: ErasureSet, drive: Drive): boolean {
   return set.isHealing(drive) && !set.isHealingUnknown(drive);
 }
@@ -42,7 +49,7 @@ export interface Pool {
   readonly sets: readonly ErasureSet[];
   /** Index of the set that stores a key. */
   readonly setIndexOf: SetChooser;
-  /** True for a pool that follows `resize-to` in the arguments. */
+  /** True for a new pool of a resize (a move to other drives): one that follows `resize-to` in the arguments. */
   readonly isAdded?: boolean | undefined;
 }
 
@@ -109,7 +116,7 @@ export class SlottedSet implements ErasureSet {
     return this.classes.reduced;
   }
 
-  /** For objects that are written from now on. */
+  /** Sets the parity of objects that are written from now on. */
   setClasses(classes: StorageClasses): void {
     this.classes = classes;
   }

@@ -1,7 +1,7 @@
 /**
- * A bucket document with secrets: the bucket's replication targets. With a KMS, MinIO encrypts it like an SSE-S3 object
- * that has the bucket's name, and keeps the sealed key as JSON in a second document. Without a KMS, MinIO and mts store
- * it unencrypted.
+ * Encrypts (seals) and decrypts (opens) a bucket configuration document that contains secrets: the bucket's replication
+ * targets. With a KMS, MinIO encrypts it like an SSE-S3 object whose path is just the bucket's name, and keeps the
+ * sealed key as JSON in a second document. Without a KMS, MinIO and mts store it unencrypted.
  */
 import { StorageError } from '../../shared/base/index.js';
 import { openSealed } from './dare.js';
@@ -12,13 +12,13 @@ import { sealBytes } from './write/packages.js';
 
 export interface SealedBucketDocument {
   readonly bytes: Uint8Array;
-  /** Empty where `bytes` are unencrypted. */
+  /** The second document, with the sealed key. Empty if `bytes` are unencrypted. */
   readonly metadata: Uint8Array;
 }
 
 interface DocumentName {
   readonly bucket: string;
-  /** `bucket-targets.json`. */
+  /** The document's file name, `bucket-targets.json`. */
   readonly file: string;
 }
 
@@ -35,7 +35,7 @@ export async function sealBucketDocument(
   return { bytes: sealBytes(bytes, objectKey), metadata: Buffer.from(JSON.stringify(Object.fromEntries(members))) };
 }
 
-/** Throws kms-key-missing, kms-away, key-wrong, content-corrupt. */
+/** Throws a StorageError: kms-key-missing, kms-away (the KMS is unreachable), key-wrong or content-corrupt. */
 export async function openBucketDocument(
   { bytes, metadata }: SealedBucketDocument,
   { bucket, file }: DocumentName,

@@ -38,14 +38,17 @@ interface SealRequest extends PackagePosition {
 export interface CipherResponse {
   /** Number of bytes decrypted or encrypted. */
   readonly length: number;
-  /** Error message for the corrupted package that follows those bytes. */
+  /** Set if decryption stopped at a corrupted package after `length` bytes: the error message for that package. */
   readonly damage?: string | undefined;
 }
 
-/** One core is left for the event loop; more than four threads outrun any network. */
+/** One core is left for the event loop. Four threads already encrypt faster than a network delivers data. */
 const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 
-/** A thread allocates only one message per request and a few small objects per package. */
+/**
+ * The size of each thread's young generation (V8 heap). It can be small, because a thread allocates only one message
+ * per request and a few small objects per package.
+ */
 const YOUNG_HEAP_MB = 3;
 
 const pool = new ThreadPool(
@@ -60,7 +63,10 @@ const pool = new ThreadPool(
   }),
 );
 
-/** Like openInPlace, on shared memory that the thread owns until this resolves. */
+/**
+ * Runs `openInPlace` (dare.ts) in a thread. `packages` must be in shared memory, and must not be touched until the
+ * promise resolves.
+ */
 export async function openInThread(packages: Uint8Array, position: PackagePosition): Promise<Opened> {
   const { client, ranges } = pool.pick();
   const { length, damage } = await client.request({
@@ -71,7 +77,10 @@ export async function openInThread(packages: Uint8Array, position: PackagePositi
   return damage === undefined ? { length } : { length, damage: new StorageError('content-corrupt', damage) };
 }
 
-/** Like sealInto, with both buffers in shared memory that the thread owns until this resolves. */
+/**
+ * Runs `sealInto` (write/packages.ts) in a thread. Both buffers must be in shared memory, and must not be touched until
+ * the promise resolves.
+ */
 export async function sealInThread(target: Uint8Array, payload: Uint8Array, position: PackagePosition): Promise<void> {
   const { client, ranges } = pool.pick();
   await client.request({

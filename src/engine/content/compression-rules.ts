@@ -5,7 +5,7 @@ import { matchesWildcard } from '../../shared/base/index.js';
 export interface CompressionRules {
   /** Key suffixes such as `.txt`; `*` matches all. */
   readonly extensions: readonly string[];
-  /** Patterns, as `text/*`. */
+  /** Content type patterns such as `text/*`. */
   readonly types: readonly string[];
   /** True to compress encrypted objects too, although the compressed size leaks information about their content. */
   readonly includesEncrypted: boolean;
@@ -14,12 +14,14 @@ export interface CompressionRules {
 export interface Compressible {
   readonly key: string;
   readonly contentType: string;
-  /** Undefined where it is not known yet. */
+  /** Undefined if the size is not known yet. */
   readonly size: number | undefined;
   readonly isEncrypted: boolean;
 }
 
-/** Compression saves nothing up to this size: a drive allocates as much for any file. */
+/**
+ * Objects up to this size are not compressed. It would save nothing, because a file occupies at least one 4 KiB block.
+ */
 const SIZE_MAX_AS_IT_IS = 4096;
 const COMPRESSED_EXTENSIONS = '.gz .bz2 .rar .zip .7z .xz .mp4 .mkv .mov .jpg .png .gif'.split(' ');
 const COMPRESSED_TYPES = [

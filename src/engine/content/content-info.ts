@@ -1,4 +1,7 @@
-/** Derives an object's encoding and original size from its metadata, without any key. */
+/**
+ * Derives from an object's metadata whether it is compressed or encrypted, and its original size. No encryption key is
+ * needed.
+ */
 import { StorageError, unlessStorageError } from '../../shared/base/index.js';
 import { findName, type ObjectVersion } from '../../shared/format/index.js';
 import { openedSize } from './dare.js';
@@ -28,7 +31,10 @@ export function isCompressed({ metaSys }: Pick<StoredObject, 'metaSys'>): boolea
   return true;
 }
 
-/** The size that clients see; the stored size if the metadata is invalid. */
+/**
+ * The size that clients see, before compression and encryption. If it cannot be computed from the parts, falls back to
+ * the `actual-size` metadata, and then to the stored size.
+ */
 export function clientSize(stored: StoredObject): number {
   const parts = isTransformed(stored) ? unlessStorageError(() => clientParts(stored)) : undefined;
   return parts?.reduce((sum, { size }) => sum + size, 0) ?? recordedActualSize(stored) ?? stored.size;

@@ -1,14 +1,17 @@
 /**
  * DARE, MinIO's encryption format: a stream of packages, each authenticated with its position in the stream.
+ * "Sealed" means encrypted, and to open is to decrypt. The layout of a package, by DARE version:
  *
- * | bytes  | 2.0                                                  | 1.0 (early 2018)          |
- * |--------|------------------------------------------------------|---------------------------|
- * | 0      | 0x20                                                 | 0x10                      |
- * | 1      | cipher: 0 AES-256-GCM, 1 ChaCha20-Poly1305           | the same                  |
- * | 2-3    | u16 LE, payload length - 1                           | the same                  |
- * | 4-15   | nonce of the stream; highest bit set in the last one | u32 LE number, 8 of nonce |
- * | 16-    | payload, 64 KiB in all packages but the last         | the same                  |
- * | last 16| tag                                                  | the same                  |
+ * | bytes   | 2.0                                               | 1.0 (early 2018)                       |
+ * |---------|---------------------------------------------------|----------------------------------------|
+ * | 0       | 0x20                                              | 0x10                                   |
+ * | 1       | cipher: 0 AES-256-GCM, 1 ChaCha20-Poly1305        | the same                               |
+ * | 2-3     | u16 LE, payload length - 1                        | the same                               |
+ * | 4-15    | nonce of the stream, with the final-package bit   | u32 LE package number, 8 nonce bytes   |
+ * | 16-     | payload, 64 KiB in all packages but the last      | the same                               |
+ * | last 16 | authentication tag                                | the same                               |
+ *
+ * The final-package bit is the highest bit of byte 4. It is set only in the last package of a stream.
  *
  * The cipher's nonce is bytes 4-15, in 2.0 with the package's number (u32 LE) XORed into the last four; bytes 0-3 are
  * the additional authenticated data.
@@ -81,7 +84,7 @@ export function streamNonceOf(sealed: Uint8Array): Uint8Array {
 export interface Opened {
   /** Number of authenticated plaintext bytes. */
   readonly length: number;
-  /** The content-corrupt error of the package that follows those bytes. */
+  /** Set if decryption stopped at a corrupted package after `length` bytes: the content-corrupt error for it. */
   readonly damage?: StorageError;
 }
 
@@ -111,7 +114,10 @@ export function openInPlace(packages: Uint8Array, { key, streamNonce, number, is
   }
 }
 
-/** A cipher converts raw bytes to a key object each time, so a run of packages does that once. */
+/**
+ * The key in the form to use for a run of packages. Node.js converts a raw key to a `KeyObject` for every cipher that
+ * it creates, so for a run of several packages the key is converted once, here.
+ */
 export function keyFor(run: Uint8Array, key: Uint8Array): CipherKey {
   return run.length > PACKAGE_BYTES ? createSecretKey(key) : key;
 }
@@ -137,9 +143,11 @@ function openOne(sealed: Buffer, key: CipherKey, position: Omit<PackagePosition,
 }
 
 /**
- * Runs a payload through a cipher. Node.js over-allocates the output of each update by one byte, and copies it to
- * adjacent memory. For 64 KiB, source and destination then differ by 16 bytes modulo 4,096. At such offsets,
- * `rep movsb` on AMD CPUs takes longer than AES itself, so a full payload passes in two pieces.
+ * Runs a payload through a cipher, a full payload in two pieces, to avoid a slow copy inside Node.js.
+ *
+ * Node.js allocates one byte too many for the output of each `update`, and then copies the output to a buffer of the
+ * exact size, which usually lies next to the first. For 64 KiB, the two addresses differ by 16 bytes modulo 4,096. At
+ * that distance, the copy instruction (`rep movsb`) on AMD CPUs takes longer than AES itself.
  */
 export function updateInPieces(cipher: Cipher, payload: Uint8Array): readonly Uint8Array[] {
   const cut = PAYLOAD_BYTES - 2048;

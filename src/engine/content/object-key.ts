@@ -1,13 +1,15 @@
 /**
- * The object key of an encrypted object, stored sealed in its metadata. It is unsealed with the customer-provided key
- * (SSE-C), or with a data key that the KMS unseals (SSE-S3, SSE-KMS).
+ * The object key: the key that encrypts an object's data (not the object's name). It is stored sealed (encrypted) in
+ * the object's metadata, and is unsealed with the customer-provided key (SSE-C), or with a data key that the KMS
+ * unseals (SSE-S3, SSE-KMS). The metadata names begin with `X-Minio-Internal-Server-Side-Encryption-`:
  *
- * | metadata (`X-Minio-Internal-Server-Side-Encryption-` ...) | meaning                                              |
- * |---|---|
- * | `Sealed-Key`, `S3-Sealed-Key`, `Kms-Sealed-Key`            | the sealed key, base64 of 64 bytes; the name tells the kind |
- * | `Iv`, `Seal-Algorithm`                                      | of the seal                                          |
- * | `S3-Kms-Key-Id`, `S3-Kms-Sealed-Key`                        | name of the KMS key; the data key that it opens      |
- * | `Context`                                                   | base64 JSON of what the client bound the data key to |
+ * | rest of the name                                | value                                                           |
+ * |-------------------------------------------------|-----------------------------------------------------------------|
+ * | `Sealed-Key`, `S3-Sealed-Key`, `Kms-Sealed-Key` | the sealed object key of SSE-C, SSE-S3 or SSE-KMS, respectively |
+ * |                                                 | (base64 of 64 bytes)                                            |
+ * | `Iv`, `Seal-Algorithm`                          | the IV and the algorithm with which the object key was sealed   |
+ * | `S3-Kms-Key-Id`, `S3-Kms-Sealed-Key`            | the name of the KMS key, and the data key sealed with it        |
+ * | `Context`                                       | the client's SSE-KMS encryption context, as base64 JSON         |
  */
 import { createHash, createHmac } from 'node:crypto';
 import { isRecord, StorageError, tryParseJson } from '../../shared/base/index.js';
@@ -22,7 +24,10 @@ export interface ContentKeys {
   readonly kms?: Kms | undefined;
   /** The SSE-C key, 32 bytes. */
   readonly customer?: Uint8Array | undefined;
-  /** What an SSE-S3 data key is bound to besides the object's name; it is not stored. */
+  /**
+   * Further KMS context of an SSE-S3 data key, besides the object's path. It is not stored with the object, so the
+   * caller must supply the same context as for encryption.
+   */
   readonly context?: KmsContext | undefined;
 }
 
@@ -72,7 +77,9 @@ export function kmsContextText(metaSys: Metadata): string | undefined {
   return textOf(metaSys, 'context');
 }
 
-/** The object's own key. Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt. */
+/**
+ * Unseals the object key. Throws kms-key-missing, customer-key-missing, key-wrong, content-unknown, content-corrupt.
+ */
 export async function openObjectKey(
   kind: EncryptionKind,
   metaSys: Metadata,
@@ -110,7 +117,7 @@ export function objectPath({ bucket, key }: ObjectName): string {
   return `${bucket}/${key}`.replace(/\/+$/, '');
 }
 
-/** Derives the key that seals an object key from the SSE-C key or the data key. */
+/** Derives the key that seals an object key. `outer` is the SSE-C key or the data key. */
 export function sealingKeyOf(outer: Uint8Array, iv: Uint8Array, kind: EncryptionKind, path: string): Uint8Array {
   return createHmac('sha256', outer).update(iv).update(kind).update(SEAL_ALGORITHM).update(path).digest();
 }
@@ -122,7 +129,10 @@ export function partKey(objectKey: Uint8Array, partNumber: number): Uint8Array {
   return createHmac('sha256', objectKey).update(number).digest();
 }
 
-/** Decrypts a small metadata value: `SSE-etag`, `object-checksum`, `compression-index`. Throws content-corrupt. */
+/**
+ * Decrypts a small metadata value with a key that is derived from `name`, which is `SSE-etag`, `object-checksum` or
+ * `compression-index`. Throws content-corrupt.
+ */
 export function openValue(objectKey: Uint8Array, name: string, sealed: Uint8Array): Uint8Array {
   return openSealed(sealed, createHmac('sha256', objectKey).update(name).digest());
 }

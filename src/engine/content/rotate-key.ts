@@ -1,4 +1,7 @@
-/** Seals the key of an encrypted object with a new data key. The object's key, and so its data, stay the same. */
+/**
+ * Key rotation: seals (encrypts) the key that encrypts an object's data with a new data key from the KMS. The object's
+ * own encryption key stays the same, so its data is not rewritten.
+ */
 import { findName, type ObjectVersion } from '../../shared/format/index.js';
 import type { Kms } from './kms/kms.js';
 import { encryptionKind, openObjectKey, type ObjectName } from './object-key.js';
@@ -11,8 +14,9 @@ const IV = 'x-minio-internal-server-side-encryption-iv';
 type Metadata = Pick<ObjectVersion, 'metaUser' | 'metaSys'>;
 
 /**
- * Calls the KMS and returns a function that applies the new seal to the version's current metadata, or returns
- * undefined if the seal has changed meanwhile. Throws the errors of unsealing and creating a key.
+ * Calls the KMS and returns a function that puts the newly sealed key into the version's current metadata. That
+ * function returns undefined if the version's sealed key is no longer the one in `stored`, for example after an
+ * overwrite. Throws the errors of `openObjectKey` and `newObjectKey`.
  */
 export async function rotatedKey(
   stored: Metadata,

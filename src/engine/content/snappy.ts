@@ -3,7 +3,7 @@ import type * as Snappy from 'snappy';
 
 let loaded: Promise<typeof Snappy | undefined> | undefined;
 
-/** Undefined if it cannot be loaded. Most servers never need it. */
+/** Loads the codec on first use, because most servers never need it. Undefined if it cannot be loaded. */
 export function loadSnappy(): Promise<typeof Snappy | undefined> {
   return (loaded ??= import('snappy').catch(() => undefined));
 }

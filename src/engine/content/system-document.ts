@@ -1,13 +1,14 @@
 /**
- * System documents on the drives: settings, users, policies. They are stored unencrypted, encrypted with the root
- * credentials (2019 to early 2021), or encrypted with a KMS data key (since 2021, if a KMS is configured):
+ * Encrypts (seals) and decrypts (opens) the system documents on the drives: settings, users, policies. They are stored
+ * unencrypted, encrypted with the root credentials (MinIO from 2019 to early 2021), or encrypted with a KMS data key
+ * (since 2021, if a KMS is configured). The layout of the KMS form:
  *
- * | offset | size | meaning |
- * |---|---|---|
- * | 0 | 1 | 1 |
- * | 1 | 4 | length of the JSON document that follows, little-endian |
- * | 5 | | `{"keyid","kmskey","algorithm","nonce"}`: the sealed data key, and how the rest is sealed with it |
- * | | | the same chunks as in sealed admin bodies |
+ * | offset     | size     | meaning                                                                                  |
+ * |------------|----------|------------------------------------------------------------------------------------------|
+ * | 0          | 1        | always 1                                                                                 |
+ * | 1          | 4        | length of the JSON header, little-endian                                                 |
+ * | 5          | length   | JSON header: `keyid` (KMS key name), `kmskey` (sealed data key), `algorithm` and `nonce` |
+ * | 5 + length | the rest | the document, encrypted with the data key in the chunk format of MinIO's admin API       |
  */
 import { isStorageError } from '../../shared/base/index.js';
 import { openChunks, sealChunks, UnsealError, unsealPayload } from '../../shared/encoding/index.js';

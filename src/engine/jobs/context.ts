@@ -5,7 +5,8 @@ import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import type { StoredDocument } from '../../shared/encoding/index.js';
 
 /**
- * The part of the store's `Documents` that jobs use. It cannot be imported, because the store depends on this module.
+ * The methods of `Documents` (engine/store), which stores system documents on the drives, that jobs use. The type
+ * cannot be imported, because engine/store depends on this module.
  */
 interface JobDocuments {
   load<T>(path: string, codec: StoredDocument<T>): Promise<T | undefined>;
@@ -35,7 +36,10 @@ export const JOBS_PREFIX = 'mts/jobs/';
 
 const LEASE_WAIT_MS = 1000;
 
-/** Takes a cluster-wide lock that ends with its holder's process. Undefined if it is taken, or has no quorum. */
+/**
+ * Takes a cluster-wide lock, which is freed automatically if its holder's process dies. Returns undefined if the lock
+ * is still held elsewhere after a short wait, or if too few nodes respond.
+ */
 export async function tryLease(locker: Locker, name: string, signal?: AbortSignal): Promise<Held | undefined> {
   const acquiring = locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs: LEASE_WAIT_MS, signal });
   return orUndefined(acquiring, 'timed-out', 'write-quorum');

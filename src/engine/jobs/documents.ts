@@ -1,5 +1,5 @@
 /**
- * The stored form of jobs: the index, and each job's parameters and checkpoints.
+ * The stored form of jobs: the index (the list of all jobs), and each job's parameters and checkpoints.
  *
  * A job has one task per erasure set, and a checkpoint is the saved progress of one task. A run is one start of a job;
  * a job that is resumed keeps its run.
@@ -62,7 +62,8 @@ export const indexDocument = storedDocument<{ readonly jobs: readonly JobEntry[]
       jobs: v.array(
         v.openFields({
           ...headerFields(v),
-          // Validated because it becomes part of the paths that are deleted with the job.
+          // The run ID is validated because it is part of the paths that are deleted with the job. A value such as `..`
+          // would address other files.
           run: v.pipe(v.string(), v.regex(/^[\w-]+$/, 'expected a UUID')),
           attempt: wholeNumber(v),
           exclusive: v.optional(v.string()),
@@ -103,7 +104,7 @@ export function checkpointDocument<State>(state?: StoredSchema<State>): StoredDo
   });
 }
 
-/** For a status that is part of another stored document. */
+/** The schema of a job status, for other stored documents that embed one. */
 export const jobStatusSchema: StoredSchema<JobStatus> = (v) =>
   v.openFields({
     ...headerFields(v),

@@ -1,6 +1,7 @@
 /**
- * jobs: background work. A job has one task per erasure set; nodes lease tasks, throttle them and save checkpoints.
- * It knows nothing about objects: the store walks the keys, and each kind of job brings its own work.
+ * jobs: background work. A job has one task per erasure set. A node takes a cluster-wide lock (a lease) on a task, runs
+ * it at a throttled speed and saves checkpoints of its progress. This module does not handle objects: engine/store
+ * iterates over the object keys, and each kind of job supplies the code that processes them.
  */
 export { isTransient, tryLease, type JobContext } from './context.js';
 export { jobStatusSchema } from './documents.js';

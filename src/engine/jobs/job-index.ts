@@ -1,4 +1,4 @@
-/** The list of a deployment's jobs: one document, changed under a cluster-wide lock. */
+/** The job index: the list of a deployment's jobs, stored as one document and changed under a cluster-wide lock. */
 import { unshared, type Deployment, type Held } from '../cluster/index.js';
 import { JOBS_PREFIX, type JobContext } from './context.js';
 import { indexDocument, type JobEntry } from './documents.js';
@@ -6,7 +6,7 @@ import { taskPath, type GroupSet } from './task-group.js';
 import { JobError, type JobHeader } from './types.js';
 
 const INDEX_PATH = `${JOBS_PREFIX}index.json`;
-/** Ended jobs that are kept. */
+/** The number of ended jobs that the index keeps. */
 const HISTORY_MAX = 100;
 
 export const paramsPath = (run: string): string => `${JOBS_PREFIX}${run}/params.json`;
@@ -49,8 +49,9 @@ async function removeDocuments({ objects }: JobContext, { run, sets }: JobEntry)
 
 /**
  * Finds a job's erasure sets in the current deployment. Removing a pool changes the indexes of the later ones, so a
- * pool is found by its drive arguments. If those were edited, the pool at the same index is taken, provided that the
- * number of pools has not shrunk and its arguments are not those of another of the job's pools.
+ * pool is found by the drive arguments that it had when the job started. If no pool has those arguments, the operator
+ * may have rewritten them, and the pool at the same index is taken instead. That fallback is not used if the number of
+ * pools has shrunk, or if the pool at that index has the arguments of another of the job's pools.
  */
 export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
   return entry.sets.map(([poolIndex, setIndex]) => {
@@ -62,7 +63,8 @@ export function setsOf({ pools }: Deployment, entry: JobEntry): GroupSet[] {
 }
 
 /**
- * Throws job-conflict if a resize has moved the job's keys to other erasure sets, so that its checkpoints are invalid.
+ * Throws job-conflict if one of the job's pools has another number of erasure sets than when the job started, as after
+ * `mts cluster resize`. Object keys then hash to other sets, so the job's saved progress per set is invalid.
  */
 export function refuseOtherSets(deployment: Deployment, entry: JobEntry): void {
   for (const { poolIndex, setIndex, set } of setsOf(deployment, entry)) {

@@ -1,8 +1,9 @@
 /**
  * Starts, cancels and resumes jobs, and runs this node's share of them.
  *
- * A job has one task per erasure set, and a `TaskGroup` runs the tasks of one job. The index is the stored list of all
- * jobs, which each node reads in periodic rounds. A run is one start of a job, and each resume begins a new attempt.
+ * A job has one task per erasure set, and a `TaskGroup` runs the tasks of one job. A checkpoint is a task's saved
+ * progress. The index is the stored list of all jobs, which each node reads in periodic rounds. A run is one start of a
+ * job, and each resume begins a new attempt of that run.
  */
 import { errorMessage, isStorageError, pause, StorageError, type Random } from '../../shared/base/index.js';
 import { allSets } from '../cluster/index.js';
@@ -37,9 +38,12 @@ export class JobManager implements Jobs {
   readonly #kinds = new Map<string, () => Promise<JobKind>>();
   /** The task groups of active jobs, by run ID. */
   readonly #groups = new Map<string, TaskGroup>();
-  /** Jobs that are being checked or finished now. Each has its own promise, so a slow `finish` delays no other job. */
+  /**
+   * The `#advance` calls in progress, by run ID. A round does not await them, so that a job whose `finish` is slow
+   * delays no other job.
+   */
   readonly #advancing = new Map<string, Promise<void>>();
-  /** An ended job changes only when it is resumed, so its checkpoints are read once. */
+  /** The statuses of ended jobs, by run and attempt. They cannot change, so their checkpoints are read only once. */
   readonly #ended = new Map<string, JobStatus>();
   readonly #runner: PeriodicTask;
   #isRoundMissed = false;
@@ -201,7 +205,10 @@ export class JobManager implements Jobs {
     return this.context.objects.load(paramsPath(run), paramsDocument(implementation?.paramsSchema));
   }
 
-  /** An active job whose definition cannot be read waits, with the reason as its error. */
+  /**
+   * The entry to report in the job's status. If an active job's stored parameters cannot be decoded, the job waits
+   * instead of failing, and the returned entry has the reason as its `error`.
+   */
   async #header(entry: JobEntry): Promise<JobEntry> {
     try {
       if (isActive(entry)) await this.#readParams(entry);
@@ -234,7 +241,8 @@ export class JobManager implements Jobs {
       throttle,
       stateSchema: async () => (await this.#kinds.get(entry.kind)?.())?.stateSchema,
       isCurrent: async () => {
-        // Throws before the task starts, so that it waits for a repair or an upgraded node instead of failing.
+        // If the job's parameters cannot be decoded, throw here, before the task starts. The task then does not fail,
+        // but waits until the document is repaired or a node with a newer release can read it.
         await this.#readParams(entry);
         const entries = await readIndex(context);
         return entries.some((one) => one.run === run && one.attempt === attempt && one.state === 'running');
@@ -255,7 +263,7 @@ export class JobManager implements Jobs {
       this.#report(error);
       return [];
     });
-    // A node of an older release leaves kinds that it does not know to the others.
+    // Skip jobs of a kind that this node does not know. Nodes with a newer release run them.
     const active = entries.filter((entry) => isActive(entry) && this.#kinds.has(entry.kind));
     for (const [run, group] of this.#groups) {
       if (active.some((entry) => entry.run === run && entry.attempt === group.options.attempt)) continue;
@@ -323,7 +331,10 @@ export class JobManager implements Jobs {
     }
   }
 
-  /** Logs an error, unless it is a missing quorum, which is logged where it is detected. */
+  /**
+   * Logs an error. Skips transient errors such as a missing quorum, which are logged where they are detected, and
+   * repetitions of the same state-unreadable error.
+   */
   #report(error: unknown): void {
     const reason = errorMessage(error);
     if (isTransient(error) || (isStorageError(error, 'state-unreadable') && reason === this.#reported)) return;

@@ -1,7 +1,10 @@
 /** The jobs of a server that cannot write to its drives. */
 import { JobError, type Jobs } from './types.js';
 
-/** `refuse` rejects with the reason. Jobs that are already on the drives are reported by `stored`, if given. */
+/**
+ * Starting, canceling and resuming a job call `refuse`, which must reject with the reason why the server cannot write.
+ * Queries go to `stored`, which reads the jobs on the drives; without `stored`, there are no jobs.
+ */
 export function readOnlyJobs(refuse: () => Promise<never>, stored?: Jobs): Jobs {
   const missing = (id: string): Promise<never> =>
     Promise.reject(new JobError('job-not-found', `There is no job with the ID ${JSON.stringify(id)}`));

@@ -14,7 +14,7 @@ const STALE_MS = 60_000;
 
 type Derived = 'state' | 'startedBy' | 'error';
 
-/** Without a `state` in the header, it follows from `endedMs` and the tasks' failures. */
+/** If `header` has no `state`, the state is derived from `endedMs` and the tasks' failures. */
 export function jobStatus(
   header: Omit<JobHeader, Derived> & Partial<Pick<JobHeader, Derived>>,
   sets: readonly SetRecord[],
@@ -76,8 +76,8 @@ export function hasFailed({ failed, error }: TaskRecord): boolean {
 }
 
 /**
- * The longer of the estimates by objects and by bytes. Undefined if the job makes no progress, if either estimate lacks
- * data, or if the work has exceeded the estimated total.
+ * The time left: the longer of the estimates by objects and by bytes. A unit whose estimated total has been reached is
+ * ignored. Undefined if no unit remains, if the job makes no progress, or if it is too early for an estimate.
  */
 function etaMs(total: Amount, processed: Amount, rate: Amount, elapsedMs: number): number | undefined {
   const units = (['objects', 'bytes'] as const).filter((unit) => total[unit] > processed[unit]);
@@ -87,13 +87,16 @@ function etaMs(total: Amount, processed: Amount, rate: Amount, elapsedMs: number
     const byAverageMs = estimatedTimeLeftMs(processed[unit] / total[unit], elapsedMs);
     if (byAverageMs === undefined) return undefined;
     // Take the shorter of the estimates by average and by recent rate, because each can be far too long: the first
-    // after an interruption, the second during a run of tiny objects.
+    // after the job was interrupted, the second (in bytes) while the job passes through many tiny objects.
     longestMs = Math.max(longestMs, Math.min(byAverageMs, ((total[unit] - processed[unit]) / rate[unit]) * 1000));
   }
   return Math.round(longestMs);
 }
 
-/** The smaller of the shares by objects and by bytes. Totals are estimates, so only a completed job reaches 100. */
+/**
+ * The percentage done, by objects or by bytes, whichever is lower; undefined if no total is known. Totals are
+ * estimates, so only a completed job reaches 100.
+ */
 export function percentOf({ state, done, total }: JobStatus): number | undefined {
   if (state === 'completed') return 100;
   const shares = (['objects', 'bytes'] as const)

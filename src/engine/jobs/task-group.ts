@@ -1,9 +1,9 @@
 /**
  * The tasks of one run of a job, as one node sees them. It decides which of them this node runs, and runs those.
  *
- * A job has one task per erasure set, and a node runs a task only while it holds its lease, a cluster-wide lock. A
- * task's record is its progress, which is saved as its checkpoint. A run is one start of a job, each resume begins a
- * new attempt, and a round is one call of `round`.
+ * A job has one task per erasure set, and a node runs a task only while it holds the task's lease, a cluster-wide
+ * lock. A task's record is its progress, which is saved as its checkpoint. A run is one start of a job, each resume
+ * begins a new attempt, and a round is one of the periodic calls of `round`.
  */
 import { setMaxListeners } from 'node:events';
 import { errorMessage, errorStack, isStorageError } from '../../shared/base/index.js';
@@ -25,7 +25,7 @@ export interface GroupSet {
 }
 
 interface TaskGroupOptions<State> {
-  /** Names the checkpoints and the leases. */
+  /** The directory name in the paths of the checkpoints and in the names of the leases. */
   readonly name: string;
   readonly run: string;
   readonly attempt: number;
@@ -35,7 +35,7 @@ interface TaskGroupOptions<State> {
   readonly stateSchema: () => Promise<StoredSchema<State> | undefined>;
   /** False if the run has ended. Checked once a task's lease is held, because this node may have missed the end. */
   readonly isCurrent: () => Promise<boolean>;
-  /** This node runs all tasks without waiting for other nodes. */
+  /** If true, this node tries to run any task, without first leaving some to their preferred nodes. */
   readonly isAlone?: boolean;
   /** Called before each checkpoint is written; false skips it. */
   readonly beforeSave?: (() => Promise<boolean>) | undefined;
@@ -72,7 +72,10 @@ export class TaskGroup<State = unknown> {
     setMaxListeners(0, this.#stopped.signal);
   }
 
-  /** The current record of every task. One with an unreadable checkpoint waits, with the reason. Throws read-quorum. */
+  /**
+   * The current record of every task. A task whose checkpoint cannot be decoded is reported as not started, with the
+   * reason as its `error`. Throws read-quorum.
+   */
   records(): Promise<SetRecord<State>[]> {
     const ifUnreadable = (error: unknown): TaskRecord<State> => {
       if (!isStorageError(error, 'state-unreadable')) throw error;
@@ -96,7 +99,8 @@ export class TaskGroup<State = unknown> {
     const waiting = open.filter((one) => !this.#running.has(one));
     const own = waiting.filter((one) => isAlone || isPreferredHere(one.set, sets.indexOf(one)));
     const others = this.#rounds++ < TAKEOVER_ROUNDS ? [] : waiting.filter((one) => !own.includes(one));
-    // Rotated, so that tasks which are leased elsewhere or keep failing do not hide the rest.
+    // Start at another task in each round. Otherwise the first tasks, if they are leased elsewhere or keep failing,
+    // would fill `TASKS_AT_ONCE` every time, and the rest would never be tried.
     for (const one of [...rotated(own, this.#rounds - 1), ...rotated(others, this.#rounds)]) {
       if (this.#running.size >= TASKS_AT_ONCE || this.#stopped.signal.aborted) break;
       this.#running.set(
@@ -207,7 +211,8 @@ function resumed<State>(
   record: TaskRecord<State>,
   { attempt, restartsOnResume }: TaskGroupOptions<State>,
 ): TaskRecord<State> {
-  // The record lists only the last failed items, so retrying all of them means starting from the beginning.
+  // Resuming retries the failed objects. The record lists only the most recent ones, so a task with failures starts
+  // again from the beginning.
   if (record.failed.objects > 0) return newRecord(record.run, attempt);
   if (restartsOnResume === true) return { ...record, attempt, phase: 'interrupted', position: undefined, error: '' };
   const isComplete = record.phase === 'ended' && record.error === '';

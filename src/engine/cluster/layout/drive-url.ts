@@ -19,7 +19,10 @@ export function isUrl(drive: string): boolean {
   return drive.includes('://');
 }
 
-/** Throws a UsageError if the argument is not a dedicated directory. */
+/**
+ * The absolute path of a drive argument that is not a URL. Throws a UsageError if the argument is empty, is the root
+ * directory, or begins with an IP address, which suggests a URL without its scheme.
+ */
 export function pathOf(drive: string): string {
   const [host = ''] = drive.split(/[:/]/, 1);
   if (isIP(host) !== 0 || isIP(drive) !== 0) {
@@ -69,11 +72,11 @@ export function parseDriveUrl(drive: string): DriveUrl {
       'include the directory, for example http://host:9000/mnt/drive1',
     );
   }
-  // `URL` drops the scheme's default port, but an explicit port must be kept.
   const host = url.hostname.replace(/^\[|\]$/g, '').toLowerCase();
   return {
     scheme: url.protocol === 'https:' ? 'https' : 'http',
     host,
+    // Not `url.port`, which is empty if the URL names its scheme's default port, such as 80 for http.
     port: port === undefined ? undefined : Number(port),
     path: resolve(decodePath(drive, url.pathname)),
   };

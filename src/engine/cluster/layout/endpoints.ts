@@ -1,7 +1,10 @@
 /**
- * Parses the server's drive arguments into pools of drives and their nodes. Grammar and errors follow
- * RELEASE.2025-10-15, including the key phrases that operators know. Unlike that release, it rejects layouts that
- * cannot be intended (a drive inside another). During a resize, the arguments are two layouts with `resize-to` between.
+ * Parses the server's drive arguments into pools of drives and their nodes. Grammar and errors follow MinIO
+ * RELEASE.2025-10-15, including the key phrases that operators know. Unlike that release, this parser rejects a drive
+ * inside another drive.
+ *
+ * A resize moves a deployment to other drives. While it runs, the arguments are two layouts (lists of pools): the
+ * current one, the word `resize-to`, and the new one.
  */
 import { sep } from 'node:path';
 
@@ -47,7 +50,7 @@ export interface ClusterLayout {
   readonly pools: readonly PoolLayout[];
   /** All nodes, including this one, in order of first appearance; empty on a single node. */
   readonly nodes: readonly NodeAddress[];
-  /** undefined for paths. */
+  /** undefined if the drives were given as paths instead of URLs. */
   readonly scheme: 'http' | 'https' | undefined;
 }
 
@@ -121,7 +124,7 @@ function layoutPools(args: readonly string[], wanted: number | undefined): Named
   return typed;
 }
 
-/** Builds the layout from URLs: their nodes, and whether this server is one of several. */
+/** Builds the layout from drive URLs. If all of them name this node, the result is a single-node layout with paths. */
 async function urlLayout(typed: readonly TypedPool[], options: EndpointOptions): Promise<ClusterLayout> {
   const parsed = typed.map((pool) => pool.drives.map((drive) => ({ typed: drive, url: parseDriveUrl(drive) })));
   const urls = parsed.flat().map(({ url }) => url);
@@ -215,10 +218,16 @@ function checkTwice(args: readonly string[]): void {
     );
 }
 
-/** True for a directory in a drive's root that no server lists as a bucket or uses itself. */
+/**
+ * True if a directory of this name in a drive's root is ignored: it is neither listed as a bucket nor a system
+ * directory such as `.minio.sys`.
+ */
 export const isHiddenName = (name: string): boolean => name.startsWith('.') && !name.endsWith('.sys');
 
-/** Suggests a subdirectory for reusing a disk, with a name that none of the drives has. */
+/**
+ * The error hint on how the new layout of a resize can share a disk with the current one. It suggests a hidden
+ * subdirectory whose name is not part of any drive's path.
+ */
 const reuseHint = (drives: readonly DriveEndpoint[]): string => {
   const taken = new Set(drives.flatMap(({ path }) => path.split(/[\\/]/)));
   let name = '.mts';

@@ -2,7 +2,7 @@
 import { plural } from '../../../shared/base/index.js';
 import { RESIZE_TO, type ClusterLayout, type TypedPool } from './endpoints.js';
 
-/** The summary of its arguments that a node reports. */
+/** The summary of a node's drive arguments, which the node sends to the other nodes for comparison. */
 export function layoutInfo(layout: ClusterLayout): readonly TypedPool[] {
   return layout.pools.map(({ commandLine, drives, setSize, isAdded }) => ({
     commandLine,
@@ -12,7 +12,10 @@ export function layoutInfo(layout: ClusterLayout): readonly TypedPool[] {
   }));
 }
 
-/** Describes how another node's arguments differ, or returns undefined. Both nodes log the text, so it names both. */
+/**
+ * Describes how the arguments of `node` differ from this node's, or returns undefined if they match. `facts` is the
+ * `layoutInfo` that `node` sent. Both nodes log the text, so it names both.
+ */
 export function layoutDifference(layout: ClusterLayout, node: string, facts: unknown): string | undefined {
   const own = layoutInfo(layout);
   const us = `node ${layout.nodes.find(({ isThisNode }) => isThisNode)?.name ?? ''}`;

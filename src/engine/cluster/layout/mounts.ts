@@ -1,4 +1,7 @@
-/** Mounts inside a drive: another file system below it would not be part of the drive, and renames across it fail. */
+/**
+ * Detects file systems that are mounted inside a drive's directory. A drive must be a single file system, because files
+ * cannot be renamed from one file system to another.
+ */
 import { readFile } from 'node:fs/promises';
 
 import { rethrowShortage, UsageError } from '../../../shared/base/index.js';

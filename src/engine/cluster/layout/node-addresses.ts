@@ -1,7 +1,7 @@
 /**
- * Finds the nodes in the drive URLs and identifies this one by its listen address and port. With an explicit listen
- * address, 127.0.0.1, 127.0.0.2 and 127.0.0.3 on one port are three nodes. A server that listens on all addresses
- * matches all of them, as in MinIO.
+ * Finds the nodes in the drive URLs and identifies this node by its listen address and port. With an explicit listen
+ * address, 127.0.0.1, 127.0.0.2 and 127.0.0.3 on one port are three nodes. As in MinIO, a server that listens on all
+ * addresses takes every URL with its port and any address of this machine as its own.
  */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import { hostPort, type ListenAddress } from '../../../shared/net/index.js';
@@ -27,7 +27,7 @@ export interface NodeOptions {
   readonly hosts: Hosts;
 }
 
-/** This node is not among the hosts that resolve, but it may be one of the others. */
+/** None of the host names that resolve is this node, but one of the names that failed to resolve may be. */
 export class UnresolvedHostError extends UsageError {}
 
 interface Nodes {

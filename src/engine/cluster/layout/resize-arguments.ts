@@ -1,8 +1,9 @@
 /**
- * Derives the server's arguments for each step of a resize from its current ones and the wanted drives.
+ * Derives the server's arguments for each step of a resize, which moves a deployment to other drives, from its current
+ * arguments and the wanted drives.
  *
- * A resize has three steps: the old drives (`from`), both layouts with `resize-to` between them (`both`), and the new
- * drives (`to`).
+ * The server runs with three argument lists in turn: the old drives (`from`), the old and the new drives with
+ * `resize-to` between them (`both`), and the new drives (`to`).
  */
 import { isAbsolute, resolve } from 'node:path';
 
@@ -24,11 +25,17 @@ export interface ResizeArguments extends Readonly<Record<'from' | 'both' | 'to',
 
 interface ResizeOptions extends EndpointOptions {
   readonly scheme: 'http' | 'https';
-  /** The `host:port` of a single server, in case the wanted drives are all on other nodes. */
+  /**
+   * The `host:port` to use for this server if no drive URL names it. That happens when a single server, whose drives
+   * are paths, moves to drives that are all on other nodes.
+   */
   readonly self: string;
 }
 
-/** Undefined if the server has exactly the wanted drives. Throws a UsageError if it could not start with them. */
+/**
+ * Returns undefined if the server already has exactly the wanted drives. Throws a UsageError if the server could not
+ * start with them, or if a resize between two other layouts is in progress.
+ */
 export async function resizeArguments(
   current: readonly string[],
   wanted: readonly string[],

@@ -12,8 +12,9 @@ interface SetSizeRequest {
 }
 
 /**
- * The largest size from 2 to 16 that divides the drives and keeps sets symmetric over the leftmost range (which is what
- * spreads a set over hosts), as in RELEASE.2025-10-15. Throws a UsageError if there is none.
+ * Returns `wanted` if it is set. Otherwise, as in MinIO RELEASE.2025-10-15, returns the largest size from 2 to 16 that
+ * divides the drive count and is a multiple or a divisor of the leftmost range's length. That range usually names the
+ * hosts, so each set is spread evenly over hosts. Throws a UsageError if no size fits.
  */
 export function chooseSetSize(request: SetSizeRequest): number {
   const { commandLine, driveCount, leftmostLength, wanted } = request;

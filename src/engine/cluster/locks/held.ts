@@ -1,7 +1,7 @@
 /**
- * Every write requires a `Guard`, which shows that the caller holds a lock or needs none. The classes have private
- * fields, and this module's index.ts exports them only as types. So other modules cannot construct a guard: they get one
- * from a locker or from `unshared`.
+ * Every write requires a `Guard`, which shows that the caller holds a lock (`Held`) or needs none. Both classes have
+ * private fields, and cluster/index.ts exports them only as types. So code outside cluster/ cannot construct a guard:
+ * it gets one from a `Locker` or from `unshared`.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -44,8 +44,8 @@ export class Guard {
   }
 
   /**
-   * Fails with write-quorum if the lock is lost. It reads the clock, so it notices a lease that expired while the
-   * process was stalled, before the timer that aborts `signal` has run.
+   * Fails with a `write-quorum` StorageError if the lock is lost. Unlike `signal`, which a timer aborts, the check
+   * compares the lock's lease with the clock. So it notices at once a lease that expired while the process was stalled.
    */
   check(): void | Promise<void> {
     return this.#grant.check();
@@ -79,7 +79,10 @@ export class Held extends Guard {
     throw new StorageError('write-quorum', 'the lock was released before the change was complete; retry the request');
   }
 
-  /** This lock, for a change that also depends on `outer`. */
+  /**
+   * Wraps this lock for a change that also depends on `outer`. `check` on the result checks both guards; its `signal`
+   * and `release` concern only this lock.
+   */
   under(outer: Guard): Held {
     const check = async (): Promise<void> => {
       await outer.check();
@@ -96,5 +99,5 @@ export class Held extends Guard {
   }
 }
 
-/** Permits a write without a lock. The reason tells the reader why no other writer can conflict with it. */
+/** Permits a write without a lock. `_reason` only documents, at the call site, why no other writer can conflict. */
 export const unshared = (_reason: string): Guard => new Guard(PERMANENT);

@@ -6,7 +6,7 @@ import { getOrInsert, StorageError } from '../../../shared/base/index.js';
 import { Held, PERMANENT } from './held.js';
 import type { LockMode, LockRequest, Locker } from './locker.js';
 
-/** A lock request, which already holds the names before `next`. */
+/** A lock request. It acquires its `names` in order, and already holds those before the index `next`. */
 interface Claim {
   readonly names: readonly string[];
   readonly mode: LockMode;
@@ -24,7 +24,7 @@ interface NameState {
 export class LocalLocker implements Locker {
   readonly #states = new Map<string, NameState>();
 
-  /** Names that are held or waited for. */
+  /** The number of names that are held or waited for. */
   get size(): number {
     return this.#states.size;
   }
@@ -105,7 +105,7 @@ export class LocalLocker implements Locker {
     }
   }
 
-  /** Grants the name to those at the head of its queue that can have it now. */
+  /** Grants the name to the claims at the head of its queue, until one of them conflicts with the current holders. */
   #serve(name: string, state: NameState): void {
     for (let claim = state.queue[0]; claim !== undefined && isFree(state, claim.mode); claim = state.queue[0]) {
       state.queue.shift();

@@ -1,8 +1,8 @@
 /**
- * Distributed locks: a name is held while a quorum of the nodes responsible for it grants it. Requests of one node
- * first queue in its own process, so that at most one of them competes with those of other nodes.
+ * Distributed locks: a name is held while a quorum of the nodes responsible for it (its voters) grants it. Requests of
+ * one node first queue in its own process, so that they compete at the voters only with requests of other nodes.
  *
- * Grants are leases, which the requester renews. The requester times a lease from sending its request, and each node's
+ * Grants are leases, which the requester renews. The requester times a lease from sending its request, and each voter's
  * lock table from receiving it. So the requester sees its lock expire before any table grants it to another owner.
  */
 import { pause, StorageError, type Clock, type Random } from '../../../shared/base/index.js';
@@ -30,11 +30,12 @@ const RENEW_TICKS = 4;
  * the lock check reaches the drives before another owner can get the lock.
  */
 const LEASE_MARGIN_MS = 1000;
-/** How long a quorum of nodes may be unresponsive before the request fails. */
+/** How long a request keeps retrying while fewer than a quorum of the nodes respond. */
 const SILENCE_MAX_MS = 2500;
 /**
- * Replaces `SILENCE_MAX_MS` if enough nodes respond, but some have just started and cannot vote yet. They can vote
- * after one lease period at most, and a cold start with one node missing should not fail requests.
+ * Replaces `SILENCE_MAX_MS` if enough nodes respond, but some have just started and cannot vote yet. Such a node waits
+ * until all other nodes have reported their locks, or for one lease period. If a cluster starts with one node missing,
+ * every node waits the full period, and requests should not fail meanwhile.
  */
 const STARTING_MAX_MS = LOCK_LEASE_MS + 500;
 /** Maximum wait in the queue of the first responding node, after which the request queues again. */
@@ -50,7 +51,7 @@ export class LockGroup implements Locker {
   readonly #options: LockGroupOptions;
   readonly #local = new LocalLocker();
   readonly #holds = new Set<Hold>();
-  /** Since when too few of these voters have granted or refused anything. */
+  /** For each array from `votersOf`: the time since which fewer than a quorum of its voters have been voting. */
   readonly #silentSince = new WeakMap<readonly LockVoter[], number>();
   /**
    * Voters that have been sent this node's locks since they last connected. A voter that has just started waits for
@@ -68,7 +69,10 @@ export class LockGroup implements Locker {
     this.#timer.unref();
   }
 
-  /** Throws timed-out if others hold a name until the timeout, aborted, and write-quorum if too few nodes respond. */
+  /**
+   * Throws a StorageError: `timed-out` if other requests hold a name until the timeout, `aborted` if the request's
+   * signal aborts, and `write-quorum` if too few nodes respond.
+   */
   async acquire(names: readonly string[], mode: LockMode, request: LockRequest): Promise<Held> {
     const deadlineMs = this.#options.clock.monotonicMs() + request.timeoutMs;
     const local = await this.#local.acquire(names, mode, request);
@@ -227,8 +231,9 @@ export class LockGroup implements Locker {
   }
 
   /**
-   * Marks the lock as permanently lost if its leases have expired. Without the mark it could become valid again,
-   * because a table renews an expired claim whose name is free. But another owner may have held the name in between.
+   * Marks the lock as permanently lost if its leases have expired. Without `isLost` the lock could become valid again,
+   * because a lock table renews an expired claim whose name is free. But another owner may have held the name in
+   * between.
    */
   #noteLoss(hold: Hold): void {
     if (hold.onLost === undefined || hold.isLost || hold.isReleased || this.#isValid(hold)) return;
@@ -238,8 +243,8 @@ export class LockGroup implements Locker {
 
   async #renew(voter: LockVoter): Promise<void> {
     const askedMs = this.#options.clock.monotonicMs();
-    // Also report the locks that this voter has granted but that are still being acquired. If it has restarted since,
-    // it would not know of them otherwise.
+    // Report the valid locks that this voter is responsible for, and also those that it has granted but that are still
+    // being acquired. If the voter has restarted since its grant, it would not know of them otherwise.
     const holds = [...this.#holds].filter(
       (hold) =>
         hold.until.has(voter) || (hold.onLost !== undefined && hold.voters.includes(voter) && this.#isValid(hold)),
@@ -301,7 +306,11 @@ export class LockGroup implements Locker {
   }
 }
 
-/** `unavailable`: fewer nodes than the quorum responded; `starting`: enough responded, but some have just started. */
+/**
+ * The outcome of a vote. `granted`: a quorum granted the name. `held`: a quorum voted, but another request holds the
+ * name. `starting`: a quorum responded, but some have just started and cannot vote yet. `unavailable`: fewer nodes than
+ * the quorum responded.
+ */
 type Tally = 'granted' | 'held' | 'starting' | 'unavailable';
 
 /** A name that is being acquired or is held. */
@@ -314,7 +323,7 @@ interface Hold {
   readonly answered: Set<LockVoter>;
   /** Voters that have just started and cannot vote yet. */
   readonly starting: Set<LockVoter>;
-  /** Voters that granted it, with the earliest expiry of each lease. */
+  /** Voters that granted it, each with the earliest time at which that voter may consider the lease expired. */
   readonly until: Map<LockVoter, number>;
   isReleased: boolean;
   isLost: boolean;

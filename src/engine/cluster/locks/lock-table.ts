@@ -8,7 +8,10 @@
 import { getOrInsert, type Clock } from '../../../shared/base/index.js';
 import type { LockMode } from './locker.js';
 
-/** How long a grant lasts unless it is renewed: longer than detecting a dead peer takes, shorter than users wait. */
+/**
+ * How long a grant lasts unless it is renewed. It is longer than the time needed to detect a dead node, yet short
+ * enough that clients can wait for a dead node's locks to expire.
+ */
 export const LOCK_LEASE_MS = 9000;
 
 /** How long a name stays reserved for a refused writer. A writer that has not retried by then has given up. */
@@ -28,7 +31,10 @@ export interface LockClaim {
   readonly mode: LockMode;
 }
 
-/** `starting`: the table does not yet know what it granted before its node started. */
+/**
+ * `held`: refused, because another claim holds the name or waits for it. `starting`: the table does not yet know what
+ * it granted before its node started.
+ */
 export type LockVote = 'granted' | 'held' | 'starting';
 
 /** A node's lock table, local or remote. Calls reject if the node does not respond. */
@@ -89,7 +95,7 @@ export class LockTable implements LockVoter {
     this.#opensMs = clock.monotonicMs() + LOCK_LEASE_MS;
   }
 
-  /** Names that are held or waited for. */
+  /** The number of names that are held or waited for. */
   get size(): number {
     return this.#names.size;
   }

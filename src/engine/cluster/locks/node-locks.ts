@@ -1,7 +1,7 @@
 /**
  * Locks for a request worker, an additional process of a node that serves S3 requests. The node's main process acquires
- * them as its own, so other nodes need not know about workers. A worker's locks are released when its connection to the
- * main process closes.
+ * the locks on the worker's behalf, so other nodes need not know about workers. A worker's locks are released when its
+ * connection to the main process closes.
  */
 import { StorageError, isStorageError, pause } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
@@ -9,7 +9,7 @@ import { LocalLocker } from './local-locker.js';
 import { Held } from './held.js';
 import type { LockMode, LockRequest, Locker } from './locker.js';
 
-/** Deadline for calls that the node's process serves from memory. */
+/** Deadline for calls that the main process serves from memory. */
 const RESPONSE_TIMEOUT_MS = 2000;
 const RELEASE_AGAIN_MS = 100;
 const CONTROL = { connectionKind: 'control' } as const;
@@ -22,7 +22,7 @@ interface LockPayload {
   readonly timeoutMs: number;
 }
 
-/** The worker's side. */
+/** The locker of a worker. It forwards each request to the main process (`node`). */
 export class NodeLocker implements Locker {
   #lastNumber = 0;
   /** Aborts when the connection that owns the locks breaks. */
@@ -68,7 +68,8 @@ export class NodeLocker implements Locker {
       signal: connected,
       check: async () => {
         if (connected.aborted) throw lost();
-        // A lock without a lease cannot expire. It is lost only with the connection, so the node need not be asked.
+        // The main process responds with false if it locks with a `LocalLocker`, whose locks have no lease and cannot
+        // expire. Such a lock is lost only with the connection, so the main process need not be asked.
         if (isLeased === false) return;
         await this.node
           .call('lock.check', number, { ...CONTROL, deadlineMs: RESPONSE_TIMEOUT_MS })
@@ -81,7 +82,10 @@ export class NodeLocker implements Locker {
   }
 }
 
-/** The node's side. `onChange` is called for each write lock, because its worker is about to change something. */
+/**
+ * Serves the workers' lock requests in the main process. `onChange` is called for each write lock, because the worker
+ * that acquired it is about to change stored data.
+ */
 export function serveNodeLocks(service: PeerService, locker: Locker, onChange: () => void): void {
   const held = new WeakMap<Caller, Map<number, Held>>();
   const locksOf = (caller: Caller): Map<number, Held> => {

@@ -1,4 +1,7 @@
-/** RPC client and handlers for the nodes' lock tables. Votes use the control connection, which never waits behind data. */
+/**
+ * RPC client and handlers for the nodes' lock tables. The calls use the control connection, which is separate from the
+ * data connection between two nodes, so that they never wait behind object data.
+ */
 import { isRecord } from '../../../shared/base/index.js';
 import { PeerError, type Caller, type Peer, type PeerService } from '../../../shared/net/index.js';
 import type { LockClaim, LockOwner, LockTable, LockVote, LockVoter } from './lock-table.js';
@@ -65,7 +68,7 @@ function claimIn(payload: unknown, caller: Caller): LockClaim {
   return { id, name, mode };
 }
 
-/** Caps the time in a queue at what a client would wait. */
+/** The longest that another node's vote request may wait in this node's queue for a lock. */
 const WAIT_MAX_MS = 60_000;
 
 function waitIn(payload: unknown): number {

@@ -1,6 +1,6 @@
 /**
  * Reads and writes the copies of the maintenance state on this node's drives. That state lists the drives and nodes
- * that an operator has taken out of service, and the view is this node's copy of it in memory.
+ * that an operator has taken out of service. The view (`MaintenanceView`) is this node's copy of the state in memory.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -17,13 +17,16 @@ import type { Drive } from '../../drive/index.js';
 import type { OpenedDeployment } from '../pools/bootstrap.js';
 import type { MaintenanceView } from './maintenance-view.js';
 
-/** The drive that was taken offline may hang, and must not hold up the start. */
+/** Limits the reads at startup. They include any drive that an operator has taken offline, which may hang. */
 const READ_MS = 2000;
 const SAVE_MS = 3000;
 /** How long the other drives are waited for once one drive has the state. Their writes continue afterwards. */
 const GRACE_MS = 250;
 
-/** For the start, before any drive is opened. A copy that is late or unreadable is read again by `MaintenanceFiles`. */
+/**
+ * Loads the view from the drive directories at startup, before any drive is opened. A copy that is unreadable or not
+ * read in time is skipped; `MaintenanceFiles` reads it again later.
+ */
 export async function readMaintenance(view: MaintenanceView, folders: readonly string[]): Promise<void> {
   const reads = folders.map(async (folder) => {
     const bytes = await readFile(join(folder, SYSTEM_VOLUME, MAINTENANCE_PATH));
@@ -47,7 +50,8 @@ export class MaintenanceFiles {
 
   /**
    * Merges each drive's copy with the view, in both directions. True if at least one drive has the state now.
-   * @param except a drive that is about to be taken offline. If it is frozen, a write would leave a hung system call.
+   * @param except a drive to skip because it is about to be taken offline. If that drive is unresponsive, a write to it
+   * would leave a hung system call.
    */
   async save(except?: string): Promise<boolean> {
     const drives = this.opened

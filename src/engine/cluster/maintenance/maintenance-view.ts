@@ -11,8 +11,8 @@ import {
 
 export class MaintenanceView {
   /**
-   * By deployment ID. A starting node does not know its deployment yet, so it obeys every state that it finds. One from
-   * a foreign disk is dropped when the drives are open.
+   * By deployment ID. A starting node does not know its deployment ID yet, so it applies every state that it finds.
+   * Once the drives are open, `restrictTo` drops any state that came from a disk of another deployment.
    */
   readonly #states = new Map<string, MaintenanceState>();
   readonly #listeners: (() => void)[] = [];

@@ -2,7 +2,8 @@
  * Opens a deployment from its drive arguments. All pools are validated before anything is written.
  *
  * Each pool stores the pool list (pool.bin), which names all pools of the deployment. A slot is a drive's position in
- * its erasure set.
+ * its erasure set. To plan a pool is to decide each drive's slot and which drives to format. A resize moves a
+ * deployment to other drives; while it runs, the arguments name both the old and the new pools (`isAdded`).
  */
 import { basename } from 'node:path';
 
@@ -30,7 +31,7 @@ export interface OpenDeploymentOptions extends PoolContext {
   readonly monitor: MonitorOptions;
   /** Reads the pool list stored in an existing pool, without writing; undefined if there is no readable list. */
   readonly readPoolList?: (pool: Pool) => Promise<PoolList | undefined>;
-  /** Permanently lost pools, as they were last specified. */
+  /** Pools that the operator has declared permanently lost, each given by its former drive arguments. */
   readonly withoutPools?: readonly string[] | undefined;
   /** Set if the drives are on several nodes. */
   readonly waiting?: WaitingOptions;
@@ -55,7 +56,7 @@ export interface WaitingState {
   readonly obstacles: readonly string[];
   /** In the order of the arguments. */
   readonly drives: readonly WaitingDrive[];
-  /** The parity of the STANDARD storage class, without regard to the stored settings. */
+  /** The parity of the STANDARD storage class by `standardClass` or the default. Stored settings are not read yet. */
   readonly parity: number;
 }
 
@@ -116,7 +117,10 @@ export async function openDeployment(options: OpenDeploymentOptions): Promise<Op
 const SILENT_MS = 3000;
 const CHANGED_MS = 2000;
 const REPEAT_MS = 30_000;
-/** The pauses between finding an error and exiting, so that all nodes that start together can report the error too. */
+/**
+ * The number of pauses between finding an error and exiting, so that all nodes that start together can report the error
+ * too.
+ */
 const PAUSES_BEFORE_REFUSAL = 10;
 
 /** Plans every pool, retrying until the other nodes are ready, and logs what it is waiting for. */
@@ -143,9 +147,10 @@ async function planAll(pools: readonly PoolDrives[], options: OpenDeploymentOpti
 }
 
 /**
- * In a cluster, delays a UsageError until all nodes have had time to see it, and then checks again. The error is
- * dropped if it no longer applies, for example because the first node was still formatting. It is kept if the only
- * change is that other nodes have exited because of it.
+ * Runs `look`. In a cluster, if it throws a UsageError, waits until all nodes have had time to see the error too, and
+ * runs `look` again. The error is dropped if it no longer applies, for example because the node that formats new drives
+ * had not finished. It is thrown after all if the second run only waits for missing nodes, because those have probably
+ * exited with the same error.
  */
 async function withDelayedError({ waiting }: OpenDeploymentOptions, look: () => Promise<string[]>): Promise<string[]> {
   try {
@@ -218,12 +223,13 @@ async function checkNewDrives(
       if (drive === undefined || (!isOwn(endpoint) && waiting?.isFirst === false)) continue;
       const first = position - (position % layout.setSize);
       const companions = drives.slice(first, first + layout.setSize).filter((other) => other !== drive);
-      // `companions`, the other drives of the set, let drives that have all lost format.json keep their objects, if
-      // these can be read from them. That is allowed only in a new deployment: a pool that is added to one must be
-      // empty.
+      // The drives may have lost their format.json but still hold objects. They are accepted with those objects if the
+      // objects can be read from them and their `companions`, the other drives of the set. This applies only to a new
+      // deployment: a pool that is added to an existing deployment must be empty.
       const set = { size: layout.setSize, witnesses: [], ...(deploymentId === undefined && { companions }) };
       try {
-        // A resize may reuse a disk that has another drive in a hidden directory, because the new drive never reads it.
+        // A new drive of a resize may contain another drive in a hidden subdirectory, because the server ignores hidden
+        // directories in a drive's root.
         const nested = ((await nestedDrives?.(endpoint)) ?? []).filter(
           ({ path }) => layout.isAdded !== true || !isHiddenName(basename(path)),
         );
@@ -248,9 +254,9 @@ function emptiedPools(pools: readonly PoolDrives[]): PoolState[] {
 }
 
 /**
- * Writes the resize mark, a file that keeps a server from starting on only the old or only the new drives, to the new
- * drives of a resize before they are formatted. Without a resize, removes old marks, because the earlier checks have
- * shown that these drives may start alone.
+ * Writes the resize mark to the new drives of a resize, before they are formatted. The mark is a file that keeps a
+ * server from starting on only the old or only the new drives. If the arguments describe no resize, removes any
+ * leftover marks, because `checkKnownPools` has already found that these drives may start alone.
  */
 async function updateMarks(
   pools: readonly PoolDrives[],

@@ -1,4 +1,4 @@
-/** Writes format.json: formats the drives of a new pool and upgrades the files of old releases. */
+/** Writes format.json: formats the drives of a new pool and upgrades the format.json of old MinIO releases. */
 import { assert, errorMessage, UsageError } from '../../../shared/base/index.js';
 import {
   formatDrive,
@@ -23,8 +23,9 @@ export class FormatWriter {
   ) {}
 
   /**
-   * Upgrades an old release's format.json on all of this node's available drives, or on none. A crash midway leaves
-   * drives in both formats, which still agree. Returns true if any was written.
+   * Upgrades an old MinIO release's format.json on all of this node's available drives, or on none. A crash midway
+   * leaves some drives with the old file and some with the new one, but both describe the same pool. Returns true if
+   * any file was upgraded.
    */
   async migrate(
     plans: readonly (readonly [position: number, plan: DrivePlan])[],

@@ -33,8 +33,9 @@ export async function createDriveDirectory(path: string): Promise<string | undef
 }
 
 /**
- * Recreates the directory of a lost drive. Returns false instead if the disk may only be unmounted: the parent is not
- * on the drive's previous device (`deviceId`), or is on the root device without `allowRootDrive`.
+ * Recreates the missing directory of a drive and returns true. Returns false instead if the disk may merely be
+ * unmounted, which is the case if the parent directory is not on the device that the drive was last seen on
+ * (`deviceId`), or if it is on the root device and `allowRootDrive` is false.
  */
 export async function recreateDirectory(
   path: string,

@@ -7,11 +7,17 @@ import type { DriveEndpoint } from '../layout/endpoints.js';
 import type { NodeAddress } from '../layout/node-addresses.js';
 
 export interface DriveAccess {
-  /** Opens a drive without an ID. With `isGuest`, the instance is temporary, beside the one that serves requests. */
+  /**
+   * Opens a `Drive` that is not yet bound to a drive ID from format.json. With `isGuest`, the instance is temporary and
+   * exists in addition to the one that serves requests.
+   */
   readonly openDrive: (endpoint: DriveEndpoint, options: { readonly isGuest: boolean }) => Drive;
   /** In a cluster: false for a node that does not respond. */
   readonly isReachable?: (node: NodeAddress) => boolean;
-  /** For a drive that was taken offline, and whose path must not be touched: a clause that says so. */
+  /**
+   * If an operator has taken the drive offline, returns the reason for use in messages. The drive's path must not be
+   * accessed then. Returns undefined for any other drive.
+   */
   readonly offlineReason?: (endpoint: DriveEndpoint) => string | undefined;
   readonly log: Log;
 }
@@ -60,7 +66,8 @@ export class OpenDrives {
   }
 
   /**
-   * Runs `work` on a newly opened drive, because a drive with an identity rejects any other disk mounted at its path.
+   * Runs `work` on a temporary `Drive` instance for the same path. The regular instance, once bound to a drive ID,
+   * rejects calls if another disk is mounted at its path, so it cannot be used to inspect or format that disk.
    */
   async withFresh<T>(position: number, work: (drive: Drive) => Promise<T>): Promise<T> {
     const drive = this.#open(position, true);
@@ -110,7 +117,7 @@ export class OpenDrives {
       if (drive.state === 'online')
         return { kind: 'formatted', format, driveId: drive.id, isEmpty: false, isRootDevice };
     } catch (error) {
-      // The drive may be hung, and reopening it would hang too. It reports its own recovery.
+      // The drive may be hung, and reopening it would hang too. Its `state` changes by itself once it recovers.
       if (drive.state === 'faulty') return { kind: 'offline', reason: errorMessage(error) };
     }
     return this.withFresh(position, requestFormat);

@@ -1,4 +1,4 @@
-/** A pool's dependencies on the server. */
+/** The functions and settings that the server provides for opening a pool's drives. */
 import type { Clock, Random } from '../../../shared/base/index.js';
 import type { DriveClaims, NestedDrive } from '../../drive/index.js';
 import type { PlanOptions } from '../identity/root-device.js';
@@ -11,11 +11,12 @@ export interface PoolContext extends DriveAccess, PlanOptions {
   /** Removes a directory that was created for a failed start. */
   readonly removeFolder: (endpoint: DriveEndpoint) => Promise<void>;
   /**
-   * Recreates the directory of a lost drive, empty, if that cannot be mistaken for a missing mount: its parent must be
-   * on the drive's previous device (undefined: unknown), which is not the root device. Returns true if it did.
+   * Recreates the missing directory of a drive, empty, and returns true. Returns false instead if the disk may merely
+   * be unmounted: the parent directory is not on the device that the drive was last seen on (`deviceId`, undefined if
+   * unknown), or is on the root device although drives are not allowed there.
    */
   readonly remakeFolder?: (endpoint: DriveEndpoint, deviceId: number | undefined) => Promise<boolean>;
-  /** The drives inside the directory of a drive, as its own node finds them. */
+  /** Finds other drives in subdirectories of this drive's directory. The node that has the drive does the search. */
   readonly nestedDrives?: (endpoint: DriveEndpoint) => Promise<readonly NestedDrive[]>;
   /** Called when drives of this node have been formatted. */
   readonly onFormatted?: () => void;

@@ -1,7 +1,8 @@
 /**
  * Manages the drives of one pool: reads their formats, plans, starts the pool and rechecks unhealthy drives.
  *
- * The plan says which slot (position in an erasure set) each drive takes, and which drives are to be formatted.
+ * The plan says which slot (position in an erasure set) each drive takes, and which drives are to be formatted. In a
+ * cluster, only one node (the "first node") formats a new pool, and the other nodes wait for it.
  */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -24,7 +25,10 @@ import { waitingDrives, type WaitingDrive } from './waiting-drives.js';
 const FORMATTING_MS = 5000;
 
 export class PoolDrives {
-  /** The text of the file that marks the drives as part of a resize, as read before the pool was started. */
+  /**
+   * The text of the file that marks the drives as part of a resize (a move of the deployment to other drives), as read
+   * before the pool was started.
+   */
   resizeMark: string | undefined;
   /** This pool's copy of the stored list of all pools, as it was read before the start. */
   list: PoolList | undefined;
@@ -51,17 +55,17 @@ export class PoolDrives {
     this.#named = { ...layout, drives: layout.drives.map(({ name }) => name) };
   }
 
-  /** False until enough is known of the drives. */
+  /** False until enough drives have responded to make a plan. */
   get isPlanned(): boolean {
     return this.#plan !== undefined;
   }
 
-  /** What the formatted drives agree on; undefined for new ones. */
+  /** The format that the pool's drives agree on; undefined if the pool is new or not planned yet. */
   get format(): PoolFormat | undefined {
     return this.#plan?.kind === 'start' ? this.#plan.format : undefined;
   }
 
-  /** The pool as it is planned, to be read before it is started; undefined for a new one. */
+  /** A temporary `Pool` built from the plan, for reading stored data before `start`; undefined for a new pool. */
   existing(): Pool | undefined {
     if (this.#plan?.kind !== 'start') return undefined;
     const { format, drives } = this.#plan;
@@ -75,7 +79,7 @@ export class PoolDrives {
     return this.#poolOf(sets, format);
   }
 
-  /** The drives before the pool is started. */
+  /** The status of each drive while the pool is waiting to start. */
   waitingDrives(): WaitingDrive[] {
     return waitingDrives(this.index, this.layout, this.drives, this.#responses);
   }
@@ -85,8 +89,8 @@ export class PoolDrives {
   }
 
   /**
-   * Plans the pool. Writes nothing, but creates the directories of new drives. Returns the condition to wait for, which
-   * happens only if other nodes have drives of the pool, or undefined once the plan is final. `isFirst`: this node
+   * Plans the pool. Writes no files, but creates missing drive directories. Returns undefined once the plan is final,
+   * or else a description of what to wait for, which happens only in a cluster. `isFirst` is true on the node that
    * formats new pools. Throws a UsageError if the pool must not be started.
    */
   async plan(isFirst: boolean): Promise<string | undefined> {
@@ -148,14 +152,20 @@ export class PoolDrives {
     this.#plan = this.#decide(this.#responses);
   }
 
-  /** Throws a UsageError if this pool is new and, compared with all pools, has a drive that looks like a missing mount. */
+  /**
+   * Throws a UsageError if this pool is new and one of its drives looks like the mount point of an unmounted disk, for
+   * example because it is on the root device while other drives of `pools` are on separate devices.
+   */
   checkMounts(pools: readonly PoolDrives[]): void {
     if (this.#plan?.kind !== 'format-new') return;
     const others = pools.flatMap((pool) => pool.#responses);
     refuseVanishedMounts(this.#named, this.#responses, others, this.context);
   }
 
-  /** The planned drives that belong to the pool, and whether some others did not respond. */
+  /**
+   * `drives` are those that the plan found healthy, or all drives of a new pool. `isPartial` is true if any drive of
+   * the pool did not respond.
+   */
   members(): { readonly drives: readonly Drive[]; readonly isPartial: boolean } {
     const plan = this.#plan;
     return {

@@ -32,7 +32,7 @@ export interface DriveStatus {
 }
 
 export class PoolSlots {
-  /** By position. */
+  /** The file system device ID that each drive was last seen on, by the drive's position in the arguments. */
   readonly #devices: (number | undefined)[] = [];
   #plans: readonly DrivePlan[] = [];
   #sets: readonly SlottedSet[] = [];
@@ -141,8 +141,8 @@ export class PoolSlots {
       try {
         await this.claim(position);
       } catch (error) {
-        // If the claim failed only because this process is overloaded, keep a drive that is serving its slot online: it
-        // still has its earlier claim.
+        // If the claim failed only because this process is overloaded, a drive that is already serving its slot stays
+        // online: it still has its earlier claim.
         const isServing = this.#plans[position]?.condition === 'ok' && known.id === id && known.state === 'online';
         if (!isServing || shortageOf(error) === undefined)
           return { ...plan, condition: 'offline', remark: errorMessage(error) };
@@ -160,10 +160,10 @@ export class PoolSlots {
       const facts = { driveId: id, poolIndex: this.index, ...plan.slotPosition };
       try {
         await this.drives.withFresh(position, async (fresh) => {
-          // Write the tracker first: a formatted drive without it would appear healthy.
+          // Write the tracker before format.json: a formatted drive without a tracker would appear fully healed.
           if (isToHeal) await writeTracker(fresh, facts, this.context.clock);
-          // Mark the drive as healing first. It serves requests as soon as it is formatted, and the objects that it
-          // lacks would otherwise look deleted.
+          // Also mark the drive as healing in memory before formatting it. It serves requests as soon as it is
+          // formatted, and the objects that it lacks would otherwise look deleted.
           if (isToHeal) this.#sets[facts.setIndex]?.setHealing(known, true);
           await formatDrive(fresh, format, id);
         });
@@ -172,8 +172,8 @@ export class PoolSlots {
         done = {
           ...plan,
           condition: 'offline',
-          // The usual cause is an unmounted mount point, which root owns. Suggest mounting rather than granting write
-          // access, which would fill the root file system.
+          // The usual cause is an unmounted mount point, which root owns. The message suggests mounting rather than
+          // granting write access, because the server would then fill the root file system.
           remark:
             `drive ${plan.path} is empty and could not be formatted; check that its disk is mounted: ` +
             `${errorMessage(error)}`,
@@ -183,7 +183,8 @@ export class PoolSlots {
     const isKnown = known.id === undefined || known.id === id;
     const drive = isKnown ? known : await this.drives.replace(position);
     if (!isKnown) for (const set of this.#sets) set.setHealing(known, false);
-    // The drive's cached state is stale: attaching clears it, and any call refreshes it.
+    // `attach` binds the drive to the slot's drive ID and clears its cached state, which is outdated here. The `info`
+    // call below refreshes that state.
     if (drive.id !== id || drive.state !== 'online') drive.attach(id);
     const info = await drive.info().catch(() => undefined);
     if (info !== undefined) this.#devices[position] = info.deviceId;
@@ -204,8 +205,9 @@ export class PoolSlots {
   }
 
   /**
-   * Throws if no drive of the pool is writable, which is a configuration error. Some read-only drives are accepted,
-   * because they still serve reads. So are full drives, because only a running server can delete objects from them.
+   * Throws if none of this node's drives in the pool is writable, which is a configuration error. If only some are
+   * read-only, they are accepted, because they still serve reads. Full drives are accepted too, because only a running
+   * server can delete objects from them.
    */
   async checkWritable(): Promise<void> {
     const usable = this.#plans.flatMap((plan, position) => {

@@ -1,4 +1,7 @@
-/** Checks what this node's drives without format.json hold, before they are formatted into an existing pool. */
+/**
+ * Before a drive of this node that has no format.json is formatted into an existing pool, checks that it holds no data
+ * of another deployment. If it has objects, samples of them must match those on the other drives of its erasure set.
+ */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import { refuseOccupied, UnmatchedError } from '../identity/occupied.js';
 import type { PoolFormat } from '../identity/pool-format.js';
@@ -9,13 +12,17 @@ import type { OpenDrives } from './open-drives.js';
 import type { PoolContext } from './pool-context.js';
 
 /**
- * How long a refusal is cached. Finding no match reads thousands of files, which is too costly for every drive check.
+ * How long a refusal to format a drive is cached. Establishing that none of the sampled objects matches reads thousands
+ * of files, which is too costly to repeat in every periodic drive check.
  */
 const REPEAT_MS = 60_000;
 
 interface Refusal {
   readonly error: UnmatchedError;
-  /** The drive's buckets with their times, and the drives that it was compared with. A change ends the caching. */
+  /**
+   * The drive's buckets with their timestamps, and the IDs and states of the drives that it was compared with, as JSON.
+   * The cached refusal applies only while this text is unchanged.
+   */
   readonly inputs: string;
   readonly untilMs: number;
 }

@@ -1,4 +1,4 @@
-/** Describes the drives of a pool that cannot start yet, from their last responses. */
+/** Describes the drives of a pool that cannot start yet, from the latest attempt to read each drive's format.json. */
 import { mostFrequent } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { stateOf } from '../identity/format-plan.js';
@@ -8,14 +8,17 @@ import type { DriveEndpoint, PoolLayout } from '../layout/endpoints.js';
 
 export interface WaitingDrive {
   readonly endpoint: DriveEndpoint;
-  /** undefined if it did not respond. */
+  /** undefined if the drive did not respond. */
   readonly drive: Drive | undefined;
   readonly poolIndex: number;
-  /** By its ID, or else by its position in the arguments; undefined if that is uncertain. */
+  /**
+   * The drive's erasure set and its position in that set, found by its drive ID, or else by its position in the
+   * arguments. undefined if uncertain: its ID is a duplicate, or it has no known ID and other drives are out of order.
+   */
   readonly slotPosition: SlotPosition | undefined;
   readonly condition: DriveCondition;
   readonly remark: string;
-  /** Both are empty unless the drive is formatted. */
+  /** `driveId` and `deploymentId` are empty unless the drive is formatted. */
   readonly driveId: string;
   readonly deploymentId: string;
 }

@@ -1,6 +1,6 @@
 /** HChaCha20 (draft-irtf-cfrg-xchacha-03, 2.2): derives a subkey from a key and a 16-byte input. */
 
-/** "expand 32-byte k". */
+/** The ChaCha constant: the ASCII text "expand 32-byte k" as four little-endian words. */
 const CONSTANTS = [0x61707865, 0x3320646e, 0x79622d32, 0x6b206574];
 
 export function hchacha20(key: Uint8Array, input: Uint8Array): Uint8Array {

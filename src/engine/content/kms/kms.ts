@@ -1,6 +1,7 @@
 /**
- * The KMS interface: holds the server's master keys, seals new data keys and unseals those stored with objects. A
- * remote KMS throws kms-away if it is unreachable, and kms-denied if this server lacks permission.
+ * The KMS interface. A KMS holds master keys, with which it seals (encrypts) new data keys and opens (decrypts) those
+ * stored with objects. Errors are StorageErrors, named here by their codes. A remote KMS throws kms-away if it is
+ * unreachable, and kms-denied if this server lacks permission.
  */
 import { StorageError } from '../../../shared/base/index.js';
 
@@ -37,7 +38,7 @@ export interface Kms {
   readonly defaultKey: string;
   /** Counted since the KMS was opened. */
   readonly counts: KmsCounts;
-  /** The uptime of the longest-running server at the last `status` call; undefined if none reported it. */
+  /** The uptime of the longest-running KMS server at the last `status` call; undefined if none reported it. */
   readonly uptimeSeconds: number | undefined;
   /**
    * Generates a data key, in plaintext and sealed for `openDataKey`. Throws kms-key-unknown.
@@ -46,10 +47,10 @@ export interface Kms {
    */
   newDataKey(context: KmsContext, keyName?: string): DataKey | Promise<DataKey>;
   /**
-   * Throws key-wrong if the data key was sealed with another key or for another object; kms-key-missing,
-   * content-corrupt.
+   * Decrypts a data key. Throws key-wrong if it was sealed with another master key or another context, kms-key-missing
+   * if the master key is not available, and content-corrupt if `sealed` is malformed.
    *
-   * @param keyName as stored with the object; empty if none is stored
+   * @param keyName the master key's name as stored with the object; empty if none is stored
    */
   openDataKey(keyName: string, sealed: Uint8Array, context: KmsContext): Uint8Array | Promise<Uint8Array>;
   /** Throws kms-key-exists, kms-unsupported, name-invalid. */
@@ -61,8 +62,8 @@ export interface Kms {
    */
   check(keyName: string): KeyErrors | Promise<KeyErrors>;
   /**
-   * Maps each server's address to the reason why it is unavailable, or to undefined if it is healthy. Rejects only if
-   * this process lacks the resources to ask a server whose state it has never seen.
+   * Maps each KMS server's address to the reason why it is unavailable, or to undefined if it is healthy. Rejects only
+   * if this process lacks the resources, such as file descriptors, to query a server and has no earlier result for it.
    */
   status(): ReadonlyMap<string, string | undefined> | Promise<ReadonlyMap<string, string | undefined>>;
   close(): void | Promise<void>;

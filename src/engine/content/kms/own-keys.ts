@@ -1,11 +1,14 @@
 /**
- * The built-in KMS: static keys that unseal the data keys stored with objects. Since 2021 MINIO_KMS_SECRET_KEY,
- * `NAME:BASE64` (32 bytes); until then MINIO_KMS_MASTER_KEY, `NAME:HEX`, whose data keys are DARE streams under
- * HMAC-SHA256(key, name and context).
+ * The built-in KMS: static keys that seal (encrypt) and open (decrypt) the data keys stored with objects.
  *
- * A data key's ciphertext is: sealed key | 16 bytes iv | 12 bytes nonce, sealed by AES-256-GCM with HMAC-SHA256(key,
- * iv). MinIO releases before May 2024 read only a JSON document of these fields, so mts writes that form. The document
- * may name ChaCha20-Poly1305 instead, whose key is HChaCha20(key, iv).
+ * Until 2021, MinIO took the static key from MINIO_KMS_MASTER_KEY (`NAME:HEX`). A data key sealed with it is in DARE,
+ * MinIO's encryption format, under the key HMAC-SHA256(static key, key name + context).
+ *
+ * Since 2021, the static key is MINIO_KMS_SECRET_KEY (`NAME:BASE64`, 32 bytes). A data key is sealed by AES-256-GCM
+ * under the key HMAC-SHA256(static key, iv), and stored in one of two forms. The binary form is: sealed key | 16 bytes
+ * iv | 12 bytes nonce. The other form is a JSON document of the same fields. mts writes JSON, because MinIO releases
+ * before May 2024 read only that. The JSON may name ChaCha20-Poly1305 as the cipher instead, whose key is
+ * HChaCha20(static key, iv).
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { isStorageError, StorageError, tryParseJson, UsageError } from '../../../shared/base/index.js';
@@ -197,7 +200,7 @@ export interface KmsTexts {
   readonly master?: string | undefined;
 }
 
-/** Undefined where neither is set. Throws a UsageError. */
+/** Returns the built-in KMS, or undefined if neither variable is set. Throws a UsageError for an invalid key. */
 export function parseKmsKeys({ secret = '', master = '' }: KmsTexts): Kms | undefined {
   const keys: OwnKey[] = [];
   if (secret !== '') {

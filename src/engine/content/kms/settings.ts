@@ -7,7 +7,7 @@ import { parseKmsKeys, type KmsTexts } from './own-keys.js';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Can be sent to other processes. */
+/** Plain data, so that the settings can be sent to other processes. */
 export interface KmsSettings extends KmsTexts {
   readonly kes?: KesSettings | undefined;
 }
@@ -16,9 +16,10 @@ const KES = 'MINIO_KMS_KES_';
 const OWN = ['MINIO_KMS_SECRET_KEY', 'MINIO_KMS_MASTER_KEY'] as const;
 
 /**
- * From MINIO_KMS_SECRET_KEY and MINIO_KMS_MASTER_KEY (until 2021), or MINIO_KMS_KES_*. Throws a UsageError.
+ * Reads either the static keys (MINIO_KMS_SECRET_KEY, and MINIO_KMS_MASTER_KEY, which MinIO used until 2021) or the KES
+ * settings (MINIO_KMS_KES_*). Throws a UsageError if they are invalid, or if both kinds are set.
  *
- * @param authorities additional CA certificates (PEM) for verifying other servers
+ * @param authorities additional CA certificates (PEM) for verifying the KES servers
  */
 export function kmsSettings(environment: Environment, authorities: readonly string[]): KmsSettings {
   const valueOf = (name: string): string | undefined => (environment[name] ?? '').trim() || undefined;

@@ -20,7 +20,7 @@ import { openPackages } from './packages.js';
 import { decodeFrames } from './s2/frames.js';
 import { findInIndex } from './s2/seek.js';
 
-/** The seek index of a part up to this size is ignored. */
+/** A compressed part's seek index maps original offsets to compressed offsets. It is ignored up to this part size. */
 const INDEXED_BYTES_MIN = 8 * 1024 * 1024;
 
 export interface ContentRange {
@@ -39,9 +39,10 @@ interface Piece extends ClientPart {
 }
 
 /**
- * Where to start reading a part. `start` and `end` are the range of its stored bytes, and `firstPackage` is the number
- * of the encrypted package at `start`. A compressed part can be decoded only from the start of a chunk, so `skipOpened`
- * bytes are dropped after decryption. Of the decoded bytes, `skip` precede the requested range.
+ * Where to start reading a part. `start` and `end` are the range of its stored bytes. An encrypted part is a series of
+ * 64 KiB packages, and `firstPackage` is the number of the one at `start`. A compressed part is a series of chunks, and
+ * decompression must begin at the start of one: `skipOpened` is the number of decrypted bytes before that chunk. `skip`
+ * is the number of original bytes that are produced before the requested range, and dropped.
  */
 interface Entry {
   readonly start: number;
@@ -53,7 +54,7 @@ interface Entry {
 
 export class Content {
   readonly size: number;
-  /** With their original sizes. */
+  /** The object's parts, with their sizes before compression and encryption. */
   readonly parts: readonly ClientPart[];
   readonly encryption: EncryptionKind | undefined;
   readonly #isCompressed: boolean;
@@ -82,7 +83,10 @@ export class Content {
     return new Content(stored, kind, kind && (await openObjectKey(kind, stored.metaSys, name, keys)));
   }
 
-  /** The object's checksum record, decrypted; undefined if there is none. Throws content-corrupt. */
+  /**
+   * The metadata value that holds the object's S3 checksum (`x-amz-checksum-*`), decrypted; undefined if there is none.
+   * Throws content-corrupt.
+   */
   checksumRecord(): Uint8Array | undefined {
     const kept = findName(this.#stored.metaSys, CHECKSUM_RECORD_KEY);
     return kept === undefined || this.#objectKey === undefined || kept.length === 0

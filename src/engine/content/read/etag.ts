@@ -4,7 +4,7 @@ import { findName } from '../../../shared/format/index.js';
 import type { StoredObject } from '../content-info.js';
 import { encryptionKind, openObjectKey, openValue, type ContentKeys, type ObjectName } from '../object-key.js';
 
-/** The hex digits of an MD5. An encrypted MD5 has 96. */
+/** The number of hex digits in an MD5. An encrypted MD5 has 96. */
 const DIGITS = 32;
 
 /** The ETag of an object as clients see it; see `etagOpener`. */
@@ -18,9 +18,10 @@ export async function clientEtag(
 }
 
 /**
- * Returns a decoder for the stored ETags of an object and its parts. With SSE-S3, the ETag is an MD5 that is stored
- * encrypted; with other kinds, or without the key, it is the last digits of the stored value. Multipart ETags are
- * stored unencrypted. Does not throw for a missing or wrong key, only kms-away.
+ * Returns a function that converts a stored ETag of an object, or of one of its parts, to the ETag that clients see.
+ * With SSE-S3, the stored value is decrypted to the MD5. With SSE-C and SSE-KMS, or if the SSE-S3 key is unavailable,
+ * clients see the last 32 digits of the stored value. An ETag that is stored unencrypted, such as a multipart ETag, is
+ * returned unchanged. A missing or wrong key causes no error, but an unreachable KMS throws kms-away.
  */
 export async function etagOpener(
   metaSys: StoredObject['metaSys'],

@@ -1,20 +1,20 @@
 /**
- * Decrypts the packages of a stream (authenticated pieces of 64 KiB) as they arrive. Many consecutive packages are
- * decrypted in a worker thread.
+ * Decrypts the packages of a stream (authenticated units of 64 KiB) as they arrive. If four or more whole packages
+ * arrive together, they are decrypted in a worker thread.
  */
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 import { openInThread } from '../cipher-pool.js';
 import { damaged, openInPlace, PACKAGE_BYTES, streamNonceOf, type PackageRange } from '../dare.js';
 
-/** Decrypting fewer packages is faster than passing them to a thread. */
+/** Below this size, decrypting on the event loop is faster than passing the packages to a thread. */
 const THREADED_BYTES_MIN = 4 * PACKAGE_BYTES;
 
 /**
  * Yields the plaintext of a range of packages, each only after its tag is verified. Each buffer is valid until the next
  * is requested. Throws content-corrupt.
  *
- * @param stream the range in pieces of any size; those in shared memory are overwritten
- * @param sealedSize of the whole stream, whose last package must be marked as final
+ * @param stream the encrypted bytes of the range, in pieces of any size; pieces in shared memory are overwritten
+ * @param sealedSize the size of the whole encrypted stream, whose last package must be marked as final
  */
 export async function* openPackages(
   stream: AsyncIterable<Uint8Array>,
@@ -45,7 +45,10 @@ export async function* openPackages(
 /** Finds the whole packages in pieces of any size. */
 class PackageCutter {
   #buffer: Uint8Array | undefined;
-  /** The part of that buffer for a package that began in an earlier piece, and the bytes received so far. */
+  /**
+   * The slice of `#buffer` in which a package that spans several pieces is assembled. `#begunLength` is the number of
+   * its bytes received so far.
+   */
   #begun: Uint8Array | undefined;
   #begunLength = 0;
 
@@ -65,8 +68,8 @@ class PackageCutter {
     if (whole > 0) {
       this.left -= whole;
       const packages = rest.subarray(0, whole);
-      // Decryption overwrites its input, so copy memory that is not shared. It is the inline data of a small object,
-      // which its owner may read again.
+      // Decryption overwrites its input. A piece that is not in shared memory is the data of a small object that is
+      // stored inline in its metadata. The caller may read that data again, so decrypt a copy.
       const copy = packages.buffer instanceof SharedArrayBuffer ? undefined : copyOf(packages);
       yield copy ?? packages;
       if (copy !== undefined) freeMemory(copy);

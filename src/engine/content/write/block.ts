@@ -1,6 +1,7 @@
 /**
- * Memory for one block of a body and its encrypted packages. Large blocks are borrowed from the memory that all
- * transfers share (a "slab" of `transferMemory`), so that other transfers reuse their pages.
+ * Memory for one block of an upload's plaintext and for its encrypted form, a series of 64 KiB packages. A large block
+ * is a buffer (a "slab") borrowed from `transferMemory`, the pool that all transfers share, so that other transfers can
+ * reuse the memory afterwards.
  */
 import { sharedMemory } from '../../../shared/base/index.js';
 import { transferMemory } from '../../../shared/erasure/index.js';
@@ -24,8 +25,8 @@ export class Block {
   ) {}
 
   /**
-   * Undefined if a small block holds the whole body, or if the shared memory has no slab to spare. The slab must be
-   * pinned, that is, exempt from being taken back, because it is held for as long as the client takes to send.
+   * Undefined if a small block holds the whole body, or if `transferMemory` has no slab to spare or refuses to pin it.
+   * Pinning is the permission to keep the slab for as long as the client takes to send its data.
    */
   static tryLarge(bodySize = Infinity): Block | undefined {
     const slab = bodySize > SMALL_BYTES ? transferMemory.trySpare('encryption', SLAB_BYTES, 1) : undefined;
@@ -55,7 +56,10 @@ export class Block {
     await this.#unused;
   }
 
-  /** Returns the memory to its pool once it is unused, unless a thread has failed. */
+  /**
+   * Returns the memory to its pool once all registered work is done. If any of that work fails, the memory is never
+   * returned, because a thread may still be using it.
+   */
   release(): void {
     this.#unused.then(this.free, () => undefined);
   }

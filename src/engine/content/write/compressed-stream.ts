@@ -12,7 +12,7 @@ import type { ClientBytes } from './sealed-stream.js';
 const CHUNK_BYTES = 256 * 1024;
 /** Encrypted streams are padded to a multiple of this, because their length leaks information about the content. */
 const PADDED_BYTES = 256;
-/** Larger streams get an index. */
+/** A stream with more uncompressed bytes than this gets a seek index, which speeds up range reads. */
 const INDEXED_BYTES_MIN = 8 * 1024 * 1024;
 
 /** Can be read once; each buffer is valid until the next is requested. */
@@ -57,7 +57,8 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     const read = async (memory: Uint8Array): Promise<Chunk> => {
       const bytes = memory.subarray(0, await feed.fill(memory));
       const digested = bytes.length === 0 ? undefined : digest.update(bytes);
-      // After a failure elsewhere nothing awaits it, and an unhandled rejection would end the process.
+      // If the upload fails for another reason, nothing awaits `digested`, and an unhandled rejection would end the
+      // process.
       if (digested instanceof Promise) digested.catch(() => undefined);
       return { memory, bytes, digested };
     };
@@ -98,7 +99,9 @@ export class CompressedStream implements AsyncIterable<Uint8Array> {
     return bytes;
   }
 
-  /** Checked here because the store sees only the compressed size. */
+  /**
+   * Compares the body's size with the declared size. The object store cannot, because it sees only compressed bytes.
+   */
   #checkSize(): void {
     const { size } = this.bytes;
     if (size !== undefined && size !== this.size)

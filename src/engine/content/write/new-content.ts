@@ -1,7 +1,7 @@
 /**
  * Encodes uploads for storage: the counterpart of `../read/content.ts`. A new object is stored unchanged, compressed,
- * encrypted, or compressed and then encrypted. Its ETag and checksum cover the original bytes and are encrypted with
- * it.
+ * encrypted, or compressed and then encrypted. Its ETag and checksum cover the original bytes, and are stored encrypted
+ * if the object is.
  */
 import { StorageError, type FeedProgress } from '../../../shared/base/index.js';
 import type { DigestValues } from '../../../shared/hash/index.js';
@@ -31,7 +31,7 @@ export interface ContentEncoding {
 /** Metadata stored with an object or a part. */
 interface ContentMetadata {
   readonly etag: string;
-  /** True for the ETag that the object has on another server: clients must see the same one here. */
+  /** True if `etag` was taken over from the object's copy on another server. Clients must see the same ETag here. */
   readonly isEtagForeign?: boolean;
   readonly metaSys?: ReadonlyMap<string, Uint8Array>;
 }
@@ -48,9 +48,9 @@ export interface EncodedContent<V extends ContentMetadata> {
   readonly finalize: Finalize<V & { readonly clientSize?: number; readonly index?: Uint8Array }>;
 }
 
-/** On objects whose parts have keys of their own; its value is empty. */
+/** Metadata that marks an object whose parts each have their own encryption key. Its value is empty. */
 const ENCRYPTED_IN_PARTS = 'X-Minio-Internal-Encrypted-Multipart';
-/** The original size. */
+/** Metadata with a compressed object's original size. */
 const ACTUAL_SIZE = 'X-Minio-Internal-actual-size';
 const COMPRESSED = ['X-Minio-Internal-compression', Buffer.from(S2)] as const;
 
@@ -94,7 +94,10 @@ export class NewContent {
     return new NewContent(metaSys, kind && (await openObjectKey(kind, metaSys, name, keys)));
   }
 
-  /** @param partNumber set for a part of a multipart upload */
+  /**
+   * Wraps an upload's bytes and its `finalize` callback so that they yield the bytes and the metadata to store.
+   * @param partNumber set for a part of a multipart upload
+   */
   keep<V extends ContentMetadata>(bytes: ClientBytes, finalize: Finalize<V>, partNumber?: number): EncodedContent<V> {
     if (this.isCiphertext) return this.#keepCiphertext(bytes, finalize, partNumber);
     const { objectKey } = this;

@@ -1,4 +1,7 @@
-/** Creates the key of a new object and the metadata that stores it, which `../object-key.ts` reads. */
+/**
+ * Creates the encryption key of a new object, and the metadata that stores this key in sealed (encrypted) form.
+ * `../object-key.ts` reads that metadata.
+ */
 import { randomBytes } from 'node:crypto';
 import { contextText, plainKeyName, requireKms, type Kms, type KmsContext } from '../kms/kms.js';
 import {
@@ -11,7 +14,7 @@ import {
 } from '../object-key.js';
 import { sealBytes } from './packages.js';
 
-/** Metadata as MinIO writes it. */
+/** The prefix of the metadata names, capitalized as MinIO writes it. */
 const PREFIX = 'X-Minio-Internal-Server-Side-Encryption-';
 const SEALED_KEY_NAMES: Readonly<Record<EncryptionKind, string>> = {
   'SSE-C': 'Sealed-Key',

@@ -1,4 +1,7 @@
-/** Writes DARE 2.0 (layout in `../dare.ts`) with AES-256-GCM, which all current CPUs support in hardware. */
+/**
+ * Writes DARE 2.0, MinIO's encryption format: a stream of packages with up to 64 KiB of payload each (layout in
+ * `../dare.ts`). The cipher is AES-256-GCM, which all current CPUs support in hardware.
+ */
 import { createCipheriv, createHmac, randomBytes, type CipherKey } from 'node:crypto';
 import { copyBytes, freeMemory } from '../../../shared/base/index.js';
 import {
@@ -18,8 +21,9 @@ export function newStreamNonce(): Uint8Array {
 }
 
 /**
- * Encrypts a payload into `target`, which needs `sealedSize` bytes. Only the stream's last package may be short.
- * `payload` may lie inside `target` if it is at the end of it, so that no package overwrites unread plaintext.
+ * Encrypts a payload into `target`, which needs `sealedSize(payload.length)` bytes. Only the stream's last package may
+ * be shorter than 64 KiB. `payload` may overlap `target` only by being its last bytes, because then no package
+ * overwrites plaintext that has not been read yet.
  */
 export function sealInto(
   target: Uint8Array,

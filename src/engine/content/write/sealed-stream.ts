@@ -1,4 +1,7 @@
-/** Hashes an upload as it arrives and encrypts it into DARE packages. */
+/**
+ * Hashes an upload as it arrives and encrypts (seals) it into packages of 64 KiB, the units of MinIO's encryption
+ * format DARE. A `Block` is the memory for several packages and their plaintext.
+ */
 import { BLOCK_SIZE_BYTES, ByteFeed } from '../../../shared/base/index.js';
 import { createDigest, type DigestName, type DigestValues, type RangeOwner } from '../../../shared/hash/index.js';
 import { sealInThread } from '../cipher-pool.js';
@@ -6,7 +9,7 @@ import { PACKAGE_BYTES, PAYLOAD_BYTES, sealedSize } from '../dare.js';
 import { Block } from './block.js';
 import { newStreamNonce, sealInto } from './packages.js';
 
-/** Encrypting a shorter body is faster than passing it to a thread. */
+/** A body below this size is encrypted on the event loop, which is faster than passing it to a thread. */
 const THREADED_BYTES_MIN = 4 * PAYLOAD_BYTES;
 
 export interface ClientBytes {
@@ -16,7 +19,8 @@ export interface ClientBytes {
   readonly stream: AsyncIterable<Uint8Array>;
   readonly digests: readonly DigestName[];
   /**
-   * The ranges of a body that was sent in signed chunks. A digest thread hashes each of them along with the digests.
+   * For a body that is sent in signed chunks (aws-chunked): supplies the byte range of each chunk. The thread that
+   * computes `digests` then also computes each chunk's SHA-256, which the signature check needs.
    */
   readonly ranges?: RangeOwner | undefined;
 }
@@ -103,13 +107,14 @@ async function* sealRest(read: Read, first: Block): AsyncGenerator<Uint8Array, t
 }
 
 /**
- * Yields packages until the encrypted stream has completed an erasure block, the 1 MiB that the store codes at a time.
- * Returns true at the end of the body.
+ * Yields packages until the encrypted stream has completed an erasure block, the 1 MiB that the object store
+ * erasure-codes at a time. Returns true at the end of the body.
  *
- * The consumer can pause for long once it has the last byte of an erasure block, and would hold the memory of `block`
- * meanwhile. That byte and the rest of its package are therefore yielded as a copy, after `block` has been released.
+ * The consumer can pause for a long time once it has the last byte of an erasure block, and this generator would hold
+ * the memory of `block` meanwhile. That byte and the rest of its package are therefore yielded as a copy, after `block`
+ * has been released.
  *
- * @param offset of the first package in the encrypted stream
+ * @param offset the position in the encrypted stream of the first package that this call yields
  */
 async function* sealErasureBlock(read: Read, block: Block, offset: number): AsyncGenerator<Uint8Array, boolean> {
   let left = BLOCK_SIZE_BYTES - (offset % BLOCK_SIZE_BYTES);

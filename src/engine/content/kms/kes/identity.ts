@@ -1,8 +1,9 @@
 /**
- * The client certificate for a KES server, which identifies clients by public key. It is read from files or generated
- * from an API key.
+ * The client certificate for a KES server, which identifies clients by public key. The certificate is read from files
+ * or generated from an API key.
  *
- * An API key is `kes:v1:` and base64 of a zero and an Ed25519 seed of 32 bytes. The certificate is signed with that key itself.
+ * An API key is `kes:v1:` followed by the base64 of a zero byte and a 32-byte Ed25519 seed. The generated certificate
+ * is self-signed with that Ed25519 key.
  */
 import { createHash, createPrivateKey, createPublicKey, randomBytes, sign, X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
@@ -13,7 +14,7 @@ export type Credentials =
   | { readonly apiKey: string }
   | { readonly certFile: string; readonly keyFile: string; readonly password: string | undefined };
 
-/** PEM. */
+/** A certificate and its private key, both in PEM format. */
 export interface ClientIdentity {
   readonly cert: string | Buffer;
   readonly key: string | Buffer;
@@ -21,10 +22,10 @@ export interface ClientIdentity {
 }
 
 const HOUR_MS = 3_600_000;
-/** The certificate is regenerated long before it expires. */
+/** Validity of a certificate generated from an API key. servers.ts generates a new one long before it expires. */
 const VALID_MS = 90 * 24 * HOUR_MS;
 
-/** Throws a UsageError. */
+/** Throws a UsageError if the API key is invalid or the files cannot be used. */
 export async function clientIdentity(credentials: Credentials): Promise<ClientIdentity> {
   return 'apiKey' in credentials ? identityOfApiKey(credentials.apiKey) : identityOfFiles(credentials);
 }
@@ -91,7 +92,7 @@ function der(tag: number, content: Uint8Array): Buffer {
 
 const sequence = (...members: readonly Uint8Array[]): Buffer => der(0x30, Buffer.concat(members));
 
-/** `YYMMDDHHMMSSZ`. */
+/** Encodes an ASN.1 UTCTime: `YYMMDDHHMMSSZ`. */
 const time = (ms: number): Buffer =>
   der(
     0x17,

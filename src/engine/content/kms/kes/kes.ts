@@ -13,8 +13,8 @@ export interface KesSettings extends KesServersOptions {
 /** Maximum number of cached data keys: about 5 MB. */
 const KNOWN_MAX = 10_000;
 /**
- * How long a data key is cached. It matches the key cache of KES itself, so that an operator who deletes a key knows
- * when that takes effect here.
+ * How long a data key is cached. KES caches its master keys for the same time, so an operator who deletes a master key
+ * can expect the usual delay until the deletion takes effect here.
  */
 const KNOWN_MS = 5 * 60_000;
 
@@ -109,7 +109,7 @@ export class KesKms implements Kms {
     question: object | undefined,
     ifWrong: StorageErrorCode,
   ): Promise<KesResponse> {
-    // An empty or dots-only name would resolve to another endpoint.
+    // Never send an empty or dots-only key name: a URL path that ends in `..`, for example, addresses another KES API.
     const answer = /^\.*$/.test(keyName)
       ? { status: 400, text: '{"message":"the key name is missing"}' }
       : await this.servers.request('POST', `/v1/key/${verb}/${encodeURIComponent(keyName)}`, question);
@@ -127,8 +127,8 @@ export class KesKms implements Kms {
       );
     if (answer.status === 404)
       return new StorageError(
-        // Decryption uses the key name that is stored with an object, so that key has gone missing. The other calls
-        // name a key themselves, which is then simply unknown.
+        // For decryption, the key name was stored with an object, so the key existed once and is missing. For the other
+        // calls, the name comes from a request or the settings, and may never have existed.
         verb === 'decrypt' ? 'kms-key-missing' : 'kms-key-unknown',
         `The key "${keyName}" does not exist on the KES server.`,
       );

@@ -14,7 +14,7 @@ import { NO_COUNTS, type KmsCounts } from '../kms.js';
 import { clientIdentity, fingerprint, type Credentials } from './identity.js';
 
 export interface KesServersOptions {
-  /** `https://kes:7373` each. */
+  /** The URLs of the KES servers, such as `https://kes:7373`. */
   readonly endpoints: readonly string[];
   readonly credentials: Credentials;
   /** Additional CA certificates (PEM) for verifying the servers. */
@@ -33,18 +33,21 @@ interface Server {
   /** Why the server is skipped; undefined while it responds. */
   fault: string | undefined;
   isWatched: boolean;
-  /** The result of the latest status request. Until there is one, any response counts as healthy. */
+  /**
+   * The result of the latest status request. Before the first one, any other response below HTTP 500 sets it to
+   * healthy.
+   */
   known?: { readonly fault: string | undefined };
   uptimeSeconds?: number | undefined;
 }
 
-/** Any reachable server responds within this time. */
+/** Timeout for connecting and for status requests. A reachable KES server needs less than this for either. */
 const CONNECT_MS = 3000;
-/** A KES may have to fetch the key itself, from as far as another continent. */
+/** Timeout for key requests. KES may first have to fetch the master key from its key store, which can be far away. */
 const RESPONSE_TIMEOUT_MS = 10_000;
 /** Retry interval for an unreachable server. */
 const RETRY_MS = 1000;
-/** Interval for reloading certificates, which are renewed while the server runs. */
+/** Interval for reloading the client and CA certificates, because they may be renewed while mts is running. */
 const RENEW_MS = 15 * 60_000;
 /** Idle connections are closed after this time, before KES closes them itself after 90 s. */
 const IDLE_MS = 60_000;
@@ -86,7 +89,7 @@ export class KesServers {
     return known.length === 0 ? undefined : Math.max(...known);
   }
 
-  /** This server's identity in KES policies. */
+  /** The identity by which KES policies refer to this mts server: the fingerprint of its client certificate. */
   async identity(): Promise<string> {
     return (await this.#connections).identity;
   }
@@ -118,7 +121,10 @@ export class KesServers {
     );
   }
 
-  /** If this process is too overloaded to ask, returns the last result, or throws if there is none. */
+  /**
+   * Requests the server's status and returns the reason why it is unavailable, if any. If this process lacks the
+   * resources to send the request, returns the previous result, or throws if there is none.
+   */
   async #statusOf(server: Server): Promise<string | undefined> {
     try {
       await this.#look(server);

@@ -1,8 +1,8 @@
-/** Decodes the blocks of one stream. */
+/** Decompresses the blocks of one S2 or Snappy stream. */
 import { loadSnappy } from '../../snappy.js';
 import { decodeBlock, readUvarint } from './block.js';
 
-/** Decoding a smaller block is faster than waking a thread. */
+/** A block that decodes to less than this is decoded synchronously, which is faster than waking a thread. */
 const THREADED_BYTES_MIN = 256 * 1024;
 
 /**

@@ -1,14 +1,15 @@
 /**
- * A block of S2, the extension of Snappy: its length as a uvarint, then elements that are literals or copies of earlier
- * output. The two lowest bits of an element's first byte:
+ * Decodes a block of S2, an extension of Snappy. A block is its decoded length as a uvarint, followed by elements that
+ * are literals or copies of earlier output. The two lowest bits of an element's first byte (its tag) give its type:
  *
- * | bits | element                                                                                                      |
- * |------|--------------------------------------------------------------------------------------------------------------|
- * | 00   | literal: length - 1 in the upper six bits; 60 to 63 there: in 1 to 4 bytes (LE) behind                           |
- * | 01   | copy: length - 4 in bits 2-4, offset of 11 bits: bits 5-7, then a byte. Offset 0: S2's repeat of the last offset,|
- * |      | length code 0-4: + 4; 5: a byte + 8; 6: u16 LE + 260; 7: u24 LE + 65540                                      |
- * | 10   | copy: length - 1 in the upper six bits, offset u16 LE                                                        |
- * | 11   | copy: the same with a u32 LE                                                                                 |
+ * - 00, literal: the tag's upper six bits are the length - 1. The values 60 to 63 mean that the length - 1 follows in 1
+ *   to 4 bytes (LE) instead.
+ * - 01, copy: the tag's bits 2-4 are the length - 4. The offset has 11 bits: the tag's bits 5-7, then the next byte.
+ * - 01 with offset 0, repeat (only in S2): a copy with the offset of the previous copy. The tag's bits 2-4 are a code
+ *   for the length. 0 to 4: the code + 4; 5: the following byte + 8; 6: the following u16 LE + 260; 7: the following
+ *   u24 LE + 65540.
+ * - 10, copy: the tag's upper six bits are the length - 1, and the offset follows as a u16 LE.
+ * - 11, copy: like 10, but the offset is a u32 LE.
  */
 import { StorageError } from '../../../../shared/base/index.js';
 
@@ -73,7 +74,7 @@ function decodeElements(block: Uint8Array, start: number, out: Uint8Array): numb
 /** Minimum length of a repeat, indexed by its number of length bytes. */
 const REPEAT_LENGTHS_MIN = [4, 8, 260, 65_540];
 
-/** Little-endian, of up to 4 bytes. */
+/** Reads a little-endian unsigned integer of up to 4 bytes. */
 function readNumber(bytes: Uint8Array, at: number, length: number): number {
   if (length > bytes.length - at) throw damaged('a block is truncated');
   let value = 0;
@@ -81,7 +82,7 @@ function readNumber(bytes: Uint8Array, at: number, length: number): number {
   return value;
 }
 
-/** Up to this length a loop is faster than a call. */
+/** Up to this length, copying in a loop is faster than calling `set`. */
 const LOOPED_BYTES_MAX = 48;
 
 function copy(from: Uint8Array, start: number, to: Uint8Array, at: number, length: number): void {

@@ -1,21 +1,21 @@
 /**
- * The framed stream of S2 and Snappy: chunks of a type, a u24 LE length and a body.
+ * The framed stream of S2 and Snappy: a series of chunks, each with a type byte, a u24 LE length and a body.
  *
- * | type  | body                                                                                       |
- * |-------|--------------------------------------------------------------------------------------------|
- * | ff    | `S2sTwO` or `sNaPpY`: a stream begins                                                          |
- * | 00    | u32 LE masked CRC-32C of the bytes, then a block of them                                       |
- * | 01    | the same CRC, then the bytes themselves                                                        |
- * | 80-fe | skipped: padding (fe), index (99)                                                          |
+ * | type (hex) | body                                                                        |
+ * |------------|-----------------------------------------------------------------------------|
+ * | ff         | the stream identifier, `S2sTwO` or `sNaPpY`                                 |
+ * | 00         | u32 LE masked CRC-32C of the uncompressed data, then one compressed block   |
+ * | 01         | the same CRC, then the uncompressed data                                    |
+ * | 80-fe      | skipped by this reader, for example padding (fe) and the seek index (99)    |
  *
- * The mask: the CRC rotated right by 15 bits, plus a282ead8.
+ * A masked CRC is the CRC rotated right by 15 bits, plus 0xa282ead8.
  */
 import { type ByteFeed, freeMemory } from '../../../../shared/base/index.js';
 import { crc } from '../../../../shared/hash/index.js';
 import { BlockDecoder } from './block-decoder.js';
 import { damaged } from './block.js';
 
-/** Writers make chunks of 1 MiB; none may be larger than this. */
+/** The largest chunk that is accepted. MinIO writes chunks of 1 MiB, and mts smaller ones. */
 const CHUNK_BYTES_MAX = 4 * 1024 * 1024;
 const CRC_BYTES = 4;
 const STREAM_NAMES = ['S2sTwO', 'sNaPpY'];
@@ -24,7 +24,7 @@ const STREAM_NAMES = ['S2sTwO', 'sNaPpY'];
 export async function* decodeFrames(feed: ByteFeed): AsyncGenerator<Uint8Array, void> {
   const header = new Uint8Array(4);
   const decoder = new BlockDecoder(CHUNK_BYTES_MAX);
-  // The stream identifier is not required, because a read that seeks by the index starts after it.
+  // The stream identifier is not required, because a range read can start at a chunk in the middle of the stream.
   for (;;) {
     const got = await feed.fill(header);
     if (got === 0) return;

@@ -1,11 +1,14 @@
 /**
- * The seek index of an S2 stream. MinIO stores it with the part, without the header and trailer that frame it in a
- * stream. Varints are signed (zigzag):
+ * The seek index of an S2 stream, which maps uncompressed offsets to compressed offsets. MinIO stores it in the part's
+ * metadata, without the header and trailer that frame it in a stream. All fields but the flag are signed (zigzag)
+ * varints:
  *
- * uncompressed size | compressed size | estimated bytes between entries | number of entries | 1 if entries have
- * uncompressed offsets | uncompressed offsets | compressed offsets. Each offset is stored as its difference from the
- * previous offset plus the expected distance. For uncompressed offsets that distance is the estimate; for compressed
- * offsets it starts at half the estimate and is adjusted by half of each difference except the first.
+ * uncompressed size | compressed size | estimated uncompressed bytes between entries | number of entries | flag byte, 1
+ * if uncompressed offsets are stored | uncompressed offsets | compressed offsets
+ *
+ * The first offset of each list is stored as it is. Each later one is stored as the difference `offset - (previous
+ * offset + expected distance)`. For uncompressed offsets, the expected distance is the estimate. For compressed offsets
+ * it starts at half the estimate, and half of each difference is then added to it.
  */
 import { StorageError } from '../../../../shared/base/index.js';
 import { readUvarint } from './block.js';
@@ -19,7 +22,7 @@ export interface IndexEntry {
 
 const ENTRIES_MAX = 65_536;
 
-/** The last chunk that begins at or before `offset`. Throws content-corrupt. */
+/** The last indexed chunk that begins at or before the uncompressed `offset`. Throws content-corrupt. */
 export function findInIndex(index: Uint8Array, offset: number): IndexEntry {
   let best: IndexEntry = { compressed: 0, uncompressed: 0 };
   for (const entry of readIndex(index)) {

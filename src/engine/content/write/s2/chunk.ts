@@ -6,7 +6,7 @@ import { loadSnappy } from '../../snappy.js';
 export const STREAM_BEGIN = Buffer.from('\xff\x06\0\0S2sTwO', 'latin1');
 
 const HEADER_BYTES = 4;
-/** A block that saves less than this share of its bytes is not worth the time to decode it. */
+/** If compression saves less than this fraction, the chunk is stored uncompressed, which is faster to read. */
 const SAVED_SHARE_MIN = 1 / 32;
 
 /** Returns the chunk's header and its body, which may be `bytes` itself. If `isLarge`, compresses in a thread. */

@@ -6,11 +6,11 @@ export const ENTRY_DISTANCE = 1024 * 1024;
 /**
  * @param offsets stream offsets of the chunks that hold the uncompressed bytes 0, ENTRY_DISTANCE, and so on
  * @param size uncompressed size
- * @param compressedSize of the stream
+ * @param compressedSize size of the compressed stream
  */
 export function encodeIndex(offsets: readonly number[], size: number, compressedSize: number): Uint8Array {
   const bytes = [size, compressedSize, ENTRY_DISTANCE, offsets.length].flatMap(varint);
-  // No uncompressed offsets: the entries are exactly the estimated distance apart.
+  // The flag 0 says that no uncompressed offsets are stored, because the entries are exactly `ENTRY_DISTANCE` apart.
   bytes.push(0);
   let expected = ENTRY_DISTANCE / 2;
   offsets.forEach((offset, i) => {
