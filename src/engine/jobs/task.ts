@@ -13,22 +13,28 @@ import type { Amount, FailedItem, Task, WalkPosition } from './types.js';
 
 /** The stored form of a task. */
 export interface TaskRecord<State = unknown> {
-  /** Identifies the run of the job. A record of another run is ignored. */
+  /**
+   * The unique ID that the job got when it was started. A record with another `run` belongs to an earlier job and is
+   * ignored.
+   */
   readonly run: string;
   /** How often the job had been resumed when this was saved. */
   readonly attempt: number;
-  /** `ended`: the work returned, or threw `error`. */
+  /**
+   * `ended`: the work returned, or failed with the message in `error`. `interrupted`: the work has yet to start or
+   * continue.
+   */
   readonly phase: 'running' | 'interrupted' | 'ended';
   readonly node: string;
   readonly updatedMs: number;
-  /** When the work last advanced. A task that hangs still saves checkpoints. */
+  /** When the work last advanced. `updatedMs` does not show this, because a task that hangs still saves checkpoints. */
   readonly progressedMs?: number | undefined;
   readonly position?: WalkPosition | undefined;
   readonly state?: State | undefined;
   readonly done: Amount;
   readonly failed: Amount;
   readonly rate: Amount;
-  /** Set once the task has counted its work; see `Task.expect`. */
+  /** The task's whole amount of work, finished or not. It is set once the work has called `expect`. */
   readonly total?: Amount | undefined;
   readonly counters: Readonly<Record<string, number>>;
   readonly failures: readonly FailedItem[];
@@ -41,7 +47,7 @@ const REASON_LENGTH_MAX = 500;
 /** Checkpoints are saved every tenth of the task's running time, within these bounds. */
 const SAVE_MIN_MS = 1000;
 const SAVE_MAX_MS = 5000;
-/** The rate covers between one and two of these intervals. */
+/** The reported rate is an average over the last one to two intervals of this length. */
 const RATE_INTERVAL_MS = 30_000;
 
 export function newRecord<State>(run: string, attempt = 0): TaskRecord<State> {
@@ -84,7 +90,10 @@ export class TaskRun<State = unknown> implements Task<State> {
   #error = '';
   #paces = 0;
   #progress: { readonly marks: readonly unknown[]; readonly atMs: number } | undefined;
-  /** `Throttle.pausedMs` when this task last continued. Any later increase is a pause that this task worked through. */
+  /**
+   * The total length of the throttle's pauses when this task last started working. If that total has grown since, the
+   * task kept working during a pause.
+   */
   #pausedMs: number;
   #saving: Promise<void> = Promise.resolve();
   readonly #waiting = new Set<() => void>();
@@ -192,7 +201,10 @@ export class TaskRun<State = unknown> implements Task<State> {
     };
   }
 
-  /** Runs `work` and saves checkpoints meanwhile. A failed save does not stop work, which may be what frees space. */
+  /**
+   * Runs `work` and saves checkpoints meanwhile. A failed save does not stop the work: the drives may be full, and the
+   * work may be what frees space on them.
+   */
   async perform(work: () => Promise<void>): Promise<void> {
     const { clock, schedule, throttle } = this.options;
     const beganMs = clock.monotonicMs();

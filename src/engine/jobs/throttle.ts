@@ -1,4 +1,7 @@
-/** Limits the share of time that background work takes while foreground requests are being served. */
+/**
+ * Limits the share of time that background work takes while foreground requests are being served. The work alternates
+ * between a period of running, called a slice, and a pause.
+ */
 import { pause, type Clock, type Schedule } from '../../shared/base/index.js';
 
 export interface Speed {
@@ -14,13 +17,16 @@ export interface ThrottleOptions {
   readonly schedule: Schedule;
   readonly isBusy: () => boolean;
   readonly speed: () => Speed;
-  /** For cheap items: work continues between pauses for at least this many items, or for a second. */
+  /** For work with cheap items: a slice lasts until this many items are done, but for about a second at most. */
   readonly sliceItems?: number;
-  /** The node's throttles that have running tasks. Together they get no more time than the fastest would alone. */
+  /**
+   * The node's throttles that have running tasks. Their work together gets no larger share of the time than the
+   * throttle with the lowest `pauseFactor` would allow alone.
+   */
   readonly active?: Set<Throttle> | undefined;
 }
 
-/** Work continues for this long between pauses. */
+/** The normal length of a slice. */
 const SLICE_MS = 50;
 const SLICE_MAX_MS = 1000;
 
@@ -32,8 +38,8 @@ export class Throttle {
   #pauseStartMs = 0;
   #pausedMs = 0;
   /**
-   * The time that work kept running during pauses, for which a later pause must make up. `#charged` is the last range
-   * of `pausedMs` that was added to it.
+   * The time that work kept running during pauses, for which a later pause must make up. `#charged` is the range of
+   * `pausedMs` values that was last added to this debt; it keeps concurrent work from adding the same time twice.
    */
   #debtMs = 0;
   #charged = { from: 0, to: 0 };
@@ -61,7 +67,10 @@ export class Throttle {
     return this.#pausedMs + (this.#pause === undefined ? 0 : this.options.clock.monotonicMs() - this.#pauseStartMs);
   }
 
-  /** Accounts for work that continued during pauses, such as a large object. Overlapping work counts once. */
+  /**
+   * Reports work that kept running during pauses, such as the copy of a large object, so that a later pause makes up
+   * for that time. Time in which several such pieces of work ran counts once.
+   */
   charge(sincePausedMs: number): void {
     const { pausedMs } = this;
     if (pausedMs <= sincePausedMs) return;
@@ -71,7 +80,10 @@ export class Throttle {
     this.#charged = { from: sincePausedMs <= to ? Math.min(from, sincePausedMs) : sincePausedMs, to: pausedMs };
   }
 
-  /** The pause that is due, if any. It never rejects. */
+  /**
+   * Returns a promise for the end of the pause that is running or due, or undefined if work may continue. The promise
+   * never rejects.
+   */
   pause(): Promise<void> | undefined {
     if (this.#pause !== undefined) return this.#pause;
     const { clock, isBusy, speed, sliceItems = 0 } = this.options;
@@ -87,9 +99,7 @@ export class Throttle {
     return (this.#pause = this.#wait(workedMs, this.#shared(current)));
   }
 
-  /**
-   * Lengthens the pauses if other throttles are active, so that all together work only as long as the fastest alone.
-   */
+  /** Lengthens the pauses if other throttles are active, to keep the limit that `ThrottleOptions.active` describes. */
   #shared({ pauseFactor, pauseMaxMs }: Speed): Speed {
     const shares = [...new Set(this.options.active).add(this)]
       .map(({ options }) => options.speed().pauseFactor)

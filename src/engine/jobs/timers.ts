@@ -1,7 +1,10 @@
 /** Background loops, on timers that tests can replace. */
 import type { Schedule } from '../../shared/base/index.js';
 
-/** A background loop: a round, a pause, a round. A failed round is reported, and the loop continues. */
+/**
+ * A background loop that calls `round` repeatedly, with a pause after each call. If a call fails, `onFailure` receives
+ * the error and the loop continues.
+ */
 export class PeriodicTask {
   readonly #stopped = new AbortController();
   #running: Promise<void> | undefined;
@@ -26,7 +29,7 @@ export class PeriodicTask {
     this.#endPause?.();
   }
 
-  /** Aborts the current round and waits for it. */
+  /** Ends the loop: aborts the current round and waits for it to return. */
   async close(): Promise<void> {
     this.#stopped.abort();
     this.wake();

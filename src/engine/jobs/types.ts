@@ -15,7 +15,10 @@ export interface FailedItem {
   readonly reason: string;
 }
 
-/** The last key up to which a task has processed its erasure set. `pass` counts its walks over the set's keys. */
+/**
+ * The last key up to which a task has processed its erasure set. For a task that goes through the set's keys several
+ * times, `pass` numbers these passes from 0.
+ */
 export interface WalkPosition {
   readonly pass: number;
   readonly bucket: string;
@@ -28,15 +31,18 @@ export interface Task<State = unknown> {
   readonly set: ErasureSet;
   /** Aborts on cancellation, at shutdown, and when the lease is lost. */
   readonly signal: AbortSignal;
-  /** Part of the checkpoint; maintained by `walkSet`. Undefined before the first key. */
+  /**
+   * Part of the checkpoint, the stored progress from which an interrupted task continues. The code that iterates over
+   * the keys, usually the store's `walkSet`, updates it. Undefined before the first key.
+   */
   position: WalkPosition | undefined;
   /** Part of the checkpoint; any small JSON value. Undefined until it is first assigned. */
   state: State | undefined;
   /** Counts finished work. */
   done(amount: Partial<Amount>): void;
-  /** Raises a counter of the job's own, such as `deleteMarkers`. */
+  /** Increments a counter that this kind of job defines, such as `deleteMarkers`. */
   count(name: string, by?: number): void;
-  /** The value of such a counter, including what the task counted before an interruption. */
+  /** The value of a counter that `count` increments, including what the task counted before an interruption. */
   counted(name: string): number;
   /**
    * Reports the work that was left when the task last started or continued. Once every task has reported it, these
@@ -45,9 +51,15 @@ export interface Task<State = unknown> {
   expect(remaining: Amount): void;
   /** Records an item that was not processed. The job continues, and ends as `failed`. */
   fail(item: FailedItem, bytes?: number): void;
-  /** Pauses while foreground requests need the drives. Call it between items, holding no lock. Throws aborted. */
+  /**
+   * Pauses if a pause is due, so that foreground requests can use the drives. Call it between items, holding no lock.
+   * Throws the StorageError `aborted` once `signal` has aborted.
+   */
   pace(): Promise<void>;
-  /** Runs one of several concurrent items: pauses first if that is due, and accounts for the item's duration. */
+  /**
+   * Like `pace`, for items that run concurrently: pauses if a pause is due, then runs `work`. If `work` keeps running
+   * during a pause, a later pause is longer.
+   */
   paced<T>(work: () => Promise<T>): Promise<T>;
   /** Saves the checkpoint now. It is also saved every few seconds and when the task stops. */
   save(): Promise<void>;
@@ -60,12 +72,20 @@ export interface Job<Params = unknown> {
 
 /** The implementation of one kind of job. Every method may be called again after a crash, on any node. */
 export interface JobKind<Params = unknown, State = unknown> {
-  /** Validate the stored `params` and `Task.state`. No task runs from a document that does not match. */
+  /**
+   * These two schemas validate the stored `params` and `Task.state`. A task does not run if either fails its schema.
+   */
   readonly paramsSchema?: StoredSchema<Params>;
   readonly stateSchema?: StoredSchema<State>;
-  /** No task runs while a job of one of these kinds is active that was started or resumed before this one. */
+  /**
+   * Other kinds of job. This job's tasks wait while a job of such a kind is active that was started or resumed before
+   * this job.
+   */
   readonly waitsFor?: readonly string[];
-  /** `resume` walks all current sets from their first keys, because work can arise or move behind a checkpoint. */
+  /**
+   * If true, `Jobs.resume` ignores the saved positions and processes all current erasure sets from their first keys.
+   * This is for jobs whose work can appear among the keys already passed, for example when a key moves to another pool.
+   */
   readonly restartsOnResume?: boolean;
   /**
    * Called by `start` and `resume` before the job is recorded as running, while no other job can start. An error
@@ -78,8 +98,8 @@ export interface JobKind<Params = unknown, State = unknown> {
    */
   run(task: Task<State>, job: Job<Params>): Promise<void>;
   /**
-   * Called on one node once no task is running, before `status.state` is recorded. After a quorum error or a timeout
-   * it is called again. Any other error fails the job.
+   * Called on one node when the job is ending and no task is running, before the final state in `status.state` is
+   * stored. After a quorum error or a timeout it is called again. Any other error fails the job.
    */
   finish?(job: Job<Params>, status: JobStatus): Promise<void>;
 }
@@ -108,7 +128,7 @@ export interface TaskStatus {
   readonly poolIndex: number;
   readonly setIndex: number;
   readonly state: 'waiting' | 'running' | 'completed' | 'failed';
-  /** The node that ran it last; empty before the first, and on a single server. */
+  /** The node that last ran the task. Empty if the task has not run yet, and on a single server. */
   readonly node: string;
   readonly done: Amount;
   readonly failed: Amount;
@@ -133,7 +153,7 @@ export interface JobStatus {
   readonly failed: Amount;
   /** An estimate; 0 where it is unknown. */
   readonly total: Amount;
-  /** Per second, recently. */
+  /** The recent amount of work per second. */
   readonly rate: Amount;
   readonly etaMs: number | undefined;
   readonly counters: Readonly<Record<string, number>>;
@@ -144,13 +164,16 @@ export interface JobStatus {
   readonly tasks: readonly TaskStatus[];
 }
 
-/** The part of a status that the job index holds. */
+/** The part of a status that is stored in the job index, the document that lists all jobs. */
 export type JobHeader = Pick<
   JobStatus,
   'id' | 'kind' | 'description' | 'state' | 'startedBy' | 'startedMs' | 'endedMs' | 'total' | 'error'
 >;
 
-/** Called on the node that starts, resumes or ends a job. `run` identifies that attempt of the job. */
+/**
+ * Called on the node that starts, resumes or ends a job. `run` is an ID that is new for each start or resumption, and
+ * is repeated in the call for the end that follows.
+ */
 export type JobListener = (run: string, status: JobStatus) => void;
 
 export interface JobFilter {
@@ -160,8 +183,8 @@ export interface JobFilter {
 }
 
 /**
- * The jobs of a deployment. Every method works on any node. They throw JobError, quorum errors and
- * state-unreadable.
+ * The jobs of a deployment. Every method works on any node. The methods throw JobError, quorum errors, and the
+ * StorageError `state-unreadable` if a stored job document is corrupt or from a newer release.
  */
 export interface Jobs {
   /** `load` is first called when a job of this kind is started or found. */
@@ -178,7 +201,10 @@ export interface Jobs {
    * `canceling`.
    */
   cancel(id: string): Promise<JobStatus>;
-  /** A canceled job continues at its checkpoints. Of a failed job, the sets with failed items are processed again. */
+  /**
+   * Continues a canceled or failed job. Each task continues at its checkpoint, except that a task with failed items
+   * processes its erasure set again from the beginning. See also `JobKind.restartsOnResume`.
+   */
   resume(id: string): Promise<JobStatus>;
   /** Starts running tasks on this node. */
   open(): void;

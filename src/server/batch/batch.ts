@@ -54,7 +54,7 @@ export async function startBatch(tools: BatchTools, yaml: Uint8Array, delegation
   });
 }
 
-/** The versions that an expire job would delete, by key. Throws as `startBatch` does. */
+/** The versions that an expire job would delete, in one array for each key. Throws as `startBatch` does. */
 export async function dryRun(
   tools: BatchTools,
   yaml: Uint8Array,
@@ -70,7 +70,8 @@ export async function dryRun(
 /** The job's YAML without its secrets. */
 export async function describeBatch({ store }: BatchTools, id: string): Promise<string> {
   const { described } = (await store.jobs.params(id)) as BatchParams;
-  // Redact the URL again: in a job that an earlier release stored, it still has its path, which may be a secret.
+  // The stored YAML was redacted when the job started. Redact its `endpoint` URLs again, because an earlier release of
+  // mts left their paths in, and a path may contain a secret.
   return described.replace(/(?<=^ *endpoint: ["']?)\w+:\/\/.*?(?=["']?$)/gm, redactedUrl);
 }
 
@@ -124,10 +125,12 @@ export function batchJob(tools: BatchRunTools): JobKind<BatchParams> {
           const copy = definition.direction === 'push' ? push : pull;
           await copy(new Run({ ...options, definition }), remote).finally(() => remote.close());
         }
-        // Fail the job if its bucket was deleted meanwhile: the walk of a deleted bucket ends without an error.
+        // Fail the job if its bucket was deleted meanwhile: iterating over a deleted bucket's keys ends without an
+        // error.
         await tools.store.bucketSettings(definition.bucket);
       } catch (error) {
-        // Users and the KMS may be unavailable just after a restart. The job then waits instead of failing.
+        // Just after a restart, the IAM data may not be loaded yet, or the KMS may be unreachable. Report that as a
+        // timeout, after which the jobs module retries the task instead of failing it.
         throw isStorageError(error, 'not-initialized', 'kms-away')
           ? new StorageError('timed-out', error.message)
           : error;

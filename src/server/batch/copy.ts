@@ -31,9 +31,9 @@ interface CopierOptions {
   readonly run: Run<ReplicateDefinition>;
   readonly target: Target;
   /**
-   * True if the copy of a null version keeps the ID `null`, where the target has no other null version. If false, the
-   * copy always gets a real version ID in a versioned target. As on MinIO, it is false for a push from an unversioned
-   * bucket.
+   * True if the copy of a null version keeps the ID `null`, provided that the target has no other null version. If
+   * false, the copy always gets a real version ID in a versioned target. As on MinIO, it is false when the job copies
+   * from an unversioned bucket on this server.
    */
   readonly keepsNullId: boolean;
   /** The source's key. */
@@ -77,7 +77,8 @@ export class Copier {
         ...object,
         ...(await prepare?.()),
         version: { ...object.version, versionId: versionId ?? NULL_VERSION_ID },
-        // To overwrite a copy that has the same ETag, send none: a server refuses a version whose ID and ETag it has.
+        // To overwrite a copy that has the same ETag, omit the source's ETag: the target refuses a version if it
+        // already has one with that ID and ETag.
         ...(existing?.fields['etag'] === object.etag && { etag: '' }),
       },
     );
@@ -103,7 +104,8 @@ export class Copier {
       found = await this.#target.find(this.#key, versionId);
     }
     if (found === 'marker') return;
-    // Never send the marker without looking first: on MinIO, the same request removes a marker that exists.
+    // Never send the marker unless the target is known to lack it: if MinIO already has the marker, the request that
+    // would create it removes it.
     if (found === 'unknown')
       throw new ItemDenied('a delete marker cannot be copied without s3:GetObject on the target');
     if (found !== 'absent') throw new ItemDenied('the target has an object with the ID of this delete marker');

@@ -33,8 +33,8 @@ function retainedCount(
 }
 
 /**
- * The versions to delete, oldest first. The latest version decides which rule applies, so it goes last: a job that was
- * interrupted then finds the same rule again.
+ * The versions to delete, oldest first. The latest version decides which rule applies, so it is deleted last: a job
+ * that continues after an interruption then finds the same rule again.
  */
 function doomed(definition: ExpireDefinition, versions: readonly VersionInfo[], startedMs: number): VersionInfo[] {
   const [latest] = versions;
@@ -135,7 +135,10 @@ export interface PlannedDeletion extends Item {
   readonly reason: string | undefined;
 }
 
-/** What the job would do now, by key. Changes nothing. Throws BatchError, and what a listing throws. */
+/**
+ * Yields, for each key, the deletions that the job would attempt now. Changes nothing. Throws BatchError, and the
+ * errors of listing the bucket.
+ */
 export async function* planExpiry(
   { store, clock }: BatchTools,
   definition: ExpireDefinition,

@@ -9,7 +9,7 @@ type Pair = NonNullable<Filter['tags']>[number];
 
 const METADATA_NAME = /^(x-amz-meta-|content-|cache-control$|expires$|x-amz-storage-class$|x-amz-object-lock-)/i;
 
-/** One matching tag suffices, and one matching metadata field. */
+/** If the filter lists tags, one of them must match. If it lists metadata fields, one of those must match too. */
 export function passesFilter(filter: Filter, version: Version, nowMs: number): boolean {
   const { tags = [], metadata = [] } = filter;
   return (

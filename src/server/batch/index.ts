@@ -4,5 +4,5 @@
  */
 export const loadBatch = () => import('./batch.js');
 export { BATCH_TYPES, BatchError, type BatchRunTools, type BatchTools } from './types.js';
-/** A client for the server's own APIs. */
+/** Loads the S3 client that calls this server's own request handlers over in-memory connections. */
 export const loadLocalClient = () => import('./local-client.js');

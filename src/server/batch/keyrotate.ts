@@ -1,6 +1,7 @@
 /**
- * The keyrotate job. It encrypts each object's own key again, under a new key from the KMS. The object's data, time,
- * ETag, tags and locks stay as they are.
+ * The keyrotate job. Each encrypted object has its own object key, which is stored wrapped by a key from the KMS. The
+ * job wraps the object key again with a new key from the KMS. The object's data, time, ETag, tags and locks stay as
+ * they are.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import {

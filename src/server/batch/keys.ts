@@ -41,8 +41,8 @@ export async function* byKey<V extends { readonly key: string }>(
 }
 
 /**
- * Visits the keys under each prefix in order. It continues at `task.position`, the progress that the job has saved,
- * whose `pass` is an index into `prefixes`.
+ * Visits the keys under each prefix in order. It continues at `task.position`, the progress that the job has saved.
+ * `position.pass` is an index into `prefixes`.
  */
 export async function walkListing<V extends { readonly key: string }>(
   task: Task,

@@ -5,7 +5,10 @@ import { currentDelegate, type Delegate, type Delegation } from '../s3/index.js'
 import type { Definition } from './definition/definition.js';
 import { BatchError, type BatchTools } from './types.js';
 
-/** The user who started the job may not touch one version. The job continues with the others. */
+/**
+ * One version cannot be processed and a retry would not help, for example because the user who started the job lacks a
+ * permission for it. The job continues with the other versions.
+ */
 export class ItemDenied extends Error {
   override readonly name = 'ItemDenied';
 }
@@ -29,7 +32,7 @@ export class Starter {
     return delegate;
   }
 
-  /** Refuses a job whose starter lacks the permissions for its prefixes. Throws BatchError. */
+  /** Throws BatchError if the user who started the job lacks the permissions for the job's prefixes. */
   async requireFor(definition: Definition): Promise<void> {
     const { bucket } = definition;
     const delegate = await this.current(bucket);
@@ -50,7 +53,10 @@ export class Starter {
     }
   }
 
-  /** Authorizes the job's actions on one version, like an S3 request with its ID. Throws ItemDenied, BatchError. */
+  /**
+   * Authorizes the job's actions on one version, as for an S3 request that names the version ID. Throws ItemDenied,
+   * BatchError.
+   */
   async require(definition: Definition, key: string, version: Version): Promise<void> {
     const delegate = await this.current(definition.bucket);
     const isUnversioned =

@@ -85,7 +85,8 @@ async function copy(pulling: Pull, entry: VersionEntry, modTimeNs: bigint): Prom
     return 'done';
   } catch (error) {
     if (!isS3Error(error) || ![404, 405, 412].includes(error.status)) throw error;
-    // Only the listing can show that the version was deleted: a proxy or a damaged source gives the same statuses.
+    // These statuses suggest that the version was deleted, but a proxy or a damaged source returns them too. Skip the
+    // version only if the source's listing confirms that it is gone.
     if (!(await isListed(pulling, entry))) return 'skipped';
     // The object may have been overwritten. Throw a plain Error, so that the job retries and copies the new content.
     throw new Error(`the source lists the version, but a request for it failed: ${error.message}`, { cause: error });

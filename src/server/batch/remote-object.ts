@@ -1,4 +1,4 @@
-/** Reads an object on the other server for a replicate job that copies to this one, and prepares it for upload. */
+/** Reads an object from the remote source of a replicate job, and prepares it for upload to this server. */
 import {
   describeMetadata,
   encodeTags,
@@ -76,8 +76,8 @@ export async function openRemote(
 }
 
 /**
- * The encryption that the copy needs. Amazon S3 reports SSE-S3 for every object, whether the owner asked for it or not.
- * So a server without a KMS stores such an object unencrypted, unless the source runs MinIO or mts.
+ * The encryption that the copy needs. Amazon S3 reports SSE-S3 for every object, whether its owner asked for it or not.
+ * So if this server has no KMS, it stores an SSE-S3 object unencrypted, unless the source runs MinIO or mts.
  */
 async function encryptionOfCopy(
   { options: { definition, task, tools } }: Run<ReplicateDefinition>,

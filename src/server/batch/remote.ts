@@ -7,7 +7,10 @@ import { BatchError, type BatchTools } from './types.js';
 const CHECK_MS = 20_000;
 
 interface RemoteState {
-  /** Whether versioning is enabled. Always false for a job that copies only latest versions, which does not ask. */
+  /**
+   * Whether the remote bucket has versioning enabled. Always false for a job that copies only latest versions, because
+   * such a job does not request the versioning status.
+   */
   readonly isVersioned: boolean;
   readonly excludedPrefixes: readonly string[];
 }

@@ -1,4 +1,7 @@
-/** One task of a running batch job, for one erasure set or the whole bucket: its walk, retries and counts. */
+/**
+ * One task of a running batch job, for one erasure set or the whole bucket. It iterates over the keys, retries the work
+ * for each version, and counts the outcomes.
+ */
 import { errorMessage, isRejectionStatus, isStorageError, pause } from '../../shared/base/index.js';
 import { clientSize } from '../../engine/content/index.js';
 import { encodeObjectPath } from '../../shared/format/index.js';
@@ -59,8 +62,9 @@ export class Run<D extends Definition> {
 
   /**
    * Does the work for one version, with retries, and counts the outcome.
-   * @param work `skipped`: the version no longer exists or is no longer selected
-   * @param checkPeer called before a failure is recorded; throws to end the job, if every other version would fail too
+   * @param work returns `skipped` if the version no longer exists or is no longer selected
+   * @param checkPeer called before a failure is recorded. It throws to end the job if the remote bucket cannot be used,
+   * because every other version would fail too.
    */
   async attempt(item: Item, work: () => Promise<'done' | 'skipped'>, checkPeer?: () => Promise<void>): Promise<void> {
     const { task, definition } = this.options;

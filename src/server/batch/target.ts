@@ -22,21 +22,24 @@ export interface Copy {
   readonly size: number;
   readonly fields: CompareFields;
   readonly lock: VersionLock;
-  /** Compares as precisely as the target reports times. */
+  /** True if the copy has this modification time, to the precision with which the target reports times. */
   readonly hasTime: (modTimeNs: bigint) => boolean;
 }
 
-/** `unknown`: the credentials may write but not read, or the version is an SSE-C object. */
+/**
+ * The result of looking up a version in the target. `marker`: it is a delete marker. `unknown`: it cannot be inspected,
+ * because the credentials may write but not read, or because it is an SSE-C object.
+ */
 export type Found = Copy | 'absent' | 'marker' | 'unknown';
 
 export interface Target {
-  /** Receives the writes. */
+  /** The client through which the copies are written. */
   readonly s3: S3;
   readonly bucket: string;
   readonly acceptsChecksums: boolean;
   /** True if a write of the key adds a version. */
   isVersioned(key: string): Promise<boolean>;
-  /** Without an ID, the current object. */
+  /** Looks up a version in the target, or the key's current version if `versionId` is undefined. */
   find(key: string, versionId: string | undefined): Promise<Found>;
 }
 
@@ -50,7 +53,7 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
     s3,
     bucket,
     acceptsChecksums: ['mts', 'minio', 'amazon'].includes(await s3.identify(signal)),
-    // MinIO and mts write folder objects without versions.
+    // MinIO and mts do not version an object whose key ends with a slash.
     isVersioned: (key) =>
       Promise.resolve(
         isVersioned && !key.endsWith('/') && !excludedPrefixes.some((prefix) => matchesWildcard(`${prefix}*`, key)),
@@ -78,7 +81,7 @@ export async function remoteTarget(remote: RemoteBucket, signal: AbortSignal): P
 
 /**
  * A target on this server. It finds versions in the store directly, so that the user who started the job needs only
- * write permissions for it.
+ * write permissions for the target bucket.
  */
 export function localTarget({ store, kms }: BatchTools, bucket: string, s3: S3): Target {
   return {

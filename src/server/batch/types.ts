@@ -18,7 +18,10 @@ export interface BatchTools {
   readonly authority: Authority;
   /** Additional CA certificates, PEM. */
   readonly authorities: readonly string[];
-  /** The server was started with `--isolated`. It then refuses jobs with a remote bucket, and sends no reports. */
+  /**
+   * True if the server was started with `--isolated`. It then refuses jobs with a remote bucket, and sends nothing to a
+   * job's `notify` endpoint.
+   */
   readonly isIsolated?: boolean | undefined;
   readonly clock: Clock;
   readonly random: Random;
@@ -29,8 +32,8 @@ export interface BatchRunTools extends BatchTools {
   readonly events: Pick<EventDispatcher, 'publish'>;
   readonly recorder?: Recorder | undefined;
   /**
-   * This server's S3 API, to which a replicate job writes the objects that it copies from another server. Its requests
-   * do not count as client traffic, for which background jobs slow down.
+   * This server's S3 API, to which a replicate job writes the objects that it copies from another server. Background
+   * jobs slow down while there is client traffic; requests to this handler do not count as such traffic.
    */
   readonly localS3: () => RequestHandler;
 }

@@ -10,7 +10,7 @@ export interface PublicUrls {
 }
 
 export interface AddressOptions extends PublicUrls {
-  /** The listener uses TLS. */
+  /** True if the console's listener uses TLS. */
   readonly isSecure: boolean;
   /** The S3 port, if the console listens on a different one. */
   readonly s3Port?: number | undefined;
@@ -53,8 +53,8 @@ export class Addresses {
   }
 
   /**
-   * The origin in the browser's address bar. Browsers send it with every request other than GET and HEAD, so it is
-   * correct behind a proxy that terminates TLS, whichever headers the proxy forwards.
+   * The origin in the browser's address bar. Browsers send the `Origin` header with every request other than GET and
+   * HEAD, so for those the result is correct even behind a proxy that terminates TLS and adds no forwarding headers.
    */
   originOf(message: IncomingMessage): string {
     const { origin, host = '' } = message.headers;
@@ -68,7 +68,7 @@ export class Addresses {
     return this.originOf(message).startsWith('https:');
   }
 
-  /** The OpenID `redirect_uri`. A dynamic one follows the browser's host instead of the configured URL. */
+  /** The OpenID `redirect_uri`. If `isDynamic`, it has the browser's origin even if `consoleUrl` is configured. */
   callback(message: IncomingMessage, isDynamic: boolean): string {
     const origin = (isDynamic ? undefined : this.options.consoleUrl?.origin) ?? this.originOf(message);
     return origin + this.#base + RETURN.slice(1);

@@ -1,4 +1,7 @@
-/** A job file as the jobs use it: plain JSON, with durations and times in milliseconds. */
+/**
+ * Converts a batch job's YAML file into the definition that the job runs from: plain JSON, with durations and times in
+ * milliseconds.
+ */
 import { redactedUrl } from '../../../shared/base/index.js';
 import type { KmsContext } from '../../../engine/content/index.js';
 import { isBucketName } from '../../../shared/bucket/index.js';
@@ -64,7 +67,7 @@ export interface ExpireDefinition extends Common {
 
 export type Definition = ReplicateDefinition | KeyrotateDefinition | ExpireDefinition;
 
-/** The largest job, with 1,000 prefixes and 50 rules, has far fewer tokens. */
+/** Limits for the YAML parser. The largest valid job, with 1,000 prefixes and 50 rules, has far fewer tokens. */
 const YAML_LIMITS = { tokens: 20_000, aliases: 100 };
 
 /** `described` is the YAML without secrets and comments. Throws BatchError. */

@@ -2,7 +2,10 @@
 import { checkKey, trimKey } from '../../s3/index.js';
 import { SchemaError } from '../../../shared/encoding/index.js';
 
-/** Sorted, without overlaps, and never empty. As on MinIO, leading slashes are ignored. Throws SchemaError. */
+/**
+ * Returns the prefixes sorted and without overlaps, or `['']` (the whole bucket) if none is given. As on MinIO, leading
+ * slashes are ignored. Throws SchemaError.
+ */
 export function sourcePrefixes(given: readonly string[] = []): string[] {
   const distinct: string[] = [];
   for (const prefix of given.length > 0 ? given.map(usable).sort() : [''])
@@ -10,7 +13,7 @@ export function sourcePrefixes(given: readonly string[] = []): string[] {
   return distinct;
 }
 
-/** Empty, or ends with a slash. Throws SchemaError. */
+/** The result is empty, or ends with a slash. Throws SchemaError. */
 export function targetPrefix(given = ''): string {
   const names = given.split('/').filter((name) => name !== '');
   return usable(names.map((name) => `${name}/`).join(''));

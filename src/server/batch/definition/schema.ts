@@ -1,4 +1,7 @@
-/** The fields of MinIO's job files. A filter must have a value: an empty one would select more than intended. */
+/**
+ * The fields of MinIO's batch job files. A filter by age or date must not be left empty: ignoring it would select more
+ * objects than intended.
+ */
 import { defineSchema, type SchemaBuilders, type SchemaOutput } from '../../../shared/encoding/index.js';
 import { valueSchemas, type Values } from './values.js';
 

@@ -7,7 +7,7 @@ import type { SchemaBuilders } from '../../../shared/encoding/index.js';
 
 const TEXT_LENGTH_MAX = 4096;
 
-/** Only the units that MinIO reads in a job, and numbers that stay finite. */
+/** Accepts only the units that MinIO accepts in a job file, and limits the digits so that the result is finite. */
 export function durationMs(text: string): number | undefined {
   if (/[^\d.nusmhdw]|\d{13}|\.\d{10}/.test(text)) return undefined;
   return text === '0' ? 0 : parseDurationMs(text);
@@ -49,7 +49,10 @@ export function valueSchemas(v: SchemaBuilders) {
   return {
     text,
     name: v.pipe(text, v.nonEmpty()),
-    /** A field that may be missing or empty, as in the output of MinIO's `describe`. */
+    /**
+     * A field that may be missing, null or an empty string, all of which become undefined. MinIO prints unset fields as
+     * empty in the output of `mc batch describe`.
+     */
     unset: <T>(schema: GenericSchema<unknown, T>): GenericSchema<unknown, T | undefined> =>
       v.optional(
         v.pipe(

@@ -22,8 +22,8 @@ export interface ArchiveOptions {
 }
 
 /**
- * Resolves when the archive is sent or the browser disconnects. A file at the end lists the unreadable objects. If an
- * object is only temporarily unavailable, the download fails instead of leaving the object out.
+ * Resolves when the archive is sent or the browser disconnects. Objects that cannot be read are left out, and listed in
+ * a last file, NOT-INCLUDED.txt. But if an object is only temporarily unavailable, the download fails instead.
  *
  * @param s3 the S3 handler, which treats requests as those of the logged-in user
  */

@@ -9,7 +9,7 @@ export interface CookieKind {
   readonly path: string;
 }
 
-/** Empty if the browser sent none. */
+/** The cookie's value; empty if the browser did not send the cookie. */
 export function cookieOf(message: IncomingMessage, { name }: CookieKind): string {
   const cookies = (message.headers.cookie ?? '').split(/; */).map((pair) => pair.split('='));
   return cookies.find(([own]) => own === ownName(message, name))?.[1] ?? '';

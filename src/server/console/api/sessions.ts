@@ -3,7 +3,11 @@
  * user's secret key, so changing the secret key or deleting the user ends the session on every node.
  *
  * If temporary credentials cannot be stored, as without a write quorum, they could not be revoked either. The login is
- * then status-only: the server issues nothing, and the page sends the user's secret key with each request.
+ * then status-only, which means that it only lets the user view the server's status. The server issues no credentials,
+ * and the page sends the user's secret key with each request.
+ *
+ * Two error codes concern LDAP and OpenID users: `outsider-refused` means that authentication failed, and
+ * `outsider-denied` that the user was authenticated but is denied credentials.
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -25,7 +29,7 @@ import { cookieOf, setCookie, type CookieKind } from './cookies.js';
 
 /** The same session lifetime as in MinIO's console. */
 const LASTS_SECONDS = 12 * 3600;
-/** `revoke-tokens` finds browser sessions by this token type. */
+/** `revokeType` is the token type by which the admin API's `revoke-tokens` call can select browser sessions. */
 const CREDENTIAL_OPTIONS = { seconds: String(LASTS_SECONDS), policy: '', revokeType: CONSOLE_SESSION };
 /** The shortest lifetime that temporary credentials can have. */
 const LINK_SECONDS_MIN = 15 * 60;
@@ -34,7 +38,10 @@ const NONCE_SIZE = 12;
 const TAG_SIZE = 16;
 /** Limits a login name, because the name is copied into caches, the log and the cookie. */
 const NAME_BYTES_MAX = 1024;
-/** The header of a status-only login: a query string with `user`, `secretKey` and `revision`. */
+/**
+ * The request header of a status-only login: a query string with `user`, `secretKey` and `revision`. The revision is
+ * the time of the last change to the user, as it was at login.
+ */
 const SECRET_HEADER = 'x-mts-secret';
 
 export interface Session {
@@ -86,8 +93,9 @@ export class Sessions {
   }
 
   /**
-   * Credentials that sign a presigned URL, so that the URL stays valid after the session ends. Undefined for an OpenID
-   * user: the server would not learn that the provider has removed the user, and the URL would keep working.
+   * Credentials for signing a presigned URL. They are not the session's, so that the URL stays valid after the session
+   * ends. Undefined for an OpenID user: the server would not learn that the provider has removed the user, and the URL
+   * would keep working.
    */
   async linkCredentials(who: Requester, seconds: number): Promise<Credentials | undefined> {
     const { authority } = this.options;
@@ -145,13 +153,13 @@ export class Sessions {
   }
 
   /**
-   * The credentials of a status-only login, or else of the session. Such a login ends with any change of its user, so
-   * that it does not outlast disabling the user. Throws SessionMissing, SessionEnded, login-throttled.
+   * The credentials of a status-only login, or else of the session. A status-only login ends with any change to its
+   * user, so that disabling the user ends it. Throws SessionMissing, SessionEnded, login-throttled.
    */
   async credentialsForStatus(message: IncomingMessage): Promise<Credentials> {
     const header = message.headers[SECRET_HEADER];
     if (header === undefined) return (await this.of(message)).credentials;
-    // The admin handler copies the request's headers into the audit log.
+    // Remove the secret key from the request, because the admin handler copies the headers into the audit log.
     delete message.headers[SECRET_HEADER];
     const { user = '', secretKey = '', revision } = Object.fromEntries(new URLSearchParams(String(header)));
     if (revision !== this.options.authority.revisionOf(user)) throw new ConsoleError('SessionEnded');
@@ -190,7 +198,7 @@ export class Sessions {
     const { authority } = this.options;
     const permanent = { accessKey: user, secretKey: known, sessionToken: '' };
     try {
-      // The root user may be disabled, or limited to this machine.
+      // This call throws if the root user is disabled, or is limited to connections from this machine.
       authority.requester(user, '', clientOf(message));
       return { user, credentials: await authority.issueTemporary(user, CREDENTIAL_OPTIONS) };
     } catch (error) {
@@ -210,7 +218,6 @@ export class Sessions {
     }
   }
 
-  /** Logs in an LDAP user. */
   async #ldapLogin(name: string, password: string, address: string): Promise<Omit<Session, 'expiresMs'>> {
     const { ldap } = this.options.authority.sources();
     if (ldap === undefined || name === '' || password === '') throw new ConsoleError('CredentialsInvalid');
@@ -271,8 +278,9 @@ export class Sessions {
   }
 
   /**
-   * The key that encrypts a user's session cookie. LDAP and OpenID users have no secret key to derive it from, so their
-   * sessions end only when their temporary credentials expire or are revoked.
+   * The key that encrypts a user's session cookie, derived from the secret keys of the root user and of this user. LDAP
+   * and OpenID users have no secret key here, so a change of their password does not end their sessions. Those last
+   * until their temporary credentials expire or are revoked.
    */
   async #keyFor(user: string): Promise<Buffer> {
     const { authority, changes } = this.options;

@@ -1,6 +1,9 @@
 /**
- * OpenID logins. The browser returns with a code that this server redeems, so no token reaches a page. State, nonce and
- * verifier are derived from one secret in a cookie, so any node can complete the login.
+ * OpenID logins. The browser returns from the provider with an authorization code that this server redeems, so no token
+ * reaches a page. The state, the nonce and the PKCE verifier are derived from one secret in a cookie, so any node can
+ * complete the login.
+ *
+ * The error code `outsider-refused` means that the login at the identity provider failed.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';

@@ -1,5 +1,6 @@
 /**
- * Admin calls for users, groups and policies. Creating never replaces, and an edit sends only what the user changed.
+ * Admin API calls for users, groups, policies and access keys. Creating one never replaces an existing one, and an edit
+ * sends only what was changed in the dialog.
  */
 import { adminDelete, adminPath, adminGet, adminRequest } from '../base/admin.js';
 import type { Consent } from '../base/consent.js';
@@ -26,7 +27,10 @@ type Names = readonly string[];
 /** The names in a comma-separated list. */
 export const listed = (text: string | undefined): Names => (text ?? '').split(',').filter((name) => name !== '');
 
-/** LDAP users and groups are named by their DN. The server lists those that have a policy. */
+/**
+ * The server's lists of users and groups include the LDAP ones that have a policy. Their names are DNs, which contain
+ * `=`.
+ */
 export const isLdap = (name: string): boolean => session.value?.hasLdap === true && name.includes('=');
 
 export const mayAttach = (): boolean => may('admin:UpdatePolicyAssociation') || may('admin:AttachUserOrGroupPolicy');
@@ -112,7 +116,7 @@ export async function readUser(name: string, signal?: AbortSignal): Promise<User
   return user;
 }
 
-/** @param wanted an empty `secretKey` keeps the current one */
+/** @param wanted the values from the dialog; an empty `secretKey` keeps the current secret key */
 export async function saveUser(
   seen: User,
   current: User,
@@ -160,7 +164,7 @@ export const updateKey = (accessKey: string, change: object): Promise<string> =>
 export const createPolicy = (name: string, document: unknown): Promise<void> =>
   create('add-canned-policy', { name }, document);
 
-/** Rejects if the policy has changed after it was loaded. */
+/** Rejects if the policy on the server differs from `seen`, the document that the page loaded earlier. */
 export const expectPolicy = async (name: string, seen: unknown, signal?: AbortSignal): Promise<void> =>
   expectUnchanged(seen, (await listPolicies(signal))[name]);
 

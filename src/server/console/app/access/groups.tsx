@@ -1,4 +1,4 @@
-/** Users who share policies. */
+/** The Groups tab, which lists, creates, edits and deletes groups of users. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { adminRequest } from '../base/admin.js';
@@ -114,7 +114,8 @@ interface EditGroupProps {
 }
 
 function EditGroup({ group: opened, onClose }: EditGroupProps): JSX.Element {
-  // Set once a new group exists, so that a retry after a later error edits that group.
+  // Undefined until the group exists. If a new group is created but attaching its policies fails, saving again edits
+  // that group instead of trying to create it again.
   const [group, setGroup] = useState(opened);
   const [name, setName] = useState(group?.name ?? '');
   const [policies, setPolicies] = useState(listed(group?.policy));

@@ -151,7 +151,7 @@ export function Keys(): JSX.Element {
 }
 
 interface NewKeyProps {
-  /** The user who owns the keys; undefined for the logged-in user. */
+  /** The user who will own the new key; undefined for the logged-in user. */
   readonly user: string | undefined;
   readonly onClose: () => void;
 }

@@ -1,4 +1,7 @@
-/** The policies of LDAP users and groups. Everything else about them is managed in the directory. */
+/**
+ * Attaches policies to LDAP users and groups. Everything else about those users and groups is managed on the LDAP
+ * server.
+ */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { holderName } from '../base/format.js';

@@ -1,4 +1,4 @@
-/** A choice among names that the server lists: the policies of a user, the members of a group. */
+/** Checkboxes for choosing among names that the server lists, such as a user's policies or a group's members. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { t } from '../base/text.js';

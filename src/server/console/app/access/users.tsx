@@ -132,7 +132,8 @@ interface EditUserProps {
 }
 
 function EditUser({ user: opened, onClose }: EditUserProps): JSX.Element {
-  // Set once a new user exists, so that a retry after a later error edits that user.
+  // Undefined until the user exists. If a new user is created but setting its policies or groups fails, saving again
+  // edits that user instead of trying to create it again.
   const [user, setUser] = useState(opened);
   const [name, setName] = useState(user?.name ?? '');
   const [secretKey, setSecretKey] = useState('');

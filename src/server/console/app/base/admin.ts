@@ -44,7 +44,7 @@ export interface Bucket {
   readonly mts?: { readonly policy: string };
 }
 
-/** In bytes; 0 if there is none. */
+/** The bucket's quota in bytes; 0 if it has none. */
 export const quotaOf = ({ details }: Bucket): number => details.quota?.size || details.quota?.quota || 0;
 
 /** The buckets that the user may see. */
@@ -52,8 +52,8 @@ export const listBuckets = (signal?: AbortSignal, { withPolicies = false } = {})
   bucketsBy({ 'mts-policies': withPolicies ? 'true' : undefined }, signal);
 
 /**
- * Undefined if the bucket does not exist or the user may not see it. A node of release 0.6 ignores the filter and
- * responds with all buckets, so the result is searched by name.
+ * Undefined if the bucket does not exist or the user may not see it. A node that runs mts 0.6 ignores the `mts-bucket`
+ * parameter and responds with all buckets, so the response is searched by name.
  */
 export const findBucket = async (name: string, signal?: AbortSignal): Promise<Bucket | undefined> =>
   (await bucketsBy({ 'mts-bucket': name }, signal)).find((one) => one.name === name);
@@ -64,7 +64,7 @@ async function bucketsBy(filter: Query, signal: AbortSignal | undefined): Promis
   return Buckets ?? [];
 }
 
-/** Yields one JSON value per line until the signal aborts. */
+/** Yields each line of a streaming admin response, parsed as JSON, until the response ends or the signal aborts. */
 export async function* stream<T>(
   name: string,
   query: Query,

@@ -1,6 +1,6 @@
 /**
- * Every function that deletes or replaces something requires a `Consent`, so a control that does not ask the user fails
- * to compile. The confirmation dialog (`ui/confirm.tsx`) passes one to the action that the user has confirmed.
+ * Functions that delete or replace data require a `Consent` argument, so code that forgets to ask the user fails to
+ * compile. The confirmation dialog (`ui/confirm.tsx`) passes a `Consent` to the action that the user has confirmed.
  */
 declare const brand: unique symbol;
 
@@ -8,5 +8,5 @@ export interface Consent {
   readonly [brand]: true;
 }
 
-/** The consent for a change that needs no confirmation. The reason is for the reader of the calling code. */
+/** A `Consent` for a change that needs no confirmation. `_reason` is unused; it documents at the call site why. */
 export const harmless = (_reason: string): Consent => ({}) as Consent;

@@ -1,6 +1,7 @@
 /**
  * Configuration documents of buckets and objects: lifecycle, policy, tags and others. S3 replaces each as a whole, so
- * every change starts from the current document, never from the copy that a view loaded. `''` means there is none.
+ * every change starts from the current document, never from the copy that a view loaded. The empty string stands for a
+ * document that does not exist.
  */
 import type { Consent } from './consent.js';
 import { call, CallError } from './http.js';
@@ -44,7 +45,7 @@ export async function updateDocument(
   await (next === '' ? call(path, { method: 'DELETE', consent }) : put(path, next));
 }
 
-/** Replaces a document, unless it differs from the one that the user saw. */
+/** Replaces a document with `next`. Rejects if the server's document differs from `seen`, which the user saw. */
 export const replaceDocument = (consent: Consent, path: string, seen: string, next: string): Promise<void> =>
   updateDocument(consent, path, (current) => {
     expectUnchanged(seen, current);

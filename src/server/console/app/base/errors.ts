@@ -2,7 +2,7 @@
 import { language } from './text.js';
 import { ERRORS, ERRORS_WITH_REASON, OTHER_ERROR } from './texts/errors.js';
 
-/** Empty if the code is unknown and there is no message. */
+/** The text to show for an error. Empty if the code is unknown and the message is empty or just "Access Denied." */
 export function errorText(code: string, message: string): string {
   const isChinese = language.value === 'zh';
   const complete = ERRORS[code];

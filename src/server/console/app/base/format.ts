@@ -3,7 +3,7 @@ import { locale } from './text.js';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'];
 
-/** `1.4 MiB`. */
+/** Formats a size, for example as `1.4 MiB`. */
 export function size(bytes: number): string {
   const step = bytes < 1024 ? 0 : Math.min(UNITS.length - 1, Math.floor(Math.log2(bytes) / 10));
   const value = bytes / 1024 ** step;
@@ -39,7 +39,7 @@ export const dateAndClock = (at: number | string): string =>
 export const fullTime = (at: number | string): string =>
   new Date(at).toLocaleString(locale(), { dateStyle: 'full', timeStyle: 'medium' });
 
-/** `3 d 4 h`, `12 min`, `40 s`. */
+/** Formats a duration, for example as `3 d 4 h`, `12 min` or `40 s`. */
 export function duration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000));
   const [days, hours, minutes] = [
@@ -52,18 +52,18 @@ export function duration(ms: number): string {
   return minutes > 0 ? `${minutes} min` : `${seconds} s`;
 }
 
-/** `0.8 ms`, `35 ms`, `1.2 s`. */
+/** Formats a latency, for example as `0.8 ms`, `35 ms` or `1.2 s`. */
 export function latency(ms: number): string {
   return ms >= 1000 ? `${(ms / 1000).toFixed(1)} s` : `${ms < 10 ? ms.toFixed(1) : Math.round(ms)} ms`;
 }
 
-/** The value of a datetime-local input. */
+/** Formats a time as the value of a `datetime-local` input, in the browser's time zone. */
 export function localTime(at: string): string {
   const date = new Date(at);
   return at === '' ? '' : new Date(date.getTime() - date.getTimezoneOffset() * 60_000).toISOString().slice(0, 16);
 }
 
-/** A user or group name. The DN `uid=zo\c3\ab` is shown as `uid=zoë`. */
+/** A user or group name for display. Escaped UTF-8 in an LDAP DN is decoded: `uid=zo\c3\ab` becomes `uid=zoë`. */
 export const holderName = (name: string): string =>
   name.replace(/(?<==.*)(?:\\[89a-f][\da-f])+/g, (escapes) =>
     new TextDecoder().decode(Uint8Array.from(escapes.split('\\').slice(1), (hex) => Number.parseInt(hex, 16))),

@@ -1,4 +1,4 @@
-/** Requests to the server. Reads are retried when an unreachable server returns; writes are not. */
+/** Requests to the server. If it is unreachable, reads are retried once it is reachable again; writes are not. */
 import { Cell } from './cell.js';
 import type { Consent } from './consent.js';
 import { errorText } from './errors.js';
@@ -37,7 +37,10 @@ interface Deletion extends Omit<Call, 'method'> {
 export const isThere = new Cell(true);
 /** Called when the session is over. */
 export const onSessionEnd = new Cell<() => void>(() => undefined);
-/** The credentials of a login that has no cookie. */
+/**
+ * Headers that are added to every request. They carry the user's credentials if the server could not store a session
+ * and so set no cookie. Otherwise there are none.
+ */
 export const loginHeaders = new Cell<Readonly<Record<string, string>>>({});
 
 const AGAIN_MS = 1500;
@@ -58,7 +61,11 @@ export function serverBack(): Promise<void> {
   return returning;
 }
 
-/** @param path relative to the console's API: `s3/photos?list-type=2`. Throws CallErrors */
+/**
+ * Sends a request. Throws CallError for an error response, or if the connection is lost during a write.
+ *
+ * @param path relative to the console's API, for example `s3/photos?list-type=2`
+ */
 export async function call(
   path: string,
   { method = 'GET', headers = {}, body, signal }: Call | Deletion = {},
@@ -96,7 +103,7 @@ export async function xml(path: string, options?: Call): Promise<Document> {
   return new DOMParser().parseFromString(await (await call(path, options)).text(), 'application/xml');
 }
 
-/** Converts an error response to a CallError. If it says that the session has ended, the login page opens. */
+/** Converts an error response to a CallError. Status 401 means that the session has ended, and opens the login page. */
 export function refusalOf(status: number, text: string): CallError {
   if (status === 401) onSessionEnd.value();
   const isJson = text.startsWith('{');

@@ -23,8 +23,9 @@ interface LoadState<T> {
 }
 
 /**
- * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible. A response that takes
- * longer than `everyMs` is awaited, and the previous value is listed in `outdated` meanwhile.
+ * Loads when the view opens, when `what` changes, and every `everyMs` while the page is visible. If a request is still
+ * running when the next refresh is due, that refresh is skipped. The view keeps the previous value, and has an entry in
+ * `outdated` until a request succeeds.
  *
  * @param what identifies the data to load
  */
@@ -72,7 +73,10 @@ export function useLoad<T>(adminGet: (signal: AbortSignal) => Promise<T>, what: 
 /** The error of an action that failed after its dialog or view was closed. */
 export const lateError = new Cell<Error | undefined>(undefined);
 
-/** Tracks a user action: whether it is in progress, and its error. Its signal aborts when the component is closed. */
+/**
+ * Tracks a user action: whether it is in progress, and its error. The `closed` signal that `work` receives aborts when
+ * the component unmounts.
+ */
 export function useAction(): {
   readonly isBusy: boolean;
   readonly error: Error | undefined;

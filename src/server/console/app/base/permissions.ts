@@ -1,4 +1,7 @@
-/** Asks the server which requests it would allow, so that a view offers only the controls that work. */
+/**
+ * Asks the server which requests it would allow, so that a view offers only the controls that work. A `Question`
+ * describes one such request.
+ */
 import { adminGet } from './admin.js';
 import { json } from './http.js';
 import { useLoad } from './load.js';
@@ -29,14 +32,17 @@ export const inFolder = (action: string, bucket: string, prefix: string): Questi
   isAnyName: true,
 });
 
-/** @param isDeep the listing includes subfolders */
+/** @param isDeep true if the listing is recursive, that is, has no delimiter */
 export const listing = (action: string, bucket: string, prefix: string, isDeep = false): Question => ({
   request: { action, bucket, conditions: { 's3:prefix': [prefix], 's3:delimiter': isDeep ? [] : ['/'] } },
 });
 
-/** Questions per call. Even with the longest keys, the body stays below the server's size limit for JSON. */
+/** Questions per API call. Even with the longest keys, the body stays below the server's size limit for JSON. */
 const PER_CALL = 100;
-/** Questions per control, such as a button. For a larger selection of objects, only the first ones are checked. */
+/**
+ * The most questions for one control, such as a button. If a control acts on a selection of objects that needs more
+ * questions, only the first ones are checked.
+ */
 const PER_CONTROL = 200;
 /** The most questions that one view sends. The rest count as allowed; the server still authorizes each real request. */
 const QUESTIONS_MAX = 1000;
@@ -74,10 +80,13 @@ export function usePermissions<Name extends string>(
 interface NamedFolders {
   /** The folders, at any depth, in which the user has permissions. */
   readonly folders: readonly string[];
-  /** The folders to show in the listing of the prefix. */
+  /** The folders directly below the prefix. They are shown in its listing, beside the common prefixes. */
   readonly prefixes?: readonly string[];
 }
 
-/** The folders below a prefix that the user's policies name. They exist for the user even if they are empty. */
+/**
+ * The folders below a prefix that the user's policies name. The console shows them even if they hold no objects, in
+ * which case an S3 listing omits them.
+ */
 export const namedFolders = (bucket: string, prefix: string, signal: AbortSignal): Promise<NamedFolders> =>
   adminGet('mts/folders', { bucket, prefix }, signal);

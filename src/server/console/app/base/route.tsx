@@ -38,7 +38,7 @@ export function go(address: string, { isSame = false } = {}): void {
   route.set(read());
 }
 
-/** The same view with some parameters changed. */
+/** Navigates to the current path with some query parameters changed. */
 export function goWith(query: Query, options?: { readonly isSame: boolean }): void {
   const { path, query: now } = route.value;
   go(addressOf(path, { ...Object.fromEntries(now), ...query }), options);

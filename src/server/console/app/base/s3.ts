@@ -107,11 +107,14 @@ async function findObject(bucket: string, key: string, signal?: AbortSignal): Pr
 const hasStatus = (error: unknown, ...statuses: readonly number[]): boolean =>
   error instanceof CallError && statuses.includes(error.status);
 
-/** The ETag of an object that the user may neither read nor list. As a condition, it matches any object. */
+/**
+ * A placeholder for the ETag of an object that the user may neither read nor list. In `If-Match`, it matches any
+ * object.
+ */
 export const ANY_ETAG = '*';
 const FOUND_AT_ONCE = 100;
 
-/** The current objects of those keys, without the keys that have none. */
+/** Looks up the current object for each of `keys`. Keys that have none are left out of the result. */
 export async function findObjects(
   bucket: string,
   keys: readonly string[],
@@ -140,7 +143,7 @@ export async function* keysBelow(
 
 /**
  * All versions of an object, or of every object in a folder. Each page is yielded only after the next one was listed,
- * so the caller may delete the version that serves as the marker.
+ * so the caller may delete a page's last version, which the request for the next page names as its `version-id-marker`.
  */
 export async function* versionsIn(
   bucket: string,
@@ -177,7 +180,7 @@ export interface Removal {
 /** A write can replace the current object and the version `null`, but no other version. */
 const isReplaceable = ({ id = 'null', etag }: Removal): boolean => id === 'null' && etag !== '';
 
-/** Rejects if the item has been replaced. */
+/** Deletes one item. Rejects if it has been overwritten, so that its ETag differs from `item.etag`. */
 export async function removeObject(consent: Consent, bucket: string, item: Removal): Promise<void> {
   const headers = isReplaceable(item) ? { 'if-match': item.etag } : {};
   await call(pathOf(bucket, item.key, { versionId: item.id }), { method: 'DELETE', consent, headers });
@@ -185,7 +188,10 @@ export async function removeObject(consent: Consent, bucket: string, item: Remov
 
 export const REMOVALS_MAX = 1000;
 
-/** Deletes at most `REMOVALS_MAX` items and returns the failures. An item that has been replaced is a failure. */
+/**
+ * Deletes the items, of which the caller may pass at most `REMOVALS_MAX`, and returns the failures. An item that has
+ * been overwritten, so that its ETag differs, is not deleted and is a failure.
+ */
 export async function removeObjects(
   consent: Consent,
   bucket: string,
@@ -201,7 +207,8 @@ export async function removeObjects(
   }
   if (rows.length === 0) return [];
   const body = `<Delete><Quiet>true</Quiet>${rows.join('')}</Delete>`;
-  // DeleteObjects requires a checksum, and browsers offer hash functions only over TLS.
+  // DeleteObjects requires a checksum. Compute a CRC-32 here, because browsers offer hash functions only to pages
+  // served over TLS.
   const headers = { 'x-amz-checksum-crc32': crc32(new TextEncoder().encode(body)) };
   const document = await xml(pathOf(bucket, '', { delete: '' }), { method: 'POST', body, headers });
   return [...document.querySelectorAll('Error')].map((node) => ({
@@ -228,7 +235,7 @@ export const escapeXml = (text: string): string =>
 export const put = async (path: string, body: string, options: Call = {}): Promise<void> =>
   void (await call(path, { ...options, method: 'PUT', body }));
 
-/** An empty string, which stands for a missing document, parses as an empty document. */
+/** Parses XML. An empty string, which stands for a missing document, gives a document with an empty root element. */
 export const parse = (text: string): Document =>
   new DOMParser().parseFromString(text === '' ? '<none/>' : text, 'application/xml');
 

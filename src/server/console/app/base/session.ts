@@ -18,11 +18,12 @@ export interface Session {
   readonly may: readonly string[];
   readonly mayChangePassword?: boolean;
   readonly hasLdap?: boolean;
-  /** The user is a member of a disabled group. */
+  /** True if the user is a member of a disabled group. */
   readonly isSuspended?: boolean;
   /**
-   * Set if the server could not store a session. There is no cookie then: the page keeps the secret key in memory, and
-   * sends it with each request for the status or the history.
+   * Set if the server could not store a session, for example without a write quorum. The user can then view only the
+   * server's status, history and log. There is no cookie: the page keeps the secret key in memory, and sends it with
+   * each request. It also sends `revision`, by which the server detects that the user has changed since the login.
    */
   readonly statusOnly?: { readonly revision: string };
   readonly website?: { readonly scheme: string; readonly port: number; readonly domains: readonly string[] };
@@ -90,13 +91,18 @@ export async function logIn(accessKey: string, secretKey: string): Promise<void>
   begin(await json<Session>('session', { method: 'POST', body }), secretKey);
 }
 
-/** The server replaces this session, and ends the user's other ones. */
+/**
+ * Changes the user's secret key. The server replaces this session with a new one, and ends the user's other sessions.
+ */
 export async function changePassword(current: string, secretKey: string): Promise<void> {
   const body = JSON.stringify({ current, secretKey });
   begin(await json<Session>('password', { method: 'POST', body }), secretKey);
 }
 
-/** Ends the session. Rejects if the server has not confirmed that, so that the user is not shown as logged out. */
+/**
+ * Ends the session. Rejects if the server does not confirm the logout, so that the page does not show the user as
+ * logged out while the session is still valid.
+ */
 export async function logOut(): Promise<void> {
   if (!isStatusOnly())
     await call('session', { method: 'DELETE', consent: harmless('only logs out') }).catch((error: unknown) => {
@@ -105,7 +111,10 @@ export async function logOut(): Promise<void> {
   end();
 }
 
-/** Call before a request that the browser makes itself, such as a download. The page does not see its response. */
+/**
+ * Rejects if the session has ended. Call it before a request that the browser makes itself, such as a download: the
+ * page does not see that request's response, so it would not notice the failure.
+ */
 export async function requireSession(): Promise<void> {
   await call('session');
 }
@@ -115,7 +124,7 @@ export function guardDownload(event: MouseEvent): void {
   const link = event.target instanceof Element ? event.target.closest('a[download]') : null;
   if (link === null || event.defaultPrevented) return;
   event.preventDefault();
-  // The copy is not in the document, so its click does not come here again.
+  // Click a clone of the link. The clone is not in the document, so its click does not reach this handler again.
   requireSession().then(
     () => (link.cloneNode() as HTMLElement).click(),
     (error: unknown) => lateError.set(toError(error)),

@@ -1,10 +1,13 @@
-/** A summary of the objects or versions that a deletion affects. Unlike their keys, it fits in memory for any folder. */
+/**
+ * A summary of the objects or versions that a deletion affects. The summary fits in memory for a folder of any size,
+ * which a list of all keys would not.
+ */
 import type { StoredObject } from './s3.js';
 
 export interface Tally {
   readonly count: number;
   readonly bytes: number;
-  /** The checksum of each page. */
+  /** A checksum of each page of the listing. The deletion lists again, and stops at a page that has changed. */
   readonly pages: readonly number[];
 }
 
@@ -23,7 +26,7 @@ export async function tally(
   return { count, bytes, pages };
 }
 
-/** FNV-1a, because browsers offer no digest to a page without TLS. */
+/** Uses FNV-1a, because browsers offer their hash functions only to web pages served over TLS. */
 export function checksumOf(items: readonly StoredObject[]): number {
   let sum = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(JSON.stringify(items, ['key', 'id', 'size', 'modifiedMs', 'etag'])))

@@ -24,7 +24,10 @@ export function choose(chosen: Language): void {
 
 export const locale = (): string => (language.value === 'zh' ? 'zh-CN' : 'en-GB');
 
-/** `{name}` stands for a value, `{count|file|files}` for a number with its noun. */
+/**
+ * Translates an English text and fills in its placeholders. `{name}` becomes `values.name`, and `{count|file|files}`
+ * becomes `values.count` followed by the singular or the plural noun.
+ */
 export function t(text: Text, values: Values = {}): string {
   const pattern: string = language.value === 'zh' ? CHINESE[text] : text;
   return fillPattern(

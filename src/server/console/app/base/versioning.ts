@@ -8,7 +8,7 @@ import { t } from './text.js';
 export interface Versioning {
   /** `unknown`: the user may not read the configuration. */
   readonly status: 'enabled' | 'suspended' | 'unversioned' | 'unknown';
-  /** May contain wildcards. */
+  /** The prefixes that are excluded from versioning. They may contain wildcards. */
   readonly excludedPrefixes: readonly string[];
 }
 
@@ -26,7 +26,8 @@ export async function readVersioning(bucket: string, signal?: AbortSignal): Prom
     return parseVersioning(await readDocument(pathOf(bucket, '', { versioning: '' }), signal));
   } catch (error) {
     if (!isDenied(error)) throw error;
-    // The bucket list has the status but not the excluded prefixes.
+    // Fall back to the bucket list, which has the versioning status but not the excluded prefixes. If versioning is
+    // enabled, any object might be excluded, so the result is `unknown`.
     const details = (await findBucket(bucket, signal))?.details;
     if (details === undefined || details.versioning) return { status: 'unknown', excludedPrefixes: [] };
     return { status: details.versioningSuspended ? 'suspended' : 'unversioned', excludedPrefixes: [] };
@@ -49,7 +50,10 @@ export const exclusionsOf = ({ excludedPrefixes }: Versioning, scopes: readonly 
     return scopes.some(({ key, isFolder }) => key.startsWith(start) || (isFolder && start.startsWith(key)));
   });
 
-/** The text that says whether a deletion can be undone. It says so only if every object keeps a version. */
+/**
+ * The text that tells the user whether a deletion can be undone. It promises that the data can be restored only if
+ * every object in `scopes` is known to keep a version.
+ */
 export function deletionConsequence(versioning: Versioning, scopes: readonly Scope[]): string {
   const excluded = exclusionsOf(versioning, scopes);
   switch (versioning.status) {

@@ -52,7 +52,10 @@ function policyFor(bucket: string, choice: keyof typeof GRANTS): string {
   return JSON.stringify(document, null, 2);
 }
 
-/** One line for each combination of action and resource, with everything else that its statement says. */
+/**
+ * A canonical form of a policy, for comparing policies: one sorted line for each combination of action and resource,
+ * with the other fields of its statement except `Sid`.
+ */
 function grantsOf(text: string): string {
   const { Statement = [] } = JSON.parse(text) as { Statement?: Readonly<Record<string, unknown>>[] };
   const lines = [Statement].flat().flatMap(({ Effect, Principal, Action, Resource, Condition, ...rest }) => {

@@ -22,7 +22,7 @@ function conditionsOf(rule: Element): readonly Condition[] {
   ];
 }
 
-/** Describes one child element of a rule; nothing for those that are not actions. */
+/** The lines that describe one child element of a rule; none if the element is not an action. */
 function describe(action: Element): readonly (string | false)[] {
   const date = textIn(action, 'Date').slice(0, 10);
   const days = textIn(action, 'Days, NoncurrentDays, DaysAfterInitiation');

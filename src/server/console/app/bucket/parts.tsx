@@ -21,13 +21,13 @@ export interface PartProps<T> {
 
 export interface Setting {
   readonly loaded: Loaded<string>;
-  /** The plan of a confirmation: rejects if the document has changed since it was loaded. */
+  /** Rejects if the document has changed since it was loaded. Pass it to `confirmAction` as `read`. */
   readonly read: (signal: AbortSignal) => Promise<void>;
   /** Replaces the document, unless it has changed since it was loaded. */
   readonly save: (consent: Consent, next: string) => Promise<void>;
 }
 
-/** A document of the bucket. */
+/** Loads and saves one configuration document of a bucket. `name` is its S3 subresource, such as `versioning`. */
 export function useSetting(bucket: string, name: string, onChange: () => void): Setting {
   const path = pathOf(bucket, '', { [name]: '' });
   const loaded = useDocument(path);
@@ -47,7 +47,8 @@ interface SwitchProps {
   readonly isOn: boolean;
   readonly onEnable: () => Promise<void>;
   /**
-   * Called when the user turns the switch off. It asks for confirmation, so the switch stays on until `isOn` changes.
+   * Called when the user turns the switch off. The callback is expected to ask for confirmation, so the switch stays on
+   * until `isOn` changes.
    */
   readonly onDisable: () => void;
   readonly isFixed?: boolean;

@@ -76,8 +76,9 @@ export const ERRORS: Table = {
 };
 
 /**
- * For these codes, the server's English message names the reason, such as the statement that denies a request. It is
- * shown instead of the English text, and after the Chinese one.
+ * For these codes, the server's message, which is in English, names the reason, such as the policy statement that
+ * denies a request. An English page shows that message instead of the text below. A Chinese page shows the text below,
+ * followed by that message.
  */
 export const ERRORS_WITH_REASON: Table = {
   AccessDenied: ['Access denied. You do not have permission for this action.', '访问被拒绝。您没有执行此操作的权限。'],
@@ -111,5 +112,5 @@ export const ERRORS_WITH_REASON: Table = {
   XMinioInvalidObjectName: ['This name cannot be used for an object.', '该名称不能用作对象名称。'],
 };
 
-/** Precedes the server's message in Chinese if no table has the code. */
+/** On a Chinese page, this text precedes the server's message if neither table above has the error code. */
 export const OTHER_ERROR = '请求失败。';
