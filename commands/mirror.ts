@@ -140,6 +140,7 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
     const options = await this.#options(source, target);
     const context = await contextOf(this, this.flags);
     const retrying = this.flags.retry ? { ...context, retry: { ...context.retry, attempts: 25 } } : context;
+    const mirror = { source, target, options, context: retrying };
     const totals: TransferTotals = this.startProgress({
       action: 'copy',
       noun: 'file',
@@ -168,10 +169,10 @@ export default class Mirror extends ProgressCommand<typeof Mirror> {
           onInterrupted: (error: unknown) =>
             this.itemFailed(...withSide('Unable to compare source and target; retrying.', error)),
         };
-        await untilDone(this, watchMirror(source, target, options, retrying, watching, totals));
+        await untilDone(this, watchMirror(mirror, watching, totals));
       } else {
         const run = this.flags.versions ? mirrorVersions : runMirror;
-        await untilDone<unknown>(this, run(source, target, options, retrying, listener, totals));
+        await untilDone<unknown>(this, run(mirror, listener, totals));
         if (options.rewindMs !== undefined && source.kind === 'remote')
           await this.#reportUnlisted(source, options, totals);
         if (

@@ -69,7 +69,11 @@ async function* comparedKeys(
   const ownKeys = (async function* () {
     for await (const page of keyPages(context.store, bucket, { signal })) yield* page;
   })();
-  const merged = mergeByKey([`The listing of ${bucket}`, ownKeys], [`The members' listing of ${bucket}`, listing]);
+  const merged = mergeByKey(
+    [`The listing of ${bucket}`, ownKeys],
+    [`The members' listing of ${bucket}`, listing],
+    ({ key }) => key,
+  );
   for await (const [key, here, there] of merged) {
     const own = here?.versions.filter(({ header }) => !header.isFreeVersion).map((entry) => decodeVersion(entry));
     yield { bucket, key, own: own ?? [], theirs: there?.versions ?? [] };

@@ -30,38 +30,72 @@ export function keyAfterPrefix(prefix: string): string {
   return prefix + '\u{10FFFF}'.repeat(2);
 }
 
-type Keyed = { readonly key: string };
+/**
+ * A listing whose keys must ascend. `name` is the subject of the error if they do not, such as `The source's listing`.
+ * `explain` replaces an error of the listing itself, so that the caller can tell which listing has failed.
+ */
+type NamedListing<T> = readonly [
+  name: string,
+  entries: AsyncIterable<T> | Iterable<T>,
+  explain?: (cause: unknown) => Error,
+];
 
-/** A listing whose keys must ascend. Its name is the subject of the error: `The listing of the source`. */
-type NamedListing<T> = readonly [name: string, entries: AsyncIterable<T> | Iterable<T>];
+class Cursor<T> {
+  /** The current entry and its key. Both are undefined at the end of the listing. */
+  entry: T | undefined;
+  key: string | undefined;
+  readonly #entries: AsyncIterator<T> | Iterator<T>;
 
-async function* ascending<T extends Keyed>([name, entries]: NamedListing<T>): AsyncGenerator<T, undefined> {
-  let last: string | undefined;
-  for await (const entry of entries) {
-    if (last !== undefined && compareKeys(last, entry.key) >= 0)
+  constructor(
+    private readonly listing: NamedListing<T>,
+    private readonly keyOf: (entry: T) => string,
+  ) {
+    const [, entries] = listing;
+    this.#entries = Symbol.asyncIterator in entries ? entries[Symbol.asyncIterator]() : entries[Symbol.iterator]();
+  }
+
+  async advance(): Promise<void> {
+    const [name, , explain] = this.listing;
+    const last = this.key;
+    try {
+      const next = await this.#entries.next();
+      this.entry = next.done === true ? undefined : next.value;
+    } catch (error) {
+      throw explain?.(error) ?? error;
+    }
+    this.key = this.entry === undefined ? undefined : this.keyOf(this.entry);
+    if (last !== undefined && this.key !== undefined && compareKeys(last, this.key) >= 0)
       throw new Error(
-        `${name} is not sorted by key (\`${entry.key}\` came after \`${last}\`), so missing keys cannot be determined.`,
+        `${name} is not sorted by key (\`${this.key}\` came after \`${last}\`), so missing keys cannot be determined.`,
       );
-    last = entry.key;
-    yield entry;
+  }
+
+  async close(): Promise<void> {
+    await this.#entries.return?.(undefined);
   }
 }
 
+/** If one listing lacks the key, `nextKey` is the first greater key of that listing, if there is one. */
+type MergedKey<A, B> = readonly [key: string, left: A | undefined, right: B | undefined, nextKey: string | undefined];
+
 /** Pairs two listings by key. Throws at a key that is out of order, because existing keys would appear to be missing. */
-export async function* mergeByKey<A extends Keyed, B extends Keyed>(
+export async function* mergeByKey<A, B>(
   left: NamedListing<A>,
   right: NamedListing<B>,
-): AsyncGenerator<readonly [key: string, left: A | undefined, right: B | undefined], void> {
-  const [lefts, rights] = [ascending(left), ascending(right)];
+  keyOf: (entry: A | B) => string,
+): AsyncGenerator<MergedKey<A, B>, void> {
+  const [a, b] = [new Cursor<A>(left, keyOf), new Cursor<B>(right, keyOf)];
   try {
-    let [a, b] = [(await lefts.next()).value, (await rights.next()).value];
-    for (let first = a ?? b; first !== undefined; first = a ?? b) {
-      const { key } = b !== undefined && compareKeys(b.key, first.key) < 0 ? b : first;
-      yield [key, a?.key === key ? a : undefined, b?.key === key ? b : undefined];
-      if (a?.key === key) a = (await lefts.next()).value;
-      if (b?.key === key) b = (await rights.next()).value;
+    await Promise.all([a.advance(), b.advance()]);
+    for (let first = a.key ?? b.key; first !== undefined; first = a.key ?? b.key) {
+      const key = b.key !== undefined && compareKeys(b.key, first) < 0 ? b.key : first;
+      const [isLeft, isRight] = [a.key === key, b.key === key];
+      const nextKey = isLeft && isRight ? undefined : isLeft ? b.key : a.key;
+      yield [key, isLeft ? a.entry : undefined, isRight ? b.entry : undefined, nextKey];
+      if (isLeft) await a.advance();
+      if (isRight) await b.advance();
     }
   } finally {
-    await Promise.all([lefts.return(undefined), rights.return(undefined)]);
+    await Promise.all([a.close(), b.close()]);
   }
 }

@@ -8,6 +8,7 @@ export * from './heap-limits.js';
 export * from './libuv-pool.js';
 export * from './node-internals.js';
 export * from './paths.js';
+export * from './private-file.js';
 export * from './rename.js';
 export * from './spelling.js';
 export * from './spool.js';

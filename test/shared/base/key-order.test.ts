@@ -37,7 +37,7 @@ describe('merge of two listings', () => {
   async function merged(...[left = [], right = []]: string[][]): Promise<unknown[]> {
     const entries = (keys: string[]) => keys.map((one) => ({ key: one }));
     const rows: unknown[] = [];
-    for await (const [name, a, b] of mergeByKey(['Left', entries(left)], ['Right', entries(right)]))
+    for await (const [name, a, b] of mergeByKey(['Left', entries(left)], ['Right', entries(right)], (one) => one.key))
       rows.push([name, a?.key, b?.key]);
     return rows;
   }

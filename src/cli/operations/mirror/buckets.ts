@@ -5,6 +5,7 @@ import { createForVersions, createLike } from '../buckets/create-like.js';
 import type { Location, RemoteLocation } from '../transfer/location.js';
 import { compilePattern, matchesAny, NameFilter } from '../filter/name-filter.js';
 import { LOST_AND_FOUND } from '../transfer/walk.js';
+import { bucketNames } from './listing.js';
 import type { MirrorOptions } from './options.js';
 import { ListingError } from './side-by-side.js';
 
@@ -51,7 +52,7 @@ export async function* mirrorBuckets(
 
 /** Each subdirectory of a local source is a bucket. */
 async function namesIn(source: Location, { signal, followsLinks }: MirrorOptions): Promise<string[]> {
-  if (source.kind === 'remote') return (await source.s3.listBuckets(signal)).map(({ name }) => name);
+  if (source.kind === 'remote') return bucketNames(source, signal);
   const names: string[] = [];
   for await (const entry of await opendir(source.text)) {
     const found = followsLinks === true ? await stat(join(source.text, entry.name)).catch(() => entry) : entry;

@@ -5,7 +5,6 @@
 import { Readable } from 'node:stream';
 import { errorCode, isErrno } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
-import type { TransferContext } from '../transfer/context.js';
 import { agesOf, type CopyItem } from '../transfer/copy-plan.js';
 import { SourceChanged } from '../transfer/errors.js';
 import { HiddenKeys } from '../transfer/hidden-keys.js';
@@ -33,10 +32,9 @@ export async function copySteps(
   steps: AsyncIterable<Step | CompleteListing>,
   mirror: Mirror,
   { outcomes, content, tree, backup }: Parts,
-  context: TransferContext,
   listener: TransferListener,
 ): Promise<Copied> {
-  const [{ source, target, options }, { totals }] = [mirror, outcomes];
+  const [{ source, target, options, context }, { totals }] = [mirror, outcomes];
   const { isRollback, signal, transfer } = options;
   const brokenLinks = new Set<string>();
   const [displacing, hidden] = [[] as Copy[], new HiddenKeys(signal)];

@@ -105,5 +105,5 @@ export async function* compareFolders(
   const pairs = sideBySide(await list(first), await list(second));
   for await (const difference of mapInOrder(pairs, COMPARE_PARALLEL, compare))
     if (difference !== undefined) yield difference;
-  await known.save(filter === undefined);
+  known.save(filter === undefined);
 }

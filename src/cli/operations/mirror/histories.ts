@@ -4,15 +4,13 @@ import { ConnectionError, derivedVersionId, type VersionEntry } from '../../../s
 import { historiesInOrder } from '../objects/key-order.js';
 import type { TransferContext } from '../transfer/context.js';
 import { childLocation, locationName, type Location, type RemoteLocation } from '../transfer/location.js';
-import { describeSource } from '../transfer/metadata.js';
-import { ObjectSource } from '../transfer/source/object-source.js';
 import { checkLockVisible } from '../transfer/to-object.js';
 import { differenceOf, type CompareOptions, type Difference } from './differences.js';
 import { KnownPairs } from './known-pairs.js';
-import { BARE, versionEntry, type MirrorEntry } from './listing.js';
+import { BARE, bucketNames, openObject, versionEntry, type MirrorEntry } from './listing.js';
 import { ContentComparison } from './same-content.js';
-import { differingMetadata, missingProtection } from './same-properties.js';
-import { sideBySide } from './side-by-side.js';
+import { describeFully, differingMetadata, missingProtection } from './same-properties.js';
+import { mergeByName } from './side-by-side.js';
 
 const COMPARE_PARALLEL = 8;
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
@@ -34,10 +32,6 @@ export interface BucketPair {
 export const isServer = (location: Location): location is RemoteLocation & { readonly bucket: '' } =>
   location.kind === 'remote' && location.bucket === '';
 
-export async function bucketNames({ s3 }: RemoteLocation, signal: AbortSignal): Promise<string[]> {
-  return (await s3.listBuckets(signal)).map(({ name }) => name);
-}
-
 /** Throws UsageError. */
 export function inBucket(location: Location): RemoteLocation {
   if (location.kind === 'remote' && location.bucket !== '') return location;
@@ -51,17 +45,21 @@ export async function* listHistories(
   target: RemoteLocation,
   signal: AbortSignal,
 ): AsyncGenerator<History> {
-  async function* list({ s3, bucket, key: prefix }: RemoteLocation): AsyncGenerator<MirrorEntry> {
+  async function* list({
+    s3,
+    bucket,
+    key: prefix,
+  }: RemoteLocation): AsyncGenerator<{ name: string; versions: VersionEntry[] }> {
     for await (const all of historiesInOrder({ s3, bucket, prefix, signal })) {
       const [latest] = all;
       const name = latest.key.slice(prefix.length);
       // MinIO and mts keep no history of a folder object.
       const versions = latest.key.endsWith('/') ? [latest].filter((each) => !each.isDeleteMarker) : all.toReversed();
-      if (name !== '') yield { ...versionEntry(name, latest), versions };
+      if (name !== '') yield { name, versions };
     }
   }
-  for await (const { source: from, target: to } of sideBySide(list(source), list(target)))
-    yield { name: (from ?? to)?.name ?? '', originals: from?.versions ?? [], copies: to?.versions ?? [] };
+  for await (const [name, from, to] of mergeByName(list(source), list(target)))
+    yield { name, originals: from?.versions ?? [], copies: to?.versions ?? [] };
 }
 
 /** The ID of a version's copy on MinIO and mts. They accept only UUIDs, and a null version must not replace another. */
@@ -149,16 +147,12 @@ async function* compareBucket(
 ): AsyncGenerator<Difference, void> {
   const known = await KnownPairs.open(isDownloading ? undefined : memoryDir, first, second);
   const content = new ContentComparison(first, second, known, context, true);
-  const open = (side: Location, entry: MirrorEntry): ObjectSource =>
-    new ObjectSource({ ...inBucket(childLocation(side, entry.name)), versionId: entry.versionId }, entry, context);
   const areEqual = async (a: MirrorEntry, b: MirrorEntry): Promise<boolean> => {
     if (!(await content[isDownloading ? 'haveSameBytes' : 'areEqual'](a, b))) return false;
-    const [original, copy, all] = [open(first, a), open(second, b), { metadata: {}, isPreserving: true }];
+    const [original, copy] = [openObject(first, a, context), openObject(second, b, context)];
     const hidden = await checkLockVisible(original, locationName(childLocation(second, b.name)), context);
     if (hidden !== undefined) throw hidden;
-    const fields = differingMetadata(
-      ...(await Promise.all([describeSource(original, all), describeSource(copy, all)])),
-    );
+    const fields = differingMetadata(...(await Promise.all([describeFully(original), describeFully(copy)])));
     return fields.length === 0 && (await missingProtection(original, copy)) === undefined;
   };
   const compare = async (history: History): Promise<Difference[]> => {
@@ -189,5 +183,5 @@ async function* compareBucket(
     }),
   );
   for await (const differences of compared) yield* differences;
-  await known.save(false);
+  known.save(false);
 }

@@ -6,9 +6,9 @@
  * may have changed: an object's ETag, or a file's size, times and inode.
  */
 import { hash } from 'node:crypto';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { readFile } from 'node:fs/promises';
 import { DigestSet } from '../../../shared/base/index.js';
-import { dirname, join, rename } from '../../../shared/platform/index.js';
+import { join, replacePrivateFile } from '../../../shared/platform/index.js';
 import { sourceName, type Location } from '../transfer/location.js';
 
 export class KnownPairs {
@@ -16,15 +16,12 @@ export class KnownPairs {
   #now = new DigestSet();
   #hasAdded = false;
 
-  private constructor(private readonly path: string | undefined) {}
-
-  static inMemory(): KnownPairs {
-    return new KnownPairs(undefined);
-  }
+  /** Without `path`, the cache is only in memory. */
+  constructor(private readonly path?: string) {}
 
   /** Opens the cache for one source and target. Without `folder`, it is not persisted. */
   static async open(folder: string | undefined, source: Location, target: Location): Promise<KnownPairs> {
-    if (folder === undefined) return KnownPairs.inMemory();
+    if (folder === undefined) return new KnownPairs();
     const name = hash('sha256', `${sourceName(source)}\0${sourceName(target)}`).slice(0, 32);
     const known = new KnownPairs(join(folder, 'mirrors', name));
     const bytes = await readFile(known.path ?? '').catch(() => Buffer.alloc(0));
@@ -49,7 +46,7 @@ export class KnownPairs {
    * Writes the cache. If the run has listed everything (`isWhole`), the entries that it did not use are dropped. A
    * failed write only slows the next run.
    */
-  async save(isWhole: boolean): Promise<void> {
+  save(isWhole: boolean): void {
     if (!isWhole) for (const digest of this.#before.values()) this.#now.add(digest);
     const [earlier, kept] = [this.#before, this.#now];
     [this.#before, this.#now] = [kept, new DigestSet()];
@@ -59,9 +56,7 @@ export class KnownPairs {
     let at = 0;
     for (const digest of kept.values()) at = bytes.writeBigUInt64LE(digest, at);
     try {
-      await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-      await writeFile(`${this.path}.${process.pid}`, bytes, { mode: 0o600 });
-      await rename(`${this.path}.${process.pid}`, this.path);
+      replacePrivateFile(this.path, bytes);
     } catch {
       // The cache is optional.
     }

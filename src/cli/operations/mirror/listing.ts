@@ -4,8 +4,10 @@ import { resolve } from '../../../shared/platform/index.js';
 import { compareKeys, mapInOrder } from '../../../shared/base/index.js';
 import { isS3Error, type ObjectEntry, type VersionEntry } from '../../../shared/client/index.js';
 import { historiesInOrder, objectsInOrder } from '../objects/key-order.js';
+import type { ReadContext } from '../transfer/context.js';
 import { refusalOf, type CopyItem } from '../transfer/copy-plan.js';
 import { childLocation, isAbsence, remoteAt, type Location, type RemoteLocation } from '../transfer/location.js';
+import { ObjectSource } from '../transfer/source/object-source.js';
 import { walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
 import { requireVersioning, versionAt } from '../objects/rewind.js';
 
@@ -33,8 +35,6 @@ export interface MirrorEntry {
   readonly versionId?: string;
   /** With `--rewind`: when the key last changed. */
   readonly changedMs?: number;
-  /** In a listing of histories: all versions and delete markers, oldest first. */
-  readonly versions?: readonly VersionEntry[];
 }
 
 export interface ListingFilter extends DirectoryFilter {
@@ -53,13 +53,16 @@ export function listFolder(folder: Location, signal: AbortSignal, filter?: Listi
   return folder.bucket === '' ? listServer(folder, signal, filter) : listPrefix(folder, '', signal, filter);
 }
 
+export const bucketNames = async ({ s3 }: RemoteLocation, signal: AbortSignal): Promise<string[]> =>
+  (await s3.listBuckets(signal)).map(({ name }) => name);
+
 async function* listServer(
   server: RemoteLocation,
   signal: AbortSignal,
   filter?: ListingFilter,
 ): AsyncGenerator<MirrorEntry> {
   // Sorted with their slash, as the names below them are.
-  const buckets = (await server.s3.listBuckets(signal)).map((bucket) => `${bucket.name}/`).sort();
+  const buckets = (await bucketNames(server, signal)).map((name) => `${name}/`).sort();
   for (const name of buckets) {
     if (filter?.skipsDirectory(name) === true) continue;
     yield { ...BARE, name };
@@ -109,7 +112,7 @@ export async function* listAt(
     for await (const entry of walkPath(resolve(folder.text), name, signal, filter)) yield localEntry(entry);
     return;
   }
-  const location = childLocation(folder, name) as RemoteLocation;
+  const location = childLocation(folder, name);
   if (name.endsWith('/')) {
     yield* listPrefix(location, name, signal, filter);
     return;
@@ -156,7 +159,7 @@ async function* listPrefix(
   signal: AbortSignal,
   filter?: ListingFilter,
 ): AsyncGenerator<MirrorEntry> {
-  const prefix = folder.key === '' || folder.key.endsWith('/') ? folder.key : `${folder.key}/`;
+  const { key: prefix } = childLocation(folder, '');
   const nameOf = (key: string): string => leading + key.slice(prefix.length);
   const listing = { s3: folder.s3, bucket: folder.bucket, prefix, signal };
   if (filter?.rewindMs !== undefined) {
@@ -181,6 +184,9 @@ export function copyItemFor(sides: Record<'source' | 'target', Location>, entry:
   const [source, target] = [childLocation(sides.source, name), childLocation(sides.target, name)];
   return { source, target, sizeBytes, modifiedMs, etag, versionId };
 }
+
+export const openObject = (folder: RemoteLocation, entry: MirrorEntry, context: ReadContext): ObjectSource =>
+  new ObjectSource({ ...childLocation(folder, entry.name), versionId: entry.versionId }, entry, context);
 
 export const versionEntry = (name: string, version: VersionEntry): MirrorEntry => ({
   ...objectEntry(name, version),

@@ -1,13 +1,16 @@
 /** The options of a mirror, and the names that they select. */
 import { UsageError } from '../../../shared/base/index.js';
 import { compilePattern, matchesAny, NameFilter, type NamePatterns } from '../filter/name-filter.js';
+import type { TransferContext } from '../transfer/context.js';
 import { passesAge, type AgeLimits } from '../transfer/copy-plan.js';
 import { locationName, type Location } from '../transfer/location.js';
 import { addressOf } from '../transfer/real-path.js';
 import type { RunOptions } from '../transfer/run.js';
 import { OtherFileSystem, walkSettings, type WalkOptions } from '../transfer/walk.js';
 import type { Facts } from './decide.js';
+import type { KnownPairs } from './known-pairs.js';
 import { isFolder, type ListingFilter, type MirrorEntry } from './listing.js';
+import type { Outcome } from './outcomes.js';
 import type { Pair, SideName } from './side-by-side.js';
 
 export interface MirrorOptions extends NamePatterns, WalkOptions, AgeLimits {
@@ -41,13 +44,30 @@ export interface Mirror {
   readonly source: Location;
   readonly target: Location;
   readonly options: MirrorOptions;
+  readonly context: TransferContext;
+}
+
+/** What `--watch` adds to one comparison. */
+export interface WatchScope {
+  /** Only these names and everything below them are compared. Undefined: all. */
+  readonly names: readonly string[] | undefined;
+  readonly known: KnownPairs;
+  /** Earlier removals that count towards `deleteMax`. */
+  readonly removedCount: number;
+  /** False for an outcome that an earlier comparison has counted and reported, such as a lasting conflict. */
+  readonly isNew: (outcome: Outcome) => boolean;
+  originOf(source: MirrorEntry, target: MirrorEntry): Facts['origin'];
+  /** True if this comparison must leave its removals to the next comparison of all names. */
+  postpones(): boolean;
+  /** Throws if the source directory has been replaced. */
+  confirmSource(): Promise<void>;
 }
 
 export class MirrorFilter {
   readonly #names: NameFilter;
   readonly #buckets: readonly RegExp[];
 
-  constructor(private readonly mirror: Mirror) {
+  constructor(private readonly mirror: Omit<Mirror, 'context'>) {
     this.#names = new NameFilter(mirror.options);
     this.#buckets = mirror.options.excludeBuckets.map(compilePattern);
   }

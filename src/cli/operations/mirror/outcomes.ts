@@ -30,15 +30,6 @@ export type Outcome =
   | (Failure<'refused' | 'not-copied', unknown> & { readonly item: CopyItem })
   | { readonly kind: 'not-removed'; readonly location: Location; readonly reason: unknown };
 
-interface Settings {
-  readonly isIgnoringErrors?: boolean | undefined;
-  /**
-   * If given, only the outcomes for which it returns true are counted and reported. A watch uses it, because it finds
-   * the same lasting problem in every comparison.
-   */
-  readonly isNew?: ((outcome: Outcome) => boolean) | undefined;
-}
-
 export class Outcomes {
   /** The first name that could not be listed or made equal. */
   firstFailure: string | undefined;
@@ -50,13 +41,15 @@ export class Outcomes {
   constructor(
     readonly totals: TransferTotals,
     private readonly listener: MirrorListener,
-    private readonly settings: Settings = {},
+    private readonly isIgnoringErrors = false,
+    /** Only the outcomes for which this returns true are counted and reported. */
+    private readonly isNew: (outcome: Outcome) => boolean = () => true,
   ) {}
 
   record(outcome: Outcome): void {
     const { totals, listener } = this;
     if ('name' in outcome) this.holdBack(outcome.name);
-    if (this.settings.isNew?.(outcome) === false) return;
+    if (!this.isNew(outcome)) return;
     switch (outcome.kind) {
       case 'copied':
         return totals.settle('done');
@@ -88,18 +81,21 @@ export class Outcomes {
     }
   }
 
+  readonly recordUnreadable = (location: Location, reason: unknown): void =>
+    this.record({ kind: 'unreadable', location, reason: reason as Error });
+
   /**
    * Records a name that could not be listed or made equal, which holds back removals: after a rename, an entry that
    * only the target has may be the only copy of that name's data.
    */
   holdBack(name: string): void {
     this.firstFailure ??= name;
-    if (this.settings.isIgnoringErrors === true) this.#failed.add(pathsTo(name).at(-1) ?? '');
+    if (this.isIgnoringErrors) this.#failed.add(pathsTo(name).at(-1) ?? '');
   }
 
   /** Throws if a failure holds back all removals. Otherwise returns the test for the names that may be removed. */
   permitRemovals(): (name: string) => boolean {
-    if (this.firstFailure !== undefined && this.settings.isIgnoringErrors !== true)
+    if (this.firstFailure !== undefined && !this.isIgnoringErrors)
       throw new UsageError(
         `The entries that the source lacks are kept, because \`${this.firstFailure}\` could not be listed or made ` +
           'equal, and one of them may be its only copy.',

@@ -9,20 +9,13 @@ import { LOST_AND_FOUND, NoFile, walkSettings } from '../transfer/walk.js';
 import { decideWith, type CostlyFacts, type Facts, type Decision } from './decide.js';
 import { copyItemFor, isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
 import { Obstructions, type Obstruction } from './obstructions.js';
-import { MirrorFilter, type Mirror } from './options.js';
+import { MirrorFilter, type Mirror, type WatchScope } from './options.js';
 import type { ContentComparison } from './same-content.js';
 import type { PropertyComparison, Update } from './same-properties.js';
 import { kindOf, nameOf, sideBySide, type Pair } from './side-by-side.js';
 
 /** Files that are compared at the same time. */
 const COMPARE_PARALLEL = 8;
-
-/** What `--watch` adds to a comparison. */
-export interface PlanScope {
-  /** Only these names and everything below them are compared. Undefined: all. */
-  readonly names: readonly string[] | undefined;
-  originOf(source: MirrorEntry, target: MirrorEntry): Facts['origin'];
-}
 
 export interface Step extends Pair {
   readonly name: string;
@@ -37,20 +30,15 @@ export interface Step extends Pair {
  * removes nothing.
  */
 class CompleteListing {
-  readonly #extras: Spool<MirrorEntry>;
+  /** A private member keeps an object of the same shape from passing for this class. */
+  declare private readonly proof: never;
 
-  /** @param temporaries the paths of unfinished downloads in the target */
   constructor(
-    extras: Spool<MirrorEntry>,
+    /** The entries that are to be removed, each directory after its contents. */
+    readonly extras: Spool<MirrorEntry>,
+    /** The paths of unfinished downloads in the target. */
     readonly temporaries: readonly string[],
-  ) {
-    this.#extras = extras;
-  }
-
-  /** The entries that are to be removed, each directory after its contents. */
-  get extras(): Spool<MirrorEntry> {
-    return this.#extras;
-  }
+  ) {}
 }
 
 export type { CompleteListing };
@@ -65,7 +53,7 @@ export async function* planMirror(
   mirror: Mirror,
   comparison: Comparison,
   extras: Spool<MirrorEntry>,
-  scope?: PlanScope,
+  scope?: WatchScope,
 ): AsyncGenerator<Step | CompleteListing> {
   const { source, target, options } = mirror;
   const filter = new MirrorFilter(mirror);
@@ -103,7 +91,7 @@ async function examine(
   listed: Pair,
   { source, target, options }: Mirror,
   { content, properties, filter, obstructions }: Comparison & { filter: MirrorFilter; obstructions: Obstructions },
-  scope: PlanScope | undefined,
+  scope: WatchScope | undefined,
 ): Promise<Step> {
   const [name, obstacle] = [nameOf(listed), listed.target?.obstacle];
   // Report an unreadable directory of the target even if nothing is copied into it: it may hold entries to remove.

@@ -17,21 +17,13 @@ import type { TreeCopy } from '../transfer/tree-copy.js';
 import { NoFile, walkSettings } from '../transfer/walk.js';
 import type { Backup } from './backup.js';
 import { isFolder, listAt, listFolder } from './listing.js';
-import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
+import { MirrorFilter, type Mirror, type MirrorOptions, type WatchScope } from './options.js';
 import type { Outcomes } from './outcomes.js';
 import type { CompleteListing } from './plan.js';
 import { versionAt } from '../objects/rewind.js';
 import type { ContentComparison } from './same-content.js';
 
 const ASK_PARALLEL = 16;
-
-/** What `--watch` knows about the source. */
-export interface RemovalScope {
-  /** Earlier removals that count towards `deleteMax`. */
-  readonly removedCount: number;
-  /** Throws if the source has been replaced. */
-  confirmSource(): Promise<void>;
-}
 
 /** What the stages of one run share. */
 export interface Parts {
@@ -54,7 +46,7 @@ export class Removals {
   constructor(
     private readonly mirror: Mirror,
     private readonly parts: Parts,
-    private readonly scope?: RemovalScope,
+    private readonly scope?: WatchScope,
   ) {
     this.#filter = new NameFilter(mirror.options);
   }
@@ -271,7 +263,7 @@ async function isThere(folder: Location, name: string, options: MirrorOptions): 
     const { value: entry } = await listAt(folder, name, signal, settings).next();
     return entry?.obstacle === undefined || entry.obstacle instanceof NoFile ? entry !== undefined : entry.obstacle;
   }
-  const location = childLocation(folder, name) as RemoteLocation;
+  const location = childLocation(folder, name);
   if (location.key === '') return false;
   const hasObject = (): Promise<boolean> =>
     location.s3.head(location.bucket, location.key, { signal }).then(

@@ -1,7 +1,5 @@
 /** The pipeline of a mirror: list, decide, copy, remove and report. */
 import { Spool } from '../../../shared/platform/index.js';
-import type { TransferContext } from '../transfer/context.js';
-import type { Location } from '../transfer/location.js';
 import { removeTemporaries } from '../transfer/sink/temporary-files.js';
 import { TransferTotals } from '../transfer/totals.js';
 import { TreeCopy } from '../transfer/tree-copy.js';
@@ -10,42 +8,28 @@ import { Backup } from './backup.js';
 import { copySteps } from './copies.js';
 import { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
-import type { Mirror, MirrorOptions } from './options.js';
-import { Outcomes, type MirrorListener, type Outcome } from './outcomes.js';
-import { planMirror, type PlanScope } from './plan.js';
-import { blocking, Removals, type RemovalScope } from './removals.js';
+import type { Mirror, WatchScope } from './options.js';
+import { Outcomes, type MirrorListener } from './outcomes.js';
+import { planMirror } from './plan.js';
+import { blocking, Removals } from './removals.js';
 import { ContentComparison } from './same-content.js';
 import { PropertyComparison } from './same-properties.js';
 
-/** What `--watch` adds to one comparison. */
-interface WatchScope extends PlanScope, RemovalScope {
-  readonly known: KnownPairs;
-  readonly isNew: (outcome: Outcome) => boolean;
-  /**
-   * Returns true if this comparison must remove nothing. The watch then schedules a comparison of all names, which
-   * makes the removals.
-   */
-  postpones(): boolean;
-}
-
 /** Makes the target like the source once. Failures of items go to the listener; a listing that fails is thrown. */
 export async function runMirror(
-  source: Location,
-  target: Location,
-  options: MirrorOptions,
-  context: TransferContext,
+  mirror: Mirror,
   listener: MirrorListener,
   totals = new TransferTotals(),
   watch?: WatchScope,
 ): Promise<Outcomes> {
-  const mirror: Mirror = { source, target, options };
+  const { source, target, options, context } = mirror;
   const { backupDir, isOverwriting, isRemoving, isRollback } = options;
   const { dryRun, isPreserving, keepsNewer } = options.transfer;
   const known = watch?.known ?? (await KnownPairs.open(options.memoryDir, source, target));
   const content = new ContentComparison(source, target, known, context);
-  const properties = new PropertyComparison(mirror, known, context);
+  const properties = new PropertyComparison(mirror, known);
   const reporter = options.isSkippingErrors ? listener : { ...listener, ...untilUnreachable(listener) };
-  const outcomes = new Outcomes(totals, reporter, { isIgnoringErrors: options.isIgnoringErrors, isNew: watch?.isNew });
+  const outcomes = new Outcomes(totals, reporter, options.isIgnoringErrors, watch?.isNew);
   const overwrites = !isOverwriting || keepsNewer ? 'none' : isRemoving ? 'all' : 'below-root';
   const settings = { isPreserving: isPreserving && !isRollback, isDryRun: dryRun !== undefined, isExact: true };
   const isRewound = options.rewindMs !== undefined;
@@ -58,7 +42,7 @@ export async function runMirror(
   let isWhole = false;
   try {
     const steps = planMirror(mirror, { content, properties }, extras, watch);
-    const { listing, displacing, copyDisplacing } = await copySteps(steps, mirror, parts, context, reporter);
+    const { listing, displacing, copyDisplacing } = await copySteps(steps, mirror, parts, reporter);
     isWhole = listing !== undefined;
     if (listing && dryRun === undefined && !outcomes.hasFailedCopy) await removeTemporaries(listing.temporaries);
     if (listing === undefined || (!extras.isEmpty && watch?.postpones() === true)) return outcomes;
@@ -72,11 +56,8 @@ export async function runMirror(
     listener.onObstacle(source, error);
   } finally {
     extras.close();
-    for (const each of [backup?.tree, tree])
-      await each?.finish((location, reason) =>
-        outcomes.record({ kind: 'unreadable', location, reason: reason as Error }),
-      );
-    if (dryRun === undefined && watch?.names === undefined) await known.save(isWhole);
+    for (const each of [backup?.tree, tree]) await each?.finish(outcomes.recordUnreadable);
+    if (dryRun === undefined && watch?.names === undefined) known.save(isWhole);
   }
   return outcomes;
 }

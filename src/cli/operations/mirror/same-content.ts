@@ -11,14 +11,13 @@ import { isS3Error, isTransient } from '../../../shared/client/index.js';
 import type { ReadContext } from '../transfer/context.js';
 import { haveSameContent, readBoth, type Opened } from '../transfer/equal-content.js';
 import { Repeatable } from '../transfer/errors.js';
-import { childLocation, isLink, pathOf, type Location, type RemoteLocation } from '../transfer/location.js';
+import { childLocation, isLink, pathOf, type Location } from '../transfer/location.js';
 import { PART_SIZE_DEFAULT, planParts } from '../transfer/parts.js';
 import { EntrySource } from '../transfer/source/entry-source.js';
 import { FileSource, isSettled } from '../transfer/source/file-source.js';
-import { ObjectSource } from '../transfer/source/object-source.js';
 import { commonSegments } from '../transfer/verification.js';
 import type { KnownPairs } from './known-pairs.js';
-import type { MirrorEntry } from './listing.js';
+import { openObject, type MirrorEntry } from './listing.js';
 
 export class ContentComparison {
   constructor(
@@ -77,7 +76,7 @@ export class ContentComparison {
   #cached(name: string): string {
     const { target } = this;
     if (target.kind === 'local') return name;
-    const { bucket, key } = childLocation(target, name) as RemoteLocation;
+    const { bucket, key } = childLocation(target, name);
     return name + target.s3.encryptionStamp(bucket, key);
   }
 
@@ -104,9 +103,8 @@ export class ContentComparison {
 
   /** Opens an entry. A file with an empty `state` may grow while it is read. */
   async #open(folder: Location, entry: MirrorEntry): Promise<Opened> {
+    if (folder.kind === 'remote') return openObject(folder, entry, this.context);
     const location = childLocation(folder, entry.name);
-    if (location.kind === 'remote')
-      return new ObjectSource({ ...location, versionId: entry.versionId }, entry, this.context);
     if (isLink(location)) return EntrySource.ofLink(pathOf(location));
     return FileSource.open(resolve(location.text), entry.state === '');
   }

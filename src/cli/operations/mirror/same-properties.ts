@@ -18,7 +18,6 @@ import {
   type VersionDescription,
 } from '../../../shared/client/index.js';
 import { LOCK_PROPERTY, locksOf, storeTags } from '../transfer/accepted-properties.js';
-import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import { Repeatable, Unprotected } from '../transfer/errors.js';
 import {
@@ -43,13 +42,17 @@ import { ObjectSource } from '../transfer/source/object-source.js';
 import { metadataFileOf, sourceAttributes } from '../transfer/to-file.js';
 import { checkLockVisible } from '../transfer/to-object.js';
 import type { KnownPairs } from './known-pairs.js';
-import { copyItemFor, isFolder, type MirrorEntry } from './listing.js';
+import { copyItemFor, isFolder, openObject, type MirrorEntry } from './listing.js';
 import type { Mirror } from './options.js';
 
 /**
  * How to make the target equal: a function that changes it, or a new copy. An Error if impossible; undefined if equal.
  */
 export type Update = (() => Promise<void>) | 'copy' | Error | undefined;
+
+const PRESERVING = { metadata: {}, isPreserving: true };
+
+export const describeFully = (object: ObjectSource): Promise<VersionDescription> => describeSource(object, PRESERVING);
 
 /** The names of the headers in which two descriptions differ, and `tags`. */
 export const differingMetadata = (a: VersionDescription, b: VersionDescription): string[] =>
@@ -79,7 +82,6 @@ export class PropertyComparison {
   constructor(
     private readonly mirror: Mirror,
     private readonly known: KnownPairs,
-    private readonly context: TransferContext,
   ) {}
 
   async updateFor(from: MirrorEntry, to: MirrorEntry): Promise<Update> {
@@ -95,10 +97,8 @@ export class PropertyComparison {
     try {
       if (target.kind === 'local') return isWanted ? await this.#ofFile(from, to, pathOf(target)) : undefined;
       if (!isWanted && !isProtected) return undefined;
-      const [original, copy] = [
-        await this.#open(source, from),
-        (await this.#open(this.mirror.target, to)) as ObjectSource,
-      ];
+      const original = await this.#open(source, from);
+      const copy = (await this.#open(this.mirror.target, to)) as ObjectSource;
       const repair = isProtected ? await this.#ofProtection(from, to, original as ObjectSource, copy) : undefined;
       return repair ?? (isWanted ? await this.#ofObject(from, to, target, original, copy) : undefined);
     } catch (error) {
@@ -106,7 +106,7 @@ export class PropertyComparison {
       if (error instanceof Repeatable || isS3Error(error, 'NoSuchKey') || isErrno(error, 'ENOENT')) return undefined;
       if (!(error instanceof Error)) throw error;
       if (!isS3Error(error) || error.status !== 403) return error;
-      this.context.onLoss(
+      this.mirror.context.onLoss(
         'changes of attributes and metadata',
         locationName(target),
         'comparing them requires s3:GetObject and s3:GetObjectTagging',
@@ -116,9 +116,8 @@ export class PropertyComparison {
   }
 
   async #open(folder: Location, entry: MirrorEntry): Promise<ObjectSource | LocalEntry> {
+    if (folder.kind === 'remote') return openObject(folder, entry, this.mirror.context);
     const location = childLocation(folder, entry.name);
-    if (location.kind === 'remote')
-      return new ObjectSource({ ...location, versionId: entry.versionId }, entry, this.context);
     return { name: pathOf(location), stats: await (isLink(location) ? lstatOf : stat)(pathOf(location)) };
   }
 
@@ -133,7 +132,7 @@ export class PropertyComparison {
     if (options.isRollback) return (await missingProtection(original, copy)) === 'encryption' ? 'copy' : undefined;
     const name = locationName(childLocation(target, to.name));
     const pair = [to.name, `protection ${from.state} ${from.modifiedMs}`, `${to.state} ${to.modifiedMs}`] as const;
-    const hidden = await checkLockVisible(original, name, this.context);
+    const hidden = await checkLockVisible(original, name, this.mirror.context);
     // The cache is not used if the source can have locks, because adding a lock changes nothing that a listing shows.
     if (hidden !== undefined || ((await locksOf(original)) !== 'visible' && this.known.has(...pair))) return hidden;
     const missing = await missingProtection(original, copy);
@@ -172,7 +171,11 @@ export class PropertyComparison {
     return async () => {
       if (metadata !== undefined) await setMetadataFile(path, metadata, attributes);
       if (setsAttributes)
-        reportAttributes(await applyAttributes(path, await lstatOf(path), attributes), path, this.context.onLoss);
+        reportAttributes(
+          await applyAttributes(path, await lstatOf(path), attributes),
+          path,
+          this.mirror.context.onLoss,
+        );
     };
   }
 
@@ -183,15 +186,14 @@ export class PropertyComparison {
     source: ObjectSource | LocalEntry,
     copy: ObjectSource,
   ): Promise<Update> {
-    const { context, known } = this;
-    const options = this.mirror.options.transfer;
+    const { known, mirror } = this;
+    const [context, options] = [mirror.context, mirror.options.transfer];
     // Skip a pair that an earlier run found equal. Only a local file without a metadata file is cached, by its state,
     // which changes with its attributes. Tags and locks are compared every time, because no listing shows their
     // changes.
     const pair = [to.name, `attributes ${from.state}`, `${to.state} ${to.modifiedMs}`] as const;
     if (known.has(...pair)) return undefined;
-    const all = { metadata: {}, isPreserving: true };
-    const current = await describeSource(copy, all);
+    const current = await describeFully(copy);
     const own = await metadataFileOf(source, { ...options, writesMetadataFiles: true });
     let wanted = current;
     // The time header that --update has stored does not count as a difference.
@@ -222,7 +224,7 @@ export class PropertyComparison {
       const { etag, sizeBytes, modifiedMs } = to;
       const item = { source: target, target, etag, sizeBytes, modifiedMs };
       const description = { ...wanted, tags: current.tags };
-      if (isRewritten) await copyItem(item, { ...all, isMove: false, description }, context, () => {});
+      if (isRewritten) await copyItem(item, { ...PRESERVING, isMove: false, description }, context, () => {});
       if (fields.includes('tags'))
         await (isStandard(target.s3)
           ? updateVersion(version, { tags: wanted.tags })
@@ -233,7 +235,7 @@ export class PropertyComparison {
       });
       if (!differs) return;
       // Remember the headers that the server did not store, or every run would write a new version to add them.
-      const result = await describeSource(await ObjectSource.current(version, 'HEAD', context), all);
+      const result = await describeFully(await ObjectSource.current(version, 'HEAD', context));
       for (const name of differingMetadata(wanted, result)) {
         known.add(...attempt(result));
         context.onLoss(

@@ -3,7 +3,7 @@
  *
  * An obstacle is an entry that cannot be read or is not a regular file, such as an unreadable directory or a pipe.
  */
-import { compareKeys, errorMessage } from '../../../shared/base/index.js';
+import { errorMessage, mergeByKey } from '../../../shared/base/index.js';
 import { NoFile } from '../transfer/walk.js';
 import type { Kind } from './decide.js';
 import { isFolder, type MirrorEntry } from './listing.js';
@@ -43,77 +43,35 @@ export class ListingError extends Error {
   }
 }
 
-/**
- * Pairs two listings sorted by name in byte order. Rejects an unsorted listing, which would make existing names appear
- * missing. An entry under an obstacle on the other side is paired with that obstacle.
- */
+/** Pairs two listings that are sorted by name in byte order. Throws ListingError if one of them fails. */
+export const mergeByName = <T extends { readonly name: string }>(source: AsyncIterable<T>, target: AsyncIterable<T>) =>
+  mergeByKey(
+    ['The source listing', source, (cause) => new ListingError('source', cause)],
+    ['The target listing', target, (cause) => new ListingError('target', cause)],
+    ({ name }) => name,
+  );
+
+/** Like `mergeByName`, but an entry below an obstacle on the other side is paired with that obstacle. */
 export async function* sideBySide(
   source: AsyncIterable<MirrorEntry>,
   target: AsyncIterable<MirrorEntry>,
 ): AsyncGenerator<Pair> {
-  const [left, right] = [new Side(source, 'source'), new Side(target, 'target')];
-  try {
-    await Promise.all([left.advance(), right.advance()]);
-    while (left.head !== undefined || right.head !== undefined) {
-      const [a, b] = [left.head, right.head];
-      const order = a === undefined ? 1 : b === undefined ? -1 : compareKeys(a.name, b.name);
-      const isShown = order === 0 || !(order < 0 ? isImpliedDirectory(a, b) : isImpliedDirectory(b, a));
-      if (isShown) {
-        yield {
-          source: order <= 0 ? a : left.obstacleAbove(b?.name),
-          target: order >= 0 ? b : right.obstacleAbove(a?.name),
-          nextInTarget: order < 0 ? b?.name : undefined,
-        };
-      }
-      if (order <= 0) await left.advance();
-      if (order >= 0) await right.advance();
-    }
-  } finally {
-    await Promise.all([left.close(), right.close()]);
+  let [sourceObstacle, targetObstacle]: (MirrorEntry | undefined)[] = [];
+  for await (const [name, from, to, nextName] of mergeByName(source, target)) {
+    if (name.endsWith('/') && from?.obstacle !== undefined) sourceObstacle = from;
+    if (name.endsWith('/') && to?.obstacle !== undefined) targetObstacle = to;
+    // A local directory needs no counterpart if the other side has an entry below it.
+    if (nextName?.startsWith(name) === true && isDirectory(from ?? to)) continue;
+    yield {
+      source: from ?? ifAbove(sourceObstacle, name),
+      target: to ?? ifAbove(targetObstacle, name),
+      nextInTarget: to === undefined ? nextName : undefined,
+    };
   }
 }
 
-/** True for a local directory that is implied by an entry under it on the other side. */
-const isImpliedDirectory = (folder: MirrorEntry | undefined, other: MirrorEntry | undefined): boolean =>
-  folder !== undefined &&
-  isFolder(folder) &&
-  folder.etag === '' &&
-  folder.obstacle === undefined &&
-  other?.name.startsWith(folder.name) === true;
+const isDirectory = (entry: MirrorEntry | undefined): boolean =>
+  isFolder(entry) && entry?.etag === '' && entry.obstacle === undefined;
 
-class Side {
-  head: MirrorEntry | undefined;
-  #obstacle: MirrorEntry | undefined;
-  readonly #entries: AsyncIterator<MirrorEntry>;
-
-  constructor(
-    entries: AsyncIterable<MirrorEntry>,
-    private readonly name: SideName,
-  ) {
-    this.#entries = entries[Symbol.asyncIterator]();
-  }
-
-  async advance(): Promise<void> {
-    const before = this.head;
-    if (before?.obstacle !== undefined && before.name.endsWith('/')) this.#obstacle = before;
-    try {
-      const next = await this.#entries.next();
-      this.head = next.done === true ? undefined : next.value;
-    } catch (error) {
-      throw new ListingError(this.name, error);
-    }
-    if (before === undefined || this.head === undefined || compareKeys(before.name, this.head.name) < 0) return;
-    throw new Error(
-      `The ${this.name} listing is not sorted by name (\`${this.head.name}\` came after \`${before.name}\`), ` +
-        'so missing entries cannot be determined.',
-    );
-  }
-
-  obstacleAbove(name = ''): MirrorEntry | undefined {
-    return this.#obstacle !== undefined && name.startsWith(this.#obstacle.name) ? this.#obstacle : undefined;
-  }
-
-  async close(): Promise<void> {
-    await this.#entries.return?.(undefined);
-  }
-}
+const ifAbove = (directory: MirrorEntry | undefined, name: string): MirrorEntry | undefined =>
+  directory !== undefined && name.startsWith(directory.name) ? directory : undefined;

@@ -12,7 +12,6 @@ import {
 import { hasVersioning } from '../buckets/create-like.js';
 import { NameFilter } from '../filter/name-filter.js';
 import { historyOf } from '../objects/key-order.js';
-import type { TransferContext } from '../transfer/context.js';
 import { copyItem } from '../transfer/copy-item.js';
 import type { CopyItem } from '../transfer/copy-plan.js';
 import { Unprotected } from '../transfer/errors.js';
@@ -22,7 +21,6 @@ import type { TransferTotals } from '../transfer/totals.js';
 import { TreeCopy } from '../transfer/tree-copy.js';
 import {
   areAlike,
-  bucketNames,
   copyIdOf,
   inBucket,
   isServer,
@@ -32,8 +30,8 @@ import {
   type History,
 } from './histories.js';
 import { KnownPairs } from './known-pairs.js';
-import { copyItemFor, versionEntry } from './listing.js';
-import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
+import { bucketNames, copyItemFor, versionEntry } from './listing.js';
+import { MirrorFilter, type Mirror } from './options.js';
 import { Outcomes, type MirrorListener } from './outcomes.js';
 import { requireVersioning } from '../objects/rewind.js';
 import { isForAll } from './copies.js';
@@ -43,25 +41,18 @@ import { PropertyComparison } from './same-properties.js';
 const KEY_PARALLEL = 10;
 const MARKER_ATTEMPTS_MAX = 8;
 
-interface BucketMirror extends Mirror, BucketPair {
-  readonly source: RemoteLocation;
-  readonly target: RemoteLocation;
-  readonly context: TransferContext;
+interface VersionsMirror extends Mirror {
   readonly listener: MirrorListener;
   readonly outcomes: Outcomes;
 }
 
+type BucketMirror = VersionsMirror & BucketPair;
+
 /** Failures of keys go to the listener, as do those of a server's buckets. Any other listing that fails is thrown. */
-export async function mirrorVersions(
-  from: Location,
-  to: Location,
-  options: MirrorOptions,
-  context: TransferContext,
-  listener: MirrorListener,
-  totals: TransferTotals,
-): Promise<void> {
+export async function mirrorVersions(mirror: Mirror, listener: MirrorListener, totals: TransferTotals): Promise<void> {
+  const { source: from, target: to, options } = mirror;
   const { signal, transfer } = options;
-  const run = { options, context, listener, outcomes: new Outcomes(totals, listener) };
+  const run = { ...mirror, listener, outcomes: new Outcomes(totals, listener) };
   if (!isServer(from) || !isServer(to))
     return mirrorBucket({ ...run, source: inBucket(from), target: inBucket(to), path: '' });
   const filter = new NameFilter(options);
@@ -71,19 +62,15 @@ export async function mirrorVersions(
     if (filter.excludes(path) || filter.skipsDirectory(path)) continue;
     // A dry run has reported the new bucket as a whole.
     if (transfer.dryRun !== undefined && !present.includes(name)) continue;
-    const [source, target] = [inBucket(childLocation(from, name)), inBucket(childLocation(to, name))];
+    const [source, target] = [childLocation(from, name), childLocation(to, name)];
     await mirrorBucket({ ...run, source, target, path }).catch((error: unknown) => fail(run, source, error));
   }
 }
 
 /** Records the failure of one key or bucket, and throws one that affects all. */
-function fail(
-  { options, outcomes }: Pick<BucketMirror, 'options' | 'outcomes'>,
-  location: Location,
-  error: unknown,
-): void {
+function fail({ options, outcomes }: VersionsMirror, location: Location, error: unknown): void {
   if (options.signal.aborted || (isForAll(error) && !options.isSkippingErrors)) throw error;
-  outcomes.record({ kind: 'unreadable', location, reason: error as Error });
+  outcomes.recordUnreadable(location, error);
 }
 
 async function mirrorBucket(mirror: BucketMirror): Promise<void> {
@@ -122,10 +109,8 @@ async function mirrorBucket(mirror: BucketMirror): Promise<void> {
       }
     },
   );
-  await tree.finish((location, reason) =>
-    mirror.outcomes.record({ kind: 'unreadable', location, reason: reason as Error }),
-  );
-  if (transfer.dryRun === undefined) await known.save(false);
+  await tree.finish(mirror.outcomes.recordUnreadable);
+  if (transfer.dryRun === undefined) known.save(false);
 }
 
 /**
@@ -150,7 +135,7 @@ class HistoryCopier {
   ) {
     // Compare strictly: a version that cannot be read must not be taken for a missing one.
     this.#content = new ContentComparison(mirror.source, mirror.target, known, mirror.context, true);
-    this.#properties = new PropertyComparison(mirror, known, mirror.context);
+    this.#properties = new PropertyComparison(mirror, known);
   }
 
   /** Stops at the first failure, so that no version arrives before an older one. */
@@ -219,10 +204,6 @@ class HistoryCopier {
     outcomes.record({ kind: 'conflict', location: childLocation(target, name), reason: 'content', name });
   }
 
-  #itemOf(name: string, version: VersionEntry): CopyItem {
-    return copyItemFor(this.mirror, versionEntry(name, version));
-  }
-
   async #update(name: string, version: VersionEntry, copy: VersionEntry): Promise<void> {
     if (version.isDeleteMarker !== copy.isDeleteMarker || version.sizeBytes !== copy.sizeBytes)
       throw new UsageError(
@@ -232,7 +213,7 @@ class HistoryCopier {
     const update = version.isDeleteMarker
       ? undefined
       : await this.#properties.updateFor(versionEntry(name, version), versionEntry(name, copy));
-    const item = { ...this.#itemOf(name, version), sizeBytes: 0 };
+    const item = { ...copyItemFor(this.mirror, versionEntry(name, version)), sizeBytes: 0 };
     if (update instanceof Error) fail(this.mirror, item.source, update);
     else if (typeof update === 'function') await this.#perform(item, update);
     else this.mirror.outcomes.record({ kind: 'equal' });
@@ -240,7 +221,7 @@ class HistoryCopier {
 
   #write(name: string, version: VersionEntry, origin?: VersionOrigin): Promise<void> {
     const { options, context, outcomes } = this.mirror;
-    const item = { ...this.#itemOf(name, version), origin };
+    const item = { ...copyItemFor(this.mirror, versionEntry(name, version)), origin };
     const [target, { signal }] = [inBucket(item.target), options];
     return this.#perform(item, async () => {
       if (!version.isDeleteMarker) {

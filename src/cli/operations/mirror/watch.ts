@@ -5,7 +5,6 @@
  * A gap is a period whose changes may not have been reported or applied, so that only a complete comparison finds them.
  */
 import { backoffMs, monotonicMs } from '../../../shared/base/index.js';
-import type { TransferContext } from '../transfer/context.js';
 import { locationName, type Location } from '../transfer/location.js';
 import type { Planned } from '../transfer/run.js';
 import { inodeOf } from '../transfer/source/file-source.js';
@@ -13,7 +12,7 @@ import { TransferTotals } from '../transfer/totals.js';
 import { InvalidName } from '../transfer/walk.js';
 import { Changes } from '../events/changes.js';
 import { KnownPairs } from './known-pairs.js';
-import { MirrorFilter, type Mirror, type MirrorOptions } from './options.js';
+import { MirrorFilter, type Mirror } from './options.js';
 import type { MirrorListener, Outcome } from './outcomes.js';
 import { runMirror } from './run.js';
 import { SourceReplaced, WatchedDirectory, WatchedServer, type WatchedSource } from '../events/watch-source.js';
@@ -34,22 +33,19 @@ interface WatchListener extends MirrorListener {
 
 /** Runs until the signal fires. Rejects if the first comparison does, or if the source directory is replaced. */
 export async function watchMirror(
-  source: Location,
-  target: Location,
-  options: MirrorOptions,
-  context: TransferContext,
+  mirror: Mirror,
   listener: WatchListener,
   totals = new TransferTotals(),
 ): Promise<void> {
-  const known = await KnownPairs.open(options.memoryDir, source, target);
-  await new Watch({ source, target, options }, context, listener, totals, known).run();
+  const known = await KnownPairs.open(mirror.options.memoryDir, mirror.source, mirror.target);
+  await new Watch(mirror, listener, totals, known).run();
 }
 
 class Watch {
   readonly #changes = new Changes(() => this.#wake());
   readonly #events: WatchedSource;
   /** What was reported about entries that stay as they are, so that it is not repeated by every comparison. */
-  readonly #reported = KnownPairs.inMemory();
+  readonly #reported = new KnownPairs();
   /** Buckets for which a complete comparison has been started, if a side is an entire server. */
   readonly #buckets = new Set<string>();
   #wake = (): void => {};
@@ -67,7 +63,6 @@ class Watch {
 
   constructor(
     private readonly mirror: Mirror,
-    private readonly context: TransferContext,
     private readonly listener: WatchListener,
     private readonly totals: TransferTotals,
     private readonly known: KnownPairs,
@@ -143,7 +138,7 @@ class Watch {
     await this.#events.subscribe();
     const startMs = monotonicMs();
     const { hasFailed, doneCount } = await this.#compare(undefined);
-    await this.#reported.save(true);
+    this.#reported.save(true);
     const endMs = monotonicMs();
     if (doneCount === 0) this.#durationMs = endMs - startMs;
     // Directories behind links are not watched.
@@ -161,7 +156,7 @@ class Watch {
   /** Mirrors `names` and everything below them, or everything if undefined. */
   async #compare(names: readonly string[] | undefined): Promise<{ hasFailed: boolean; doneCount: number }> {
     const { listener, totals, known } = this;
-    const { source, target, options } = this.mirror;
+    const { source, options } = this.mirror;
     const isDryRun = options.transfer.dryRun !== undefined;
     const { itemCount, sizeBytes, doneCount } = totals;
     // `totals` covers the whole watch. Subtract its starting values to report only this comparison.
@@ -204,7 +199,7 @@ class Watch {
     };
     const hadFailedName = names !== undefined && this.#hasFailedName;
     this.#hasFailedName = true;
-    const { firstFailure } = await runMirror(source, target, options, this.context, filtered, totals, {
+    const { firstFailure } = await runMirror(this.mirror, filtered, totals, {
       names,
       known,
       isNew,

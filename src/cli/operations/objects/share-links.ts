@@ -1,6 +1,6 @@
 /** The URLs that `share` created, stored in mc's share/downloads.json and share/uploads.json until they expire. */
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, renameSync } from '../../../shared/platform/index.js';
+import { existsSync, readFileSync } from 'node:fs';
+import { join, replacePrivateFile } from '../../../shared/platform/index.js';
 
 export interface ShareLink {
   /** The presigned URL, or the curl command of an upload. */
@@ -65,9 +65,6 @@ export class ShareLinks {
         ],
       ),
     );
-    mkdirSync(join(this.#file, '..'), { recursive: true, mode: 0o700 });
-    const fresh = `${this.#file}.${process.pid}.new`;
-    writeFileSync(fresh, JSON.stringify({ version: '1', shares }, undefined, '\t'), { mode: 0o600 });
-    renameSync(fresh, this.#file);
+    replacePrivateFile(this.#file, JSON.stringify({ version: '1', shares }, undefined, '\t'));
   }
 }

@@ -3,10 +3,10 @@
  * files are in the directory `nodes` beside config.json, and hold no credentials.
  */
 import { createHash } from 'node:crypto';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Alias, ServerInfo } from '../../../shared/client/index.js';
-import { renameSync } from '../../../shared/platform/index.js';
+import { replacePrivateFile } from '../../../shared/platform/index.js';
 import { readSettings } from '../input/settings-file.js';
 
 export interface KnownNodes {
@@ -53,10 +53,7 @@ export function rememberNodes(configDir: string, alias: Alias, info: ServerInfo)
   const file = fileOf(configDir, alias);
   try {
     if (current === undefined) return rmSync(file, { force: true });
-    mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-    const fresh = `${file}.${process.pid}.new`;
-    writeFileSync(fresh, JSON.stringify(current), { mode: 0o600 });
-    renameSync(fresh, file);
+    replacePrivateFile(file, JSON.stringify(current));
   } catch {
     // Ignore the failure: the command must also work with a read-only home directory.
   }

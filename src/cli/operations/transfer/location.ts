@@ -57,6 +57,8 @@ export function sourceName(location: Location): string {
 }
 
 /** The location called `name` inside a folder. `name` may contain slashes. */
+export function childLocation(folder: RemoteLocation, name: string): RemoteLocation;
+export function childLocation(folder: Location, name: string): Location;
 export function childLocation(folder: Location, name: string): Location {
   if (folder.kind === 'local') return { ...folder, text: join(folder.text, name) };
   if (folder.bucket === '') {

@@ -80,7 +80,11 @@ async function* differences(
 }
 
 async function* pairs({ source, target, matchesMarkersByPosition }: Comparison): AsyncGenerator<Pair, void> {
-  const merged = mergeByKey(["The source's listing", source.keys()], ["The target's listing", target.keys()]);
+  const merged = mergeByKey(
+    ["The source's listing", source.keys()],
+    ["The target's listing", target.keys()],
+    ({ key }) => key,
+  );
   for await (const [key, here, there] of merged) {
     const [owns, listed] = [here?.versions ?? [], there?.versions ?? []];
     const matched = matchesMarkersByPosition === true ? withMatchedMarkers(owns, listed) : listed;

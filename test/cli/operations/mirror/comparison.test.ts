@@ -115,7 +115,7 @@ describe('a comparison', () => {
     ['becomes a directory', (scene) => (fs.rmSync(scene.path('s/k')), scene.add('s/k/'))],
     ['has a counterpart that is replaced', ({ x }) => x.set('b/k', '1', { etag: 'other' })],
   ])('does not report a file as equal, or cache it, if it %s after the listing', async (_, change) => {
-    const [scene, known] = [new Scene('s/k'), KnownPairs.inMemory()];
+    const [scene, known] = [new Scene('s/k'), new KnownPairs()];
     scene.x.set('b/k', '1', { etag: 'opaque' });
     const [source, target] = [scene.at('s'), scene.at('x/b')];
     const [from, to] = await Promise.all(
@@ -130,7 +130,7 @@ describe('a comparison', () => {
   it('writes its cache of equal files and objects only if the cache has changed, and keeps the entries of names that a filter excludes', async () => {
     const scene = new Scene('x/b/a x/b/c');
     for (const key of ['a', 'c']) scene.y.set(`b/${key}`, '1', { etag: 'opaque' });
-    const [write, get] = [onBuiltin(vi.spyOn(fs.promises, 'writeFile')), vi.spyOn(scene.y, 'get')];
+    const [write, get] = [onBuiltin(vi.spyOn(fs, 'writeFileSync')), vi.spyOn(scene.y, 'get')];
     const counts: string[] = [];
     for (const step of ['first', 'same', 'filter', 'same', 'change', 'same']) {
       if (step === 'change') scene.y.set('b/a', '1', { etag: 'other' });
@@ -181,15 +181,15 @@ describe('a comparison', () => {
     for (const name of names) known.add(name, 'a', 'b');
     known.add('unknown', '', 'b');
     known.add('unknown', 'a', '');
-    await known.save(true);
-    await (await open()).save(false);
+    known.save(true);
+    (await open()).save(false);
     known = await open();
     expect([
       names.slice(1).every((name) => known.has(name, 'a', 'b')),
       known.has('unknown', '', 'b'),
       known.has('unknown', 'a', ''),
     ]).toEqual([true, false, false]);
-    await known.save(true);
+    known.save(true);
     known = await open();
     expect([known.has('0', 'a', 'b'), known.has('1', 'a', 'b')]).toEqual([false, true]);
   });
@@ -234,7 +234,7 @@ it.each([
     const [from, to] = await Promise.all(
       [source, target].map(async (side) => (await listFolder(side, signal).next()).value as MirrorEntry),
     );
-    const comparison = new ContentComparison(source, target, KnownPairs.inMemory(), scene.context());
+    const comparison = new ContentComparison(source, target, new KnownPairs(), scene.context());
     const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 3000);
     onTestFinished(() => now.mockRestore());
     const get = vi.spyOn(scene.x, 'get');

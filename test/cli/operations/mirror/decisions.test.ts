@@ -367,7 +367,10 @@ it('mirror looks up a changed object with HEAD, and skips excluded buckets and t
 
 it("the estimate of a mirror's remaining copies includes the later names that are missing or differ in size, and compares no contents", async () => {
   const scene = new Scene('s/a s/b s/c=2 s/d=22 t/c t/d t/e');
-  const items = estimateCopies({ source: scene.at('s'), target: scene.at('t'), options: optionsOf(scene, BOTH) }, 'a');
+  const items = estimateCopies(
+    { source: scene.at('s'), target: scene.at('t'), options: optionsOf(scene, BOTH), context: scene.context() },
+    'a',
+  );
   expect(await scene.list(items, ({ name }) => name)).toBe('b d');
 });
 

@@ -104,15 +104,18 @@ async function mirror(
     ...own,
   };
   const nameOf = (location: Location): string => (location.kind === 'local' ? location.text : location.key);
-  await run(source, target, options, transferContext(path('config'), signal), {
-    onStart: (item) => reported.copied.push(nameOf(item.source)),
-    onFailed: (_item, error) => reported.failed.push(String(error)),
-    onRemove: (location) => reported.removed.push(nameOf(location)),
-    onRemoveFailed: (_location, error) => reported.failed.push(String(error)),
-    onConflict: (_location, reason) => reported.passed.push(reason),
-    onInterrupted: (error) => reported.failed.push(String(error)),
-    onObstacle: (_location, reason) => reported.passed.push(String(reason)),
-  });
+  await run(
+    { source, target, options, context: transferContext(path('config'), signal) },
+    {
+      onStart: (item) => reported.copied.push(nameOf(item.source)),
+      onFailed: (_item, error) => reported.failed.push(String(error)),
+      onRemove: (location) => reported.removed.push(nameOf(location)),
+      onRemoveFailed: (_location, error) => reported.failed.push(String(error)),
+      onConflict: (_location, reason) => reported.passed.push(reason),
+      onInterrupted: (error) => reported.failed.push(String(error)),
+      onObstacle: (_location, reason) => reported.passed.push(String(reason)),
+    },
+  );
   return reported;
 }
 

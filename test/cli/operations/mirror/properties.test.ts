@@ -203,7 +203,7 @@ it('mirror reports that an unencrypted copy of an encrypted version must be remo
   scene.y.set('b/a', '1');
   const entryOn = async (s3: Scene['x']) => versionEntry('a', (await s3.listVersions('b', {})).entries[0]!);
   const sides = { source: scene.at('x/b'), target: scene.at('y/b'), options: optionsOf(scene, UPDATING) };
-  const comparison = new PropertyComparison(sides, KnownPairs.inMemory(), scene.context());
+  const comparison = new PropertyComparison({ ...sides, context: scene.context() }, new KnownPairs());
   const update = await comparison.updateFor(await entryOn(scene.x), await entryOn(scene.y));
   expect(update).toMatchObject({ message: expect.stringContaining('must be removed and copied again') as string });
 });

@@ -85,7 +85,10 @@ describe('a symbolic link', () => {
   it('is compared by its destination with --links, and removed once the source lacks it', async () => {
     const scene = new Scene('s/l>ab s/m>cd x/b/l.rclonelink=ab x/b/m.rclonelink=ef x/b/n.rclonelink');
     const [source, listener] = [{ ...scene.at('s'), keepsLinks: true }, listenerOf(scene)];
-    await runMirror(source, scene.at('x/b'), optionsOf(scene, BOTH), scene.context(), listener);
+    await runMirror(
+      { source, target: scene.at('x/b'), options: optionsOf(scene, BOTH), context: scene.context() },
+      listener,
+    );
     expect(listener.take()).toBe('+x/b/m.rclonelink -x/b/n.rclonelink');
   });
 

@@ -60,8 +60,10 @@ export async function mirror(
 ): Promise<string> {
   const [source, target] = route.split(' ').map((name) => scene.at(name));
   const listener = listenerOf(scene);
-  await runMirror(source!, target!, optionsOf(scene, options), scene.context(), listener, totals).catch(
-    listener.onInterrupted,
-  );
+  await runMirror(
+    { source: source!, target: target!, options: optionsOf(scene, options), context: scene.context() },
+    listener,
+    totals,
+  ).catch(listener.onInterrupted);
   return listener.take();
 }

@@ -70,7 +70,9 @@ async function run(
   const [listener, totals, options] = [listenerOf(scene), new TransferTotals(), optionsOf(scene, own)];
   const [source, target] = route.split(' ').map(at);
   const all = { ...options, transfer: { ...options.transfer, isPreserving: true }, memoryDir: scene.config };
-  await mirror(source!, target!, all, context(), listener, totals).catch(listener.onInterrupted);
+  await mirror({ source: source!, target: target!, options: all, context: context() }, listener, totals).catch(
+    listener.onInterrupted,
+  );
   const events = listener.take().replace(/(from|into)\/\1\d+\//g, '');
   return `${events} ${totals.doneCount}/${totals.skippedCount}/${totals.failedCount}`.trim();
 }
@@ -148,7 +150,11 @@ describe('mirror --versions', () => {
     await write('from', 'a=1 x=1 x=2');
     const listener = { ...listenerOf(scene), onObstacle: vi.fn() };
     const target = { ...at('into'), key: 'p/' };
-    await mirrorVersions(at('from'), target, optionsOf(scene, {}), context(), listener, new TransferTotals());
+    await mirrorVersions(
+      { source: at('from'), target, options: optionsOf(scene, {}), context: context() },
+      listener,
+      new TransferTotals(),
+    );
     expect([listener.take(), listener.onObstacle.mock.calls]).toMatchObject([
       expect.stringMatching(/^\+\S*p\/a$/),
       [[{ key: 'x' }, { message: expect.stringContaining('excludes it from versioning') as string }]],
@@ -236,9 +242,12 @@ describe('mirror --versions', () => {
     const events = async (isDryRun: boolean): Promise<string> => {
       const listener = listenerOf(scene);
       await mirrorVersions(
-        ...sides,
-        optionsOf(scene, { ...selection, isDryRun }),
-        context(),
+        {
+          source: sides[0],
+          target: sides[1],
+          options: optionsOf(scene, { ...selection, isDryRun }),
+          context: context(),
+        },
         listener,
         new TransferTotals(),
       );

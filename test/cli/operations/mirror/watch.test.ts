@@ -28,7 +28,10 @@ describe('a watch of a server', () => {
     const prepare = vi.fn(() => Promise.resolve());
     const [source, target] = route.split(' ').map((name) => scene.at(name));
     const all = optionsOf(scene, { ...options, signal: stop.signal });
-    const ended = watchMirror(source!, target!, all, scene.context(), { ...listener, prepare }).catch(() => {});
+    const ended = watchMirror(
+      { source: source!, target: target!, options: all, context: scene.context() },
+      { ...listener, prepare },
+    ).catch(() => {});
     onTestFinished(async () => {
       stop.abort();
       await ended;
@@ -201,7 +204,11 @@ describe('a watch of a directory', () => {
     const open = vi.spyOn(FolderWatch, 'open').mockResolvedValue({ close: () => {} } as FolderWatch);
     const all = optionsOf(scene, { ...options, signal: stop.signal });
     let hasEnded = false;
-    const ended = watchMirror(scene.at('s'), scene.at('x/b'), all, scene.context(), listener, totals)
+    const ended = watchMirror(
+      { source: scene.at('s'), target: scene.at('x/b'), options: all, context: scene.context() },
+      listener,
+      totals,
+    )
       .catch((error: unknown) => stop.signal.aborted || listener.onInterrupted(error))
       .finally(() => (hasEnded = true));
     onTestFinished(async () => {
@@ -327,7 +334,10 @@ it('mirror --watch ends the watch of a directory that was replaced', async () =>
   };
   const options = optionsOf(scene, { ...REMOVE, signal: stop.signal });
   await expect(
-    watchMirror(scene.at('s'), scene.at('x/b'), options, scene.context(), { ...listener, onStart }),
+    watchMirror(
+      { source: scene.at('s'), target: scene.at('x/b'), options, context: scene.context() },
+      { ...listener, onStart },
+    ),
   ).rejects.toThrow('unmounted or replaced');
   expect(scene.x.contents).toEqual(['b/a=1']);
 });
