@@ -14,18 +14,18 @@ export class Activity {
     return this.clock.monotonicMs() - this.#lastMs < BUSY_MS;
   }
 
-  /** Changes since the start. */
+  /** The number of changes since the store was opened. */
   get changes(): number {
     return this.#changes;
   }
 
-  /** Records a change. */
+  /** Counts a change, and marks the store as busy. */
   change(): void {
     this.#lastMs = this.clock.monotonicMs();
     this.#changes++;
   }
 
-  /** Wraps a call so that each invocation is recorded as activity. */
+  /** Wraps a call that only reads. Each invocation marks the store as busy, but does not count as a change. */
   reading<Args extends readonly unknown[], Result>(call: (...args: Args) => Result): (...args: Args) => Result {
     return (...args) => {
       this.#lastMs = this.clock.monotonicMs();

@@ -51,7 +51,10 @@ import type { ObjectInfo, Tiers } from './types.js';
 export interface HealNotices {
   /** An object is missing data on some drive, or is corrupted there (`scan` is then `deep`). */
   damaged(set: ErasureSet, volume: string, path: string, scan: 'normal' | 'deep'): void;
-  /** Heals an object without delay. Resolves when the attempt has ended, and never rejects. Only jobs set `scan`. */
+  /**
+   * Heals an object without delay. Resolves when the attempt has ended, and never rejects. Only background jobs, such
+   * as a decommission, pass `scan`; the default is `normal`.
+   */
   healNow(set: ErasureSet, volume: string, path: string, scan?: 'normal' | 'deep'): Promise<void>;
   /**
    * Reports that a write to another pool has replaced the key's null version, so that the old one in `set` is removed.
@@ -69,7 +72,9 @@ export function movingPools(leaving: LeavingPools): number[] {
   return [...leaving].flatMap(([index, state]) => (state === 'emptied' ? [] : [index]));
 }
 
-/** True for a pool in which no acknowledged write may remain. */
+/**
+ * True for a pool that is being or has been decommissioned. Not even overwrites of its own keys may be stored there.
+ */
 export function isClosedPool(leaving: LeavingPools, poolIndex: number): boolean {
   return leaving.has(poolIndex) && leaving.get(poolIndex) !== 'rebalancing';
 }
@@ -183,7 +188,7 @@ export function objectRef(bucket: string, key: string, versionId?: string): Obje
 
 const VERSION_ID = /^(null|[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/i;
 
-/** The wait for other requests on the same key: as long as the slowest of them may take. */
+/** How long to wait for a lock. It must cover the time for which the slowest other request may hold the lock. */
 export const LOCK_TIMEOUT_MS = 60_000;
 
 /** Runs `work` under the named lock. Throws timed-out, aborted, and write-quorum if too few nodes respond. */
@@ -197,7 +202,10 @@ export function withLock<T>(
   return whileHeld(context.locker.acquire([name], mode, { timeoutMs: LOCK_TIMEOUT_MS, signal }), work);
 }
 
-/** The context for work that depends on `outer`: the check of each lock that it takes also checks that one. */
+/**
+ * Returns a context for work that is valid only while the lock `outer` is held. For each lock that is taken through
+ * this context, `check` also verifies `outer`.
+ */
 export function underLock(context: StoreContext, outer: Guard): StoreContext {
   const acquire: Locker['acquire'] = async (...request) => (await context.locker.acquire(...request)).under(outer);
   return { ...context, locker: { acquire } };
@@ -328,14 +336,16 @@ export function nextModTime(context: StoreContext, key: string, versionId: strin
 }
 
 /**
- * An offset of up to 66 microseconds, derived from the version ID, that keeps mod times distinct. Two sites can each
- * write a version just after the same one. With equal times, the sites could permanently disagree on the latest.
+ * An offset of up to 66 microseconds, derived from the version ID, that keeps mod times distinct. Two replicating sites
+ * can each write a new version of a key, and both date it just after the same previous version. Without the offset the
+ * two times would be equal, and the sites could permanently disagree on which version is the latest.
  */
 export const versionSpreadNs = (versionId: string): bigint => BigInt(parseInt(versionId.slice(-4), 16) || 0);
 
 /**
- * The time for a write if the clock is behind the key's newest version. For a folder object (`dir/`) the step is a
- * millisecond: it has no versions, and other sites compare its times in listings, which show only milliseconds.
+ * The mod time for a write if the clock is behind the key's newest version: 1 ns after that version, plus the offset of
+ * `versionSpreadNs`. For a folder object (`dir/`) the step is 1 ms instead of 1 ns: it has no versions, and other sites
+ * compare its times in listings, which show only milliseconds.
  */
 export const modTimeAfter = (key: string, versionId: string, newestNs: bigint): bigint =>
   newestNs + (key.endsWith('/') ? 1_000_000n : 1n) + versionSpreadNs(versionId);
@@ -366,7 +376,10 @@ export async function setForWrite(
   return withCurrentDrives(await chooseSet(context, ref, size, ifHeld));
 }
 
-/** The set for a delete marker, which may be stored with the versions that it hides. */
+/**
+ * The set for a delete marker: the set that has the key's latest version, even if its pool takes no new objects. If the
+ * key does not exist, a set is chosen as for any write.
+ */
 export async function setForMarker(context: StoreContext, ref: ObjectRef): Promise<ErasureSet> {
   const { bucket, key, path } = ref;
   const found =
@@ -414,8 +427,9 @@ async function chooseSet(
 const isFound = (place: { readonly set: ErasureSet }): place is FoundVersion => 'version' in place;
 
 /**
- * After a lookup failed with `error`: the set in which the key has no read quorum although all drives are online. The
- * key is lost there, and the write that restores it must replace those remains. Rethrows `error` otherwise.
+ * Handles the failure (`error`) of the lookup before a write. If the key has no read quorum in a set although all
+ * drives are online, the object is lost, and that set is returned: the new write must go there to replace the
+ * unreadable files. In any other case, rethrows `error`.
  */
 async function locateRemains(
   context: StoreContext,

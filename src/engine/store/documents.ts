@@ -31,8 +31,9 @@ interface DocumentStore extends Pick<ObjectStore, 'list' | 'open'> {
 /** The methods throw what the store throws. */
 export class Documents {
   /**
-   * @param keys without them, the bytes are read and written as they are
-   * @param encryption what a KMS encrypts: the document, as MinIO does for IAM and settings, or its object (SSE-S3)
+   * @param keys the keys that encrypt and decrypt documents. Without them, the bytes are read and written as they are.
+   * @param encryption how documents are encrypted if there is a KMS. `document`: the bytes are encrypted before they
+   * are stored, as MinIO does for IAM and settings. `object`: they are stored as an SSE-S3 object.
    */
   constructor(
     private readonly store: DocumentStore,
@@ -122,7 +123,10 @@ export class Documents {
     return whileHeld(this.store.locker.acquire([`${SYSTEM_VOLUME}/${name}`], 'write', { timeoutMs }), work);
   }
 
-  /** Locks, reads, edits and commits. Nothing is written if `edit` throws, or returns its argument or undefined. */
+  /**
+   * Locks, reads, edits and commits. Nothing is written if `edit` throws, returns `current` itself, or returns
+   * undefined.
+   */
   update<T, Edited extends T | undefined>(
     path: string,
     codec: Codec<T>,
@@ -143,7 +147,10 @@ export class Documents {
   }
 }
 
-/** The store's own documents. Their changes do not count as activity, so they cause no scan. */
+/**
+ * The documents that the store itself keeps. Writing them does not count as a change of the store's contents, so it
+ * does not make the scanner run again.
+ */
 export function documentsOf(context: StoreContext): Documents {
   const versioning = 'unversioned';
   return new Documents({

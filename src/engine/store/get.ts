@@ -33,9 +33,10 @@ export async function statObject(
 }
 
 /**
- * Like statObject. The opened object stays readable if it is overwritten or deleted meanwhile.
+ * Looks up a version as `statObject` does, with the same errors, and opens it for reading. The opened object stays
+ * readable if it is overwritten or deleted meanwhile.
  *
- * @param known the result of a lookup with data that the caller has already made
+ * @param known the result of a lookup with `inline: true`, if the caller has already made one
  */
 export async function openObject(
   context: StoreContext,

@@ -252,7 +252,10 @@ export class Volumes {
     }
   }
 
-  /** Data dirs of deleted objects that are still being read do not count; they are added to `leaving`. */
+  /**
+   * True if there is a file anywhere below the directory. A deleted object's data dir (the directory of its part files)
+   * does not count if it remains only because a read is in progress; its path is added to `leaving`.
+   */
   #containsFile(directory: string, leaving: string[]): boolean {
     return hasEntry(directory, (entry) => {
       if (!entry.isDirectory()) return true;
@@ -277,7 +280,10 @@ export class Volumes {
     this.readers.follow(dataDir, into, remove);
   }
 
-  /** Hides a directory with one rename, then removes it incrementally; after a crash, listStaged removes the rest. */
+  /**
+   * Moves a directory into `.minio.sys/tmp` with one rename, then removes it incrementally. After a crash, the next
+   * start removes the rest (in `Drive.listStaged`).
+   */
   #moveToTrash(directory: string): Promise<void> {
     const trash = randomUUID();
     const into = this.area.path(trash, 'trash');

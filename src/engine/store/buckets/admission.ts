@@ -35,7 +35,10 @@ export class Admission {
     this.#prepared = new RecentlyChecked((bucket) => prepareRebuildingDrives(context, bucket), context.clock);
   }
 
-  /** Runs a change of a key with a recorder, which marks the change for replication and reports it afterwards. */
+  /**
+   * Runs `change` with a `ChangeRecorder`, which notes in the version's metadata that the change must be replicated,
+   * and afterwards reports the change to `onRecorded`.
+   */
   async #recording<T>(bucket: string, key: string, change: (recorder: ChangeRecorder) => Promise<T>): Promise<T> {
     const { settings, onRecorded } = this;
     await this.#prepared.check(bucket);

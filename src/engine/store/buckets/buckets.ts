@@ -122,7 +122,7 @@ export class Buckets {
     await Promise.all(sets.map((set) => onMostDrives(set, remove)));
   }
 
-  /** Creates a bucket unless it exists, and restores its settings from elsewhere. */
+  /** Creates the bucket unless it exists, and stores the imported `settings` for it. */
   async import(bucket: string, settings: BucketSettings): Promise<void> {
     await orUndefined(this.create(bucket, {}), 'bucket-exists');
     await withLock(this.options.context, bucketLock(bucket), (lock) =>
@@ -186,7 +186,7 @@ export class Buckets {
     for (const set of await this.#sets()) {
       let seen = 0;
       let enough: () => void = () => undefined;
-      // Once half of the drives have it, do not wait for a hung drive.
+      // Once half of the drives have reported the bucket's directory, do not wait for a hung drive.
       const isSeen = new Promise<undefined>((resolve) => (enough = () => resolve(undefined)));
       const all = onMostDrives(set, async (drive): Promise<VolumeInfo> => {
         const info = await drive.statVolume(bucket);
@@ -328,8 +328,9 @@ function byDirectory(outcomes: readonly DriveOutcome<unknown>[]): Record<'having
 }
 
 /**
- * Like `onEachDrive`, but a drive much slower than most fails with drive-timeout, though it may still execute the call.
- * The wait for slow drives begins once a majority has responded, which includes errors such as volume-not-found.
+ * Runs `call` on every drive of the set, and returns each drive's outcome. Once a majority has responded, the other
+ * drives get a short grace period; errors such as volume-not-found count as responses. The outcome of a drive that
+ * takes longer is drive-timeout, though the drive may still execute the call.
  */
 async function onMostDrives<T>(set: ErasureSet, call: (drive: Drive) => Promise<T>): Promise<DriveOutcome<T>[]> {
   const votes = set.drives.map(async (drive): Promise<Outcome<Outcome<T>>> => {

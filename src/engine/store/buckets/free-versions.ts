@@ -7,7 +7,8 @@ import { keysOfSet } from '../list/set-keys.js';
 /**
  * Removes a bucket's free versions (hidden records of tier data that awaits deletion), which would otherwise keep the
  * bucket from being deleted.
- * @param isJournaled their remote data will be deleted through the tier journal
+ * @param isJournaled true if the caller has recorded the bucket's remote objects in the tier journal, the stored list
+ * of objects to delete from remote tiers. Otherwise the remote data stays, and a warning is logged.
  */
 export async function dropFreeVersions(context: StoreContext, bucket: string, isJournaled: boolean): Promise<void> {
   let dropped = 0;

@@ -1,7 +1,10 @@
 /** Quota for a body whose size is not known in advance. */
 import type { QuotaLedger } from './quota.js';
 
-/** The reservation grows in steps of this size, because in a request worker each step is a call to the main process. */
+/**
+ * The reservation grows in steps of this size, because in a request worker (an additional process that serves S3
+ * requests) each step is a call to the main process.
+ */
 const STEP_BYTES = 4 * 1024 * 1024;
 
 export class GrowingReservation {
@@ -14,8 +17,8 @@ export class GrowingReservation {
   ) {}
 
   /**
-   * Passes the stream through, and reserves quota as bytes arrive. Throws quota-exceeded before the end if any do not
-   * fit.
+   * Passes the stream through, and reserves quota as bytes arrive. If the body exceeds the quota, the returned stream
+   * throws quota-exceeded instead of ending.
    */
   async *covering(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
     let [size, reserved] = [0, 0];

@@ -9,12 +9,12 @@ import { SHORT_GRACE, gather, outcomeOf } from '../outcomes.js';
 
 /**
  * Decides by the number of drives with and without the bucket's directory. An acknowledged creation or removal reaches
- * more than half of the drives, so a minority may simply have missed it. If a minority has the directory and no drive
- * reports it missing, the others are new, slow or offline. If the counts do not decide, the heal journal may show which
- * drives missed a change.
+ * more than half of the drives, so a minority may simply have missed it. The bucket also counts as present if only a
+ * minority has the directory but no drive reports it missing, because the other drives are then slow, offline or being
+ * rebuilt. If the counts do not decide, the heal journal may show which drives missed a change.
  *
  * @param having the drives that have the directory
- * @param without the drives that report it missing
+ * @param without the drives that report it missing. Those that are being rebuilt are ignored.
  */
 export async function bucketPresence(
   set: ErasureSet,

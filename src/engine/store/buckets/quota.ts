@@ -11,7 +11,8 @@ const COUNT_AGE_MAX_MS = 10_000;
 export interface QuotaLedger {
   /**
    * Holds `bytes` of the quota while `write` runs. Throws quota-exceeded.
-   * @param creditBytes will be freed by this write, and are available to it alone
+   * @param creditBytes bytes that this write will free, for example by replacing a version. They are subtracted from
+   * the usage when this write is checked against the quota, but not when other writes are.
    */
   reserve<T>(bytes: number, creditBytes: number, write: () => Promise<T>): Promise<T>;
   readonly added: (bytes: number) => void;
@@ -130,7 +131,10 @@ export class Quotas implements QuotaLedgers {
     return undefined;
   }
 
-  /** As `ledger`, for deletions: they go ahead even if the count cannot be read. */
+  /**
+   * Like `ledger`, but returns undefined if the scanner's count cannot be read. For operations that the quota must not
+   * block, such as deletions.
+   */
   async ledgerIfReadable(bucket: string, settings: BucketSettings): Promise<QuotaLedger | undefined> {
     return orUndefined(this.ledger(bucket, settings));
   }

@@ -1,4 +1,4 @@
-/** Caches the bucket existence check that every request makes. */
+/** Remembers for a second that a check of a bucket succeeded, such as the existence check that every request makes. */
 import type { Clock } from '../../../shared/base/index.js';
 
 const RECHECK_MS = 1000;

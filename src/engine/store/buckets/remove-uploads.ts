@@ -1,6 +1,6 @@
 /**
  * Removes the multipart uploads of a bucket that no longer exists, so that they do not appear in a new bucket of the
- * same name. An upload's record is its xl.meta, in which mts stores the bucket and key, and MinIO does not.
+ * same name. An upload's record is its xl.meta. mts stores the upload's bucket and key in the record; MinIO does not.
  */
 import { mapInOrder } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';

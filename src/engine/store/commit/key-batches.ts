@@ -17,8 +17,9 @@ export interface Waiting<Change, Result> {
 interface Steps<Change, Result> {
   alone(context: StoreContext, change: Change, lock: Held): Promise<Result>;
   /**
-   * Settles the changes that it can make together, and returns the others, which are then made alone. If it throws, all
-   * unsettled changes fail with that error.
+   * Applies the changes that can share a transaction, and resolves or rejects each of them. Returns the remaining
+   * changes, which are then passed to `alone` one by one. If it throws, all changes that are still pending fail with
+   * that error.
    */
   together(
     context: StoreContext,
@@ -37,7 +38,10 @@ export class KeyBatches<Change, Result> {
 
   constructor(private readonly steps: Steps<Change, Result>) {}
 
-  /** Joins the changes that wait for the key's lock. No change waits for others to arrive. */
+  /**
+   * Adds the change to the batch that is waiting for the key's lock, or starts a new batch. A batch runs as soon as it
+   * has the lock, and never waits for more changes to arrive.
+   */
   run(context: StoreContext, ref: ObjectRef, change: Change): Promise<Result> {
     const batches = getOrInsert(this.#waiting, context.locker, () => new Map<string, Waiting<Change, Result>[]>());
     const name = lockName(ref);

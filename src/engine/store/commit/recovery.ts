@@ -22,11 +22,11 @@ export interface RecoveryReport {
   /** Transactions carried to their end. */
   readonly completed: number;
   readonly dropped: number;
-  /** Drives whose leftovers could not be read; they are retried at the next start. */
+  /** Drives whose leftovers could not be read; the next recovery tries them again. */
   readonly unread: readonly string[];
 }
 
-/** How long recovery waits for the lock of a change in progress; the next round retries. */
+/** How long recovery waits for an object's lock. After that, it leaves the transaction to the next periodic run. */
 const LOCK_WAIT_MS = 5000;
 
 interface RecoverOptions {
@@ -119,9 +119,9 @@ async function recoverOne(
   if (decision === 'open') return undefined;
   await lock.check();
   const isDone = decision === 'done';
-  // Add heal journal entries for the drives without leftovers, which either settled the transaction or missed it. For a
-  // dropped transaction, only offline drives get one: they may have committed it, and without an entry that version
-  // would later look like a lost object.
+  // Add entries to the heal journal (each drive's list of changes that other drives missed) for the drives without
+  // leftovers, which either settled the transaction or missed it. For a dropped transaction, only offline drives get an
+  // entry: they may have committed it, and without an entry that version would later look like a lost object.
   const missed = set.drives.flatMap((drive, slot) =>
     leftovers.some((leftover) => leftover.drive === drive) || (!isDone && drive?.state === 'online') ? [] : [slot],
   );
@@ -154,8 +154,8 @@ async function recoverOne(
 }
 
 /**
- * Abandons a change that other drives have but this drive can never commit: a later change was staged on it, or its
- * xl.meta has changed or is unreadable. Healing brings the drive up to date.
+ * Abandons a change that other drives have but this drive can never commit: a later change was staged on the drive, or
+ * the drive's xl.meta has changed or is unreadable. Healing brings the drive up to date.
  */
 async function abandon(set: ErasureSet, { drive, transaction }: Leftover): Promise<void> {
   const { volume, path } = transaction;

@@ -51,7 +51,8 @@ export async function changeEach(
 }
 
 /**
- * Writes a marker with its own time in place of whatever has its ID in the set. Throws write-quorum.
+ * Writes a delete marker, replacing any version with the same version ID in the set. The marker keeps the mod time that
+ * the caller gave it, even if the key has newer versions. Throws write-quorum.
  *
  * @param found the version that has the marker's ID, from a lookup on all drives
  */
@@ -109,8 +110,9 @@ export async function changeOnAll(
   try {
     return await runTransaction(context.driveQueues, request, context.log);
   } catch (error) {
-    // Deleting a key that does not exist must succeed on full drives too. Normally the delete marker is staged, and
-    // `isNeeded` drops it if the drives report no such key. Full drives cannot stage it, so look the key up instead.
+    // Deleting a key that does not exist must succeed on full drives too. Normally each drive first stages the delete
+    // marker (writes it to `tmp`) and reports whether it has the key, and `isNeeded` drops the marker if the key does
+    // not exist. Full drives cannot stage the marker, so look the key up instead.
     if (!isStorageError(error, 'storage-full') || more.isNeeded === undefined) throw error;
     const found = await locate(context, { ...ref, versionId: undefined }, { inline: false });
     if (found !== undefined || more.isNeeded([{ changed: true }])) throw error;

@@ -16,9 +16,11 @@ export interface RevisionStep<T extends Version> extends Pick<Revision, 'number'
 }
 
 /**
- * The records to write, in order; each must reach a write quorum before the next. If all drives are up to date, that is
- * only `next`. Otherwise the unchanged record `current` is written first: with the highest number that was seen, if no
- * majority has that number, and with the number after it, if a drive did not respond and may hold that number.
+ * The records to write, in order; each must reach a write quorum before the following one is written. If all drives are
+ * up to date, the only record is `next`, the changed version. Otherwise the unchanged version `current` is first
+ * written up to twice:
+ * - with the highest revision number that was seen, if no majority has that number;
+ * - with that number plus one, if a drive did not respond, because that drive may hold this number.
  *
  * @param found from a lookup on all drives, under the object's lock
  */

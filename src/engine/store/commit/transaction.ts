@@ -27,9 +27,13 @@ export interface TransactionRequest extends Named {
   readonly drives: readonly (Drive | undefined)[];
   readonly volume: string;
   readonly path: string;
-  /** One per slot. Called first with undefined, and again with `newestModTimeNs` if a drive holds a newer version. */
+  /**
+   * Returns one change per slot. It is first called with undefined. If the drives then report a version that is not
+   * older than `modTimeNs()`, it is called again with the newest mod time that they reported, so that it can give the
+   * new version a later time. The second result is staged in place of the first.
+   */
   readonly changes: (newestModTimeNs: bigint | undefined) => readonly DriveChange[];
-  /** Mod time of the last result of `changes`. A version that is not newer than the object's newest is restaged. */
+  /** The mod time of the version in the last result of `changes`. If unset, `changes` is called only once. */
   readonly modTimeNs?: () => bigint;
   /** Receives the prior state of the drives that staged the change. If it returns false, the change is dropped. */
   readonly isNeeded?: (before: readonly StageResult[]) => boolean;
@@ -45,7 +49,10 @@ export interface TransactionRequest extends Named {
   readonly incomplete?: readonly number[];
   /** True if these slots hold enough shards of every part for a write quorum. Needed only if `incomplete` is set. */
   readonly hasDataQuorum?: (slots: readonly number[]) => boolean;
-  /** Leaves no free version for a tiered version that it removes: a copy in another pool uses the remote data. */
+  /**
+   * If true, removing a tiered version leaves no free version, so its remote data is not deleted. Set it if a copy of
+   * the version in another pool uses the same remote data.
+   */
   readonly keepsTierData?: boolean;
   /** What failed, as a sentence's subject, for error messages. */
   readonly what: string;
@@ -176,7 +183,7 @@ export async function runTransaction(
       changed,
     };
   } finally {
-    // Whatever was not resolved above failed.
+    // Unblock the drives' tasks if the transaction ended early. A signal that is already resolved keeps its value.
     restage.resolve(undefined);
     decided.resolve({ kind: 'drop' });
     finished.resolve({ kind: 'leave' });
@@ -304,9 +311,10 @@ function commitErrorOf({ newestModTimeNs }: StageResult, decision: Decision, dri
 }
 
 /**
- * Keeps a late drive from bringing back a version that was deleted since. A drive without the object cannot tell that
- * itself, so the other drives are asked. If a majority still has the version, it was not deleted, and any later
- * deletion will find it on this drive.
+ * Returns an error if a late drive must not commit, because it could bring back a version that was deleted after the
+ * transaction ended. The drive does not have the object, so it cannot detect the deletion itself, and the set's drives
+ * are asked. If a majority still has the version, it was not deleted, and any later deletion will find it on this
+ * drive.
  */
 async function removedSince(
   { drives, volume, path }: TransactionRequest,

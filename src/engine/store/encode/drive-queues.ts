@@ -29,7 +29,10 @@ export class DriveQueues {
     return this.#driveQueue(drive).overdue > 0;
   }
 
-  /** Runs a change of an object on a drive, after earlier changes of that object there. The work must end by itself. */
+  /**
+   * Runs a change of an object on a drive, after earlier changes of that object there. The queue has no timeout, so
+   * `work` must eventually resolve or reject even if the drive hangs.
+   */
   run(drive: Drive, object: string, work: () => Promise<void>): void {
     const driveQueue = this.#driveQueue(drive);
     driveQueue.pending++;
@@ -43,7 +46,7 @@ export class DriveQueues {
     driveQueue.last.set(object, done);
   }
 
-  /** The last pending change of an object on a drive. It always ends by itself. */
+  /** The last pending change of an object on a drive. The promise always resolves eventually, and never rejects. */
   pendingChange(drive: Drive, object: string): Promise<void> | undefined {
     return this.#driveQueue(drive).last.get(object);
   }

@@ -1,4 +1,7 @@
-/** A small object's shards as they are kept in xl.meta: for each block a hash and a piece, the same stream as in a part file. */
+/**
+ * Encodes a small object into the shards that are stored inline in xl.meta. Each drive gets one byte stream in the
+ * format of a part file: for each block, a bitrot hash followed by the drive's shard of that block.
+ */
 import { allocateBytes } from '../../../shared/base/index.js';
 import { erasureCodec } from '../../../shared/erasure/index.js';
 import type { ErasureLayout } from '../../../shared/format/index.js';

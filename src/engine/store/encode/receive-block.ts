@@ -35,8 +35,9 @@ export async function receiveBlock(
   const earlierBytes = reader.receivedBytes;
   let parked: Slab | undefined;
   const endWait = transferMemory.awaitClient(share, slabSize, {
-    // Count at most two blocks of progress. A compressed block can consume any number of client bytes, and would
-    // otherwise earn the right to keep the slab indefinitely.
+    // The client keeps up if it has sent `STEP_BYTES` for each of the `stepCount` check intervals so far. Count at most
+    // two blocks of its bytes: a compressed block can consume any number of client bytes, so the upload could otherwise
+    // keep the slab indefinitely.
     keepsUp: (stepCount) =>
       reader.isEncoding || Math.min(reader.receivedBytes - earlierBytes, 2 * blockSize) >= stepCount * STEP_BYTES,
     giveBack: () => {

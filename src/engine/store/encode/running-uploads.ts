@@ -13,14 +13,17 @@ export class RunningUploads {
   }
 
   /**
-   * Call this after the upload has failed or committed. The commit records the skipped drives as having missed the
-   * write, and the health report then finds them there.
+   * Call this after the upload has failed or committed. The commit enters the skipped drives in the heal journal (the
+   * list of writes that drives have missed), which is where the health report finds them from then on.
    */
   delete(writers: ShardWriters): void {
     this.#uploads.delete(writers);
   }
 
-  /** An upload whose client is pausing has lost its part files on these drives, but notices that only later. */
+  /**
+   * Records that these drives went offline, so that all running uploads count as skipping them. The uploads have lost
+   * their part files there, but an upload whose client is pausing notices that only at its next write.
+   */
   noteOffline(endpoints: readonly string[]): void {
     for (const { takenOffline } of this.#uploads.values()) for (const endpoint of endpoints) takenOffline.add(endpoint);
   }

@@ -35,7 +35,8 @@ export class ShardWriters {
   }
 
   /**
-   * Appends to each slot's file. Resolves when no remaining drive needs the memory. Throws write-quorum, storage-full.
+   * Appends to each drive's part file; `slot` is the drive's position in the set. Resolves when every drive has either
+   * written its buffers or been dropped, so that the caller can reuse them. Throws write-quorum, storage-full.
    * @param isLast also closes the files, which saves a round trip
    */
   async append(framesOf: (slot: number) => readonly Uint8Array[], isLast: boolean): Promise<void> {
@@ -46,8 +47,8 @@ export class ShardWriters {
   }
 
   /**
-   * Closes the files. They are synced later, when the write is staged or the part is added to its upload. Throws
-   * write-quorum, storage-full.
+   * Closes the files. They are fsynced later, when the object's commit is prepared or the part is added to its
+   * multipart upload. Throws write-quorum, storage-full.
    */
   async close(): Promise<void> {
     if (!this.#isClosed) await this.#onEach((writer) => writer.close());

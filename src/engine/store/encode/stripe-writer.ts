@@ -18,7 +18,7 @@ export const UNTHREADED_DIGEST_BYTES_MAX = 256 * 1024;
 
 /** Each call to a drive has a fixed cost, so one call takes up to this many blocks. */
 const RUN_BLOCKS_MAX = 5;
-/** A run ends with the first block after this time, so that slow clients and slow drives hold few slabs. */
+/** A run that is older than this takes no further block, so that slow clients and slow drives hold few slabs. */
 const RUN_MS_MAX = 500;
 
 interface StripeTarget {
@@ -118,7 +118,7 @@ class Runs {
     private readonly writers: ShardWriters,
   ) {}
 
-  /** The next block. Throws what the reader throws, and if an earlier run has failed. */
+  /** Receives the next block. Throws what the reader throws, or the error of an earlier run that has failed. */
   async receive(source: BlockSource): Promise<ReceivedBlock> {
     const { frames, startedMs } = this.#filling;
     if (frames.length === RUN_BLOCKS_MAX || performance.now() - startedMs > RUN_MS_MAX) await this.#send();

@@ -1,6 +1,6 @@
 /**
- * An upload reserves ("is charged for") its memory and its file descriptors together, before it reads its body. So it
- * never holds one while it waits for the other, and is never refused halfway.
+ * An upload reserves ("is charged for") its memory and its file descriptors together, from the process's budgets,
+ * before it reads its body. So it never holds one resource while it waits for the other, and is never refused halfway.
  */
 import { BLOCK_SIZE_BYTES, charges, onRoom, StorageError, type Shortage } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
@@ -9,7 +9,10 @@ import type { Named } from '../quorum.js';
 export interface UploadNeeds {
   readonly bytes: number;
   readonly files: number;
-  /** True if the holder starts further uploads. It must then leave at least half of the budget to them. */
+  /**
+   * True if this upload starts further uploads while it holds its charge. It is then admitted only if at least half of
+   * the budget stays free for those uploads.
+   */
   readonly startsOthers?: boolean;
 }
 
@@ -22,7 +25,10 @@ export const stripedNeeds = (driveCount: number, size: number | undefined): Uplo
   files: driveCount,
 });
 
-/** Charges at once, for work that has a concurrency limit of its own. Returns the release, which is idempotent. */
+/**
+ * Reserves without checking the budget or waiting, so the caller must have checked it or must limit its own
+ * concurrency. Returns an idempotent function that releases the reservation.
+ */
 export function takeCharge({ bytes, files }: UploadNeeds): () => void {
   let isHeld = true;
   charges.buffers.add(bytes);

@@ -1,6 +1,7 @@
 /**
- * Reads the buckets and objects of a drive without erasure coding (2016 to 2022) in place: data is in plain files,
- * metadata in fs.json files (format/fs-json.ts). There is no versioning or bitrot protection, and nothing is written.
+ * Reads the buckets and objects of a drive without erasure coding (MinIO's FS mode, 2016 to 2022) in place: data is in
+ * plain files, metadata in fs.json files (format/fs-json.ts). There is no versioning or bitrot protection, and nothing
+ * is written.
  */
 import { isBucketName, settingsOf, type BucketSettings } from '../../../shared/bucket/index.js';
 import { open, readdir, readFile, stat, type FileHandle } from 'node:fs/promises';

@@ -40,7 +40,7 @@ export async function findFsDrive({ pools }: ClusterLayout): Promise<FsDrive | u
   return format && { path: only.path, format };
 }
 
-/** `reason` is the reason in the error that rejects changes. */
+/** @param reason why the store is read-only, for the message of the error that rejects changes */
 export function openFsStore(root: string, reason: string): Store {
   const fs = new FsStore(root);
   return {
@@ -50,7 +50,8 @@ export function openFsStore(root: string, reason: string): Store {
     readHistory: () => Promise.resolve(fs),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
-    // Nothing can be written, and nothing counts the objects.
+    // No space is available, because the store is read-only. The used bytes are those of the whole file system, because
+    // no scanner counts the objects.
     async capacity() {
       const { totalBytes, usedBytes } = bytesOfFileSystem(await statfs(root));
       return { totalBytes, usedBytes, availableBytes: 0 };

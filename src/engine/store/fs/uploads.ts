@@ -1,8 +1,8 @@
 /**
- * Incomplete multipart uploads on a drive without erasure coding. Releases until early 2018 stored them in
+ * Incomplete multipart uploads on a drive without erasure coding. MinIO releases until early 2018 stored them in
  * `multipart/<bucket>/<key>/<id>`, listed in an uploads.json and with their parts in fs.json. Later releases use
- * `multipart/<SHA-256 of bucket/key>/<id>`, with one file per part named `<number>.<etag>.<client's size>`. These do
- * not record their key, so they are found only by the exact key.
+ * `multipart/<SHA-256 of bucket/key>/<id>`, with one file per part named `<number>.<etag>.<client's size>`. Uploads in
+ * that later layout do not record their key, so they are found only by the exact key.
  */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -84,7 +84,8 @@ export class BackgroundHeals {
         this.count(await heal(object));
       });
     } catch (error) {
-      // Stopped, or other requests hold the object's lock: the next read reports it again.
+      // Ignore a StorageError: healing was stopped, or other requests hold the object's lock. The next read of the
+      // object reports the damage again.
       if (!(error instanceof StorageError)) onFailure(error);
     } finally {
       notices.dequeue(object);

@@ -23,8 +23,8 @@ export class DamageNotices implements HealNotices {
   #onNew: ((object: DamagedObject) => Promise<void>) | undefined;
 
   /**
-   * Receives the old copies that an overwrite in another pool has replaced, in order to remove them. It is set only
-   * while background healing runs; the scanner finds the copies that are not reported.
+   * Called when an overwrite has stored a key's new null version in another pool, so that the old copy gets removed. It
+   * is set only while background healing runs; the scanner finds the old copies that are not reported.
    */
   replaced: HealNotices['replaced'];
 

@@ -1,10 +1,10 @@
 /**
- * The rebuild of a drive that is new, was erased, or missed too many writes. It is a task whose checkpoint is MinIO's
- * healing tracker on the drive itself, so it needs no write quorum and MinIO can continue it. Until the tracker is
- * finished, an object's absence from the drive proves nothing.
+ * The rebuild of a drive that is new, was erased, or missed too many writes. Its progress is saved in MinIO's healing
+ * tracker, a file on the drive itself, so saving needs no write quorum and MinIO can continue the rebuild. Until the
+ * tracker is marked finished, an object's absence from the drive does not show that the object does not exist.
  *
- * It heals the queued buckets and the uploads in progress. It then compares the drive's listing of all buckets and
- * system objects with those of the other drives, and heals what still differs.
+ * The rebuild heals the buckets that are queued in the tracker, and the multipart uploads in progress. It then compares
+ * the drive's listing of all buckets and system objects with those of the other drives, and heals what still differs.
  *
  * A drive is "complete" if it is online and not marked for a rebuild. The heal journal is each drive's list of objects
  * that other drives have missed; its entries are retried in the background.
@@ -59,8 +59,8 @@ export interface DriveHealOptions {
   /** Called when the drive has all data, before it is marked healthy. */
   readonly onRebuilt: (set: ErasureSet, slot: number, drive: Drive) => Promise<void>;
   /**
-   * Called after the tracker is marked finished and before this node marks the drive healthy, so that a healthy status
-   * here holds on every node.
+   * Notifies the other nodes. It is called after the tracker is marked finished and before this node marks the drive
+   * healthy, so that once this node reports the drive as healthy, the other nodes do too.
    */
   readonly onHealthy: () => Promise<void>;
   /** The totals to heal, from the last usage count. */
@@ -86,7 +86,10 @@ export class DriveHeal {
   readonly failures: HealFailure[] = [];
   #tracker: HealingTracker | undefined;
   #task: TaskRun | undefined;
-  /** True if users or settings are on the list of lost versions. */
+  /**
+   * True if the rebuild has found a lost system object, such as a user or a bucket's settings, whose loss has not been
+   * acknowledged with `mts cluster losses --acknowledge`.
+   */
   #lacksDocuments = false;
 
   constructor(
@@ -105,8 +108,8 @@ export class DriveHeal {
   }
 
   /**
-   * True if the rebuild finished. False if it must wait: another drive of the set is being healed, or drives went
-   * offline. Throws aborted.
+   * True if the rebuild finished. False if it must be retried later, for example because another drive of the set is
+   * being healed, drives went offline, or this drive is full. Throws aborted.
    */
   async run(signal: AbortSignal): Promise<boolean> {
     const { locker, log, problems } = this.options;
@@ -220,8 +223,8 @@ export class DriveHeal {
     const sources = await this.#sources();
     if (sources === undefined) return;
     const concurrency = this.options.workers();
-    // Start no more large keys than the heal queue runs at once. Keys that waited in the queue would otherwise be
-    // healed during the throttle's pauses.
+    // Start no more large keys than the heal queue runs at once. The throttle slows the rebuild by pausing before
+    // further keys are started, so keys that already waited in the queue would be healed during those pauses.
     const largeWeight = Math.max(1, concurrency / this.options.queue.concurrency);
     await walkRange(task, range, {
       concurrency,
@@ -275,7 +278,8 @@ export class DriveHeal {
             // Skip a key that has a heal journal entry: its failure is already counted, and the journal retries it.
             if (isSame || (await drive.missedBy({ volume: bucket, path: encodeObjectPath(key) })).includes(slot))
               return NOTHING;
-            // A lost system document, such as the scanner's state, must not block a set that is short of drives.
+            // Ignore `shortage` for system objects: one that cannot be healed, such as the scanner's state, must not
+            // end the rebuild. Lost users and settings are handled below.
             const shortage = bucket === SYSTEM_VOLUME ? undefined : sources.shortage;
             return withoutUnchanged(await this.#healKey(task, bucket, listed, shortage));
           },
@@ -361,7 +365,7 @@ export class DriveHeal {
     return trackers.every((read) => read?.ok === true && read.value?.isFinished === false);
   }
 
-  /** Throws the error that prevents any further writes to the drive. */
+  /** Throws if `items` show that this drive is full, or that it failed with one of `codes`. */
   #stopIfBlocked(items: readonly HealItem[], codes: readonly StorageErrorCode[] = []): void {
     const own = items.flatMap((item) => driveOf(item, this.set, this.slot) ?? []);
     const failure = own.find(({ code }) => code === 'drive-full' || (code !== undefined && codes.includes(code)));

@@ -17,7 +17,10 @@ import type { DriveHealStatus } from './types.js';
 export class DriveHeals {
   readonly #trackers = new Map<Drive, HealingTracker>();
   readonly #heals = new Map<Drive, DriveHeal>();
-  /** Counts that are used instead of the scanner's totals while a set has rebuilds. */
+  /**
+   * For each set with a local rebuild: a fresh count of its versions and bytes, which the status shows as the total to
+   * rebuild. It replaces the scanner's last count if that is so small that recent writes may make it far too low.
+   */
   readonly #counts = new Map<ErasureSet, SetCount>();
   readonly #retries = new Map<ErasureSet, Retries>();
 
@@ -69,7 +72,10 @@ export class DriveHeals {
     if (count !== undefined) this.#counts.set(set, count);
   }
 
-  /** Blocked rebuilds are retried with backoff, and immediately when the drive's free space changes. */
+  /**
+   * Advances the set's retry schedule by one call of `round`, and returns the schedule. A blocked rebuild (the drive is
+   * full or denies access) is retried with backoff, and at once when the drive's percentage of free space changes.
+   */
   async #nextRound(set: ErasureSet): Promise<Retries> {
     const retries = getOrInsert(this.#retries, set, () => new Retries());
     const rooms = set.drives.map(async (drive) => {

@@ -5,9 +5,15 @@ import type { Drive } from '../../drive/index.js';
 import type { DriveProblem } from './types.js';
 import type { HealDrive, HealItem } from '../repair/types.js';
 
-/** The most names tracked per drive; the others are encountered again later. */
+/**
+ * The most failed objects and buckets that are tracked per drive. Further ones are not recorded; later heals come
+ * across them again.
+ */
 const NAMES_MAX = 1000;
-/** Failures before a problem is reported, because a single one may be transient. */
+/**
+ * How often the heal of one object or bucket must fail on a drive before that is reported as a problem, because a
+ * single failure may be transient. Denied access is reported at once.
+ */
 const FAILURES_MIN = 3;
 
 type Problem = Pick<DriveProblem, 'kind' | 'reason'>;
@@ -19,7 +25,9 @@ interface ObjectFailure extends Problem {
 export class DriveProblems {
   /** Objects and buckets that could not be healed on the drive. */
   readonly #failed = new WeakMap<Drive, Map<string, ObjectFailure>>();
-  /** The problem that blocks the drive's rebuild, or will. */
+  /**
+   * The problem that blocks the drive's rebuild. The kind `small` (the drive is too small) will block it only later.
+   */
   readonly #blocked = new WeakMap<Drive, Problem>();
 
   constructor(private readonly log: Log) {}

@@ -54,7 +54,9 @@ export class Generations {
     }
   }
 
-  /** Increments the generation of each local drive that has changed since the last call, through whichever node. */
+  /**
+   * Increments the generation of each local drive that has changed since the last call, whichever node made the change.
+   */
   async increment(): Promise<void> {
     for (const set of allSets(this.options.deployment)) {
       for (const [slot, drive] of set.drives.entries()) {
@@ -80,7 +82,7 @@ export class Generations {
     if (set.isHealing(drive) || (known !== undefined && own >= known)) return own;
     const { highest: recorded, isConclusive } = await this.#recordedByOthers(set, slot, drive);
     // The drives that did not respond may have recorded a higher number, for example while their nodes are starting.
-    // Fail the check, so that the next round repeats it.
+    // Fail the check, so that the next call of `checkDrives` repeats it.
     if (own >= recorded && !isConclusive) throw new StorageError('read-quorum', 'too few drives of the set responded');
     // A drive without any number is either an old copy, or was replaced and healed under MinIO. Rebuild it to be safe,
     // but only if a majority of the set has numbers and can serve the data meanwhile.
@@ -131,7 +133,7 @@ export class Generations {
   }
 }
 
-/** The calls that changed an object, a part or a bucket on a local drive since it was opened. */
+/** The number of calls that changed an object, a part or a bucket on a local drive since it was opened. */
 function changesOf({ calls }: Drive): number {
   return sum(['RenameData', 'RenamePart', 'MakeVol', 'DeleteVol'].map((name) => calls?.total[name]?.count ?? 0));
 }

@@ -21,7 +21,7 @@ export function healJob(heal: DriveHealStatus, { node, task, problem }: LiveHeal
     node,
     updatedMs: task?.phase === 'running' ? nowMs : heal.lastUpdateMs,
     position: { pass: 0, bucket: heal.bucket, prefix: '', key: heal.object },
-    // Versions that were written or deleted after the rebuild began need no work.
+    // Skipped versions count as done: they were written or deleted after the rebuild began, and need no work.
     done: { objects: heal.itemsHealed + heal.itemsSkipped, bytes: heal.bytesHealed + heal.bytesSkipped },
     failed: { objects: heal.itemsFailed, bytes: heal.bytesFailed },
     counters: { healed: heal.itemsHealed },

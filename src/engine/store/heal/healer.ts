@@ -68,7 +68,10 @@ export class Healer {
     return isDryRun ? Promise.all(shown.map((item) => withRemoval(set, name, item))) : shown;
   }
 
-  /** Adds what the tiers report to the items of a key. The scanner omits this, because a request to a tier can cost money. */
+  /**
+   * Checks the data that a key's versions have on remote tiers, and adds the findings to the key's heal results
+   * (`items`). The scanner omits this check, because a request to a tier can cost money.
+   */
   checkTiers(
     location: Omit<HealSubject, 'context'>,
     items: HealItem[],
@@ -155,7 +158,8 @@ export class Healer {
         onDangling: async (dangling) => {
           const { loss, result } = dangling;
           if (loss?.state === 'derived') return removeStale(dangling);
-          // The loss is acknowledged or restored. Quarantine the remains now, because they can make a listing fail.
+          // `closed`: an operator has acknowledged that the version is lost, or has restored it. Quarantine the remains
+          // without the usual delay, because they can make a listing fail.
           if (loss?.state === 'closed') return quarantine.put(dangling);
           // Keep the remains of a lost system document. Without them it would look deleted instead of lost.
           if (loss !== undefined && location.volume === SYSTEM_VOLUME) return result;

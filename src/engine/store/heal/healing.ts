@@ -38,7 +38,7 @@ import type { DataUsage, ScannerStatus } from '../scan/types.js';
 import type { HealItem, HealOptions } from '../repair/types.js';
 import type { Documents } from '../documents.js';
 
-/** This node among the others. */
+/** This node's address in the cluster, and a way to notify the other nodes. */
 export interface JobCluster {
   /** `host:port`. */
   readonly node: string;
@@ -52,7 +52,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly speeds?: (() => Speeds) | undefined;
   /** True while foreground requests are being served; by default, those of this store. */
   readonly isBusy?: (() => boolean) | undefined;
-  /** Shared with the throttle of the node's other jobs. */
+  /** The throttles that currently pace work on this node. Healing, the scanner and the other jobs share this set. */
   readonly activeThrottles?: Set<Throttle>;
   readonly cluster?: JobCluster | undefined;
   readonly context: StoreContext;
@@ -70,7 +70,7 @@ export interface HealingOptions extends Pick<ScannerOptions, 'visitorsOf'> {
   readonly announceDrives?: (() => Promise<void>) | undefined;
 }
 
-/** Concurrent heals per set, apart from the small keys of a rebuild. */
+/** Concurrent heals per set. The small objects of a drive rebuild do not count towards this limit. */
 const SET_CONCURRENCY = 16;
 const DRIVES_PAUSE_MS = 10_000;
 const PRUNE_PAUSE_MS = 3_600_000;
@@ -105,14 +105,13 @@ export class StoreHealing implements Healing {
   readonly #vanished = new Map<ErasureSet, readonly string[]>();
   #boot: Promise<void> | undefined;
 
-  /** Each component is given the ones created before it. */
   constructor(private readonly options: HealingOptions) {
     const { context, notices, schedule, objects, activity, cycleMs, cluster } = options;
     const { speeds = () => DEFAULT_SPEEDS, isBusy = () => activity.isBusy } = options;
     const node = cluster?.node ?? '';
     const { deployment, log, clock, random, locker } = context;
     const pacing = { clock, schedule, isBusy, active: options.activeThrottles };
-    // Data is at risk until a rebuild ends, so the scanner yields to it as it does to clients.
+    // Data is at risk until a drive rebuild ends, so the scanner slows down during a rebuild as it does for clients.
     const scanPacing = { ...pacing, isBusy: () => isBusy() || this.#driveHeals.isRunning };
     const queue = this.#queue;
     const listBuckets = (): Promise<string[]> => this.#newestFirst();
@@ -275,7 +274,10 @@ export class StoreHealing implements Healing {
     return this.#journal.status(without);
   }
 
-  /** Checks the drives before the first request: a stale drive must not prove an object absent. */
+  /**
+   * Detects drives that were replaced with an older copy of themselves. This must precede the first request, or such a
+   * drive's lack of an object would count as evidence that the object does not exist.
+   */
   async prepare(): Promise<void> {
     await this.#scanner.loadLastResult();
     await this.#generations.checkDrives();
@@ -306,7 +308,7 @@ export class StoreHealing implements Healing {
     return [...buckets].sort((a, b) => b.createdMs - a.createdMs).map(({ name }) => name);
   }
 
-  /** Bucket directories are cheap to check, and everything else depends on them. */
+  /** Heals all bucket directories at startup. They are cheap to check, and no object can be healed without them. */
   async #healBuckets(): Promise<void> {
     try {
       for (const bucket of await this.#newestFirst()) this.noticed.count([await this.#healer.bucket(bucket)]);
@@ -316,7 +318,10 @@ export class StoreHealing implements Healing {
     }
   }
 
-  /** Detects buckets that were manually deleted from a drive, or whose creation was interrupted, without checking each object. */
+  /**
+   * Detects bucket directories that were manually deleted from a drive, or whose creation was interrupted. It compares
+   * the drives' lists of buckets, so it need not check each object.
+   */
   async #findLostBuckets(signal: AbortSignal): Promise<void> {
     const inUseNow = allSets(inUse(this.options.context));
     for (const set of allSets(this.#deployment)) {

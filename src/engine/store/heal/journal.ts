@@ -1,7 +1,10 @@
 /**
  * Heals the writes that drives missed while offline, late or full. The writer adds a heal journal entry on the drives
- * that took the change (transaction.ts). When the drive is back, each listed object or bucket is healed, and its entry
- * is removed once the drive is up to date. Each server does this for its own drives.
+ * that took the change (transaction.ts). When the drive that missed it is back, each listed object or bucket is healed,
+ * and its entry is removed once the drive is up to date. Each server does this for its own drives.
+ *
+ * A slot is a drive's position in its set. A round is one periodic pass over all entries. An entry with an empty `path`
+ * stands for the creation or deletion of a bucket.
  */
 import {
   estimatedTimeLeftMs,
@@ -48,10 +51,16 @@ export interface JournalOptions {
   readonly locker: Locker;
   readonly log: Log;
   readonly problems: DriveProblems;
-  /** Heals an object whose change the drives in `slots` missed. `confirm` gets the outcome under the object's lock. */
+  /**
+   * Heals an object whose change the drives in `missed.slots` missed. Calls `confirm` with the results while the
+   * object's lock is still held.
+   */
   readonly heal: (missed: MissedObject, confirm: NonNullable<ObjectHealOptions['confirm']>) => Promise<void>;
   readonly healDiffering?: (set: ErasureSet, bucket: string, signal: AbortSignal) => Promise<unknown>;
-  /** Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once it is guaranteed. */
+  /**
+   * Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once the request is stored,
+   * which is before the rebuild has run.
+   */
   readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
 }
 
@@ -70,7 +79,10 @@ export class Journal {
 
   constructor(private readonly options: JournalOptions) {}
 
-  /** The current journal entries on this server's drives. Other servers' drives have entries that these lack. */
+  /**
+   * Counts the current journal entries on this server's drives. Other servers' drives may have further entries.
+   * @param without the endpoint of a local drive whose journal is not read
+   */
   status(without?: string): Promise<JournalStatus[]> {
     return Promise.all(
       allSets(this.options.deployment).map(async (set) => ({
@@ -192,7 +204,7 @@ export class Journal {
     }
     if (!hasMore) retries.retain(names);
     let completed = 0;
-    // Deleted buckets come after their objects.
+    // Entries for buckets come last, so that a deleted bucket's objects are handled before the bucket itself.
     const ordered = [...names]
       .filter(([key]) => retries.isDue(key))
       .sort(([, a], [, b]) => Number(a.name.path === '') - Number(b.name.path === ''));
@@ -219,8 +231,9 @@ export class Journal {
       completed += done.length;
     };
     try {
-      // Heal the bucket's differing keys while its journal entry exists. If the bucket was deleted and created again,
-      // that entry is the only evidence that the old objects on this drive were deleted and not lost.
+      // For a bucket's entry, first heal the keys on which the drives disagree, while the entry still exists. If the
+      // bucket was deleted and created again, the entry is the only evidence that the old objects on the drive that
+      // missed the deletion were deleted and not lost.
       if (path === '') await this.options.healDiffering?.(set, volume, signal);
       await this.options.queue.run(set, volume === SYSTEM_VOLUME ? 'system' : 'journal', async () => {
         const { locker } = this.options;

@@ -1,7 +1,9 @@
 /**
- * A drive's cache of sorted directory names, and of what was read of the objects there, so that each page of a listing
- * does not read and sort its directory again. Names are valid while their directory is watched or its timestamps are
- * unchanged. Neither is trusted on an unknown file system.
+ * A drive's cache of the sorted names in directories, and of the metadata of the objects there, so that each page of a
+ * listing does not read and sort its directory again. A walk is one traversal of a bucket's keys on the drive.
+ *
+ * Cached names are valid while their directory is watched with inotify or its timestamps are unchanged. Neither is
+ * trusted unless the file system is known to report every change in both ways (`isKnown`), as ext4 and XFS do.
  */
 import { readdirSync, statSync } from 'node:fs';
 
@@ -12,7 +14,7 @@ import { identityOf, isLarge, LargeDirectory } from './large-directory.js';
 import { ObjectCache, type CacheBudget } from './object-cache.js';
 import { hasSettled } from './settled.js';
 
-/** Below this, reading a directory again costs less than caching it. */
+/** With fewer names than this, reading a directory again costs less than caching it. */
 const CACHED_NAMES_MIN = 16;
 /** Enough for a million names of 80 bytes. A drive without large directories uses none of it. */
 const CACHED_BYTES_MAX = 96 * 1024 * 1024;
@@ -32,7 +34,7 @@ interface Cached {
   readonly stamp: string | undefined;
   readonly objectCache: Map<WalkOptions['detail'], ObjectCache>;
   readonly idleTimer?: NodeJS.Timeout;
-  /** As counted in the cache's total. */
+  /** The size of `names`, as it was last added to the cache's total (`#bytes`). */
   bytes: number;
 }
 
@@ -48,7 +50,10 @@ export class DirectoryCache {
     private readonly bytesMax = CACHED_BYTES_MAX,
   ) {}
 
-  /** If true, a walk must wait for `drainEvents` before it opens a directory. */
+  /**
+   * True if directories may be watched. A walk must then wait for pending inotify events (`drainEvents` in
+   * directory-watch.ts) before it opens a directory, or the cached names could lack a recent change.
+   */
   get isWatching(): boolean {
     return this.#large.size > 0;
   }
@@ -92,7 +97,7 @@ export class DirectoryCache {
     return names;
   }
 
-  /** What was read of the objects in a directory; undefined unless its names are cached. */
+  /** The cached metadata of the objects in a directory; undefined unless the directory's names are cached. */
   objectCache(directory: string, detail: WalkOptions['detail']): ObjectCache | undefined {
     const objectCache = this.#cached.get(directory)?.objectCache;
     if (objectCache === undefined) return undefined;

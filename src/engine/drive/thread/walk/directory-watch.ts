@@ -6,7 +6,10 @@
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename } from 'node:path';
 
-/** In a turn of the event loop that is this short, other processes cannot fill half of the kernel's event queue. */
+/**
+ * If `drainEvents` takes at most this long, the kernel's event queue counts as nearly empty: other processes cannot
+ * fill half of the queue in so short a time.
+ */
 const SHORT_TURN_MS = 20;
 
 interface WatchListener {

@@ -31,7 +31,7 @@ export class FirstKeys {
     return this.#descend(directory, directory);
   }
 
-  /** Follows one entry of each level from `start` on. */
+  /** Searches for a key along a single path: from `start`, it enters only one entry of each directory. */
   #descend(directory: string, start: string): boolean {
     let path = start;
     for (let depth = 0; depth <= DEPTH_MAX; depth++) {

@@ -51,8 +51,11 @@ export interface NamePage {
 /** The names of one directory, as a walk reads them. */
 export interface DirectoryNames {
   /**
-   * The page that covers `from`. `reading`: a part of the directory was read, call again. `outside`: these names do not
-   * cover the position, open the directory again. Throws what the file system throws.
+   * Returns the page that covers the key part `from`, or one of these:
+   * - `reading`: the directory has been read only in part. Call again.
+   * - `outside`: only a range of the names is in memory, and `from` is outside it. Open the directory again.
+   *
+   * Throws what the file system throws.
    */
   pageAt(from: string): NamePage | 'reading' | 'outside';
   /** False only if the name is absent. Call it after `pageAt` has returned a page. */
@@ -79,6 +82,6 @@ export class SmallDirectory implements DirectoryNames, NamePage {
   }
 
   release(): void {
-    // Holds only memory.
+    // Nothing to release: this class holds no open directory and no watch.
   }
 }

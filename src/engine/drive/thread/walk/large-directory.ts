@@ -8,12 +8,18 @@ import { DirectoryWatch } from './directory-watch.js';
 import { keyPartOf, type DirectoryNames, type NamePage } from './key-parts.js';
 import { NameSet } from './name-set.js';
 
-/** Reading and sorting more than this in one call would delay the drive's other requests by milliseconds. */
+/**
+ * A directory is large if its link count or its size exceeds these limits. Reading and sorting a large directory in one
+ * call would delay the drive's other requests by milliseconds.
+ */
 const SMALL_LINKS_MAX = 2048;
 const SMALL_BYTES_MAX = 128 * 1024;
 const ENTRIES_PER_STEP = 512;
 
-/** This estimate affects only speed. Most file systems count subdirectories as links, or report a growing size. */
+/**
+ * Estimates from `stat` whether a directory has many entries: on most file systems, its link count or its size grows
+ * with them. A wrong estimate affects only speed.
+ */
 export function isLarge({ nlink, size }: Stats | BigIntStats): boolean {
   return nlink > SMALL_LINKS_MAX || size > SMALL_BYTES_MAX;
 }
@@ -129,7 +135,7 @@ export class LargeDirectory implements DirectoryNames {
     else if (!this.#names.mayHave(keyPart)) this.#names.add(keyPart);
   }
 
-  /** Undefined if that cannot be determined. */
+  /** Whether the directory has an entry of this name; undefined if that cannot be determined. */
   #exists(name: string): boolean | undefined {
     const { root, directory, identity } = this.options;
     const path = `${directory}/${name}`;

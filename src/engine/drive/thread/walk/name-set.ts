@@ -158,7 +158,10 @@ export class NameSet {
     this.#bytes += added.capacity;
   }
 
-  /** Walks move forward, so names before the anchor are dropped first. */
+  /**
+   * Drops one chunk to save memory. A listing reads onwards from `anchor`, so the chunks before `anchor` are dropped
+   * first, and then those at the end.
+   */
   #narrow(): void {
     const hasEarlier = firstFrom(this.#bounds, keyAfter(this.anchor)) > 1;
     if (hasEarlier) this.#drop(0);

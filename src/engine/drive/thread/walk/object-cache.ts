@@ -1,11 +1,15 @@
 /**
- * What was read of the objects in one directory. An entry is valid while the object's own directory is unchanged: an
- * xl.meta is always replaced by another file, and so is everything else in that directory.
+ * Caches the metadata that listings have read of the objects in one directory. An entry is valid while the ctime of the
+ * object's own directory is unchanged. That check is enough because files in that directory, including xl.meta, are
+ * never modified in place: they are replaced by other files, which changes the directory's ctime.
  */
 import type { Stats } from 'node:fs';
 import { hasSettled } from './settled.js';
 
-/** The ctime of the object's directory (float64), a hash of its name (i32), and the length of what follows (u16). */
+/**
+ * The size of an entry's header: the ctime of the object's directory (float64), a hash of the directory's name (i32),
+ * and the length of the metadata that follows (u16).
+ */
 const HEAD_BYTES = 14;
 const META_BYTES_MAX = 1024;
 const FIRST_BYTES = 4096;
@@ -26,7 +30,10 @@ export class ObjectCache {
 
   constructor(private readonly budget: CacheBudget) {}
 
-  /** A view that the next `set` may overwrite; undefined if nothing is known, or the object's directory has changed. */
+  /**
+   * The object's cached metadata, as a view that the next `set` may overwrite. Undefined if the object is not cached,
+   * or its directory has changed.
+   */
   get(name: string, { ctimeMs, ino }: Stats): Uint8Array | undefined {
     const at = this.#offsets.get(ino);
     if (at === undefined || this.#bytes.readDoubleLE(at) !== ctimeMs) return undefined;

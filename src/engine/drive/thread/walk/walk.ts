@@ -47,8 +47,8 @@ const SHORT_PAGE_MAX = 64;
 const NAME_LENGTH_MAX = 255;
 
 /**
- * `latestOnly` shortens a history of more versions than this. A shortened history never reaches other walks through the
- * shared object cache, because it is still too large for a cache entry.
+ * With `latestOnly`, an object that has more versions than this is returned with only its newest versions. That
+ * shortened metadata is not put into the object cache, which is shared with walks that need all versions.
  */
 const LISTED_VERSIONS_MAX = 32;
 
@@ -58,19 +58,22 @@ interface WalkStep {
   readonly meta: Uint8Array | undefined;
 }
 
-/** A file or directory that a recursive walk comes to. They come in the order of their keys. */
+/** A file or directory that a recursive walk reports to its observer. Entries are reported in key order. */
 export interface PassedEntry {
   readonly key: string;
   readonly path: string;
   readonly stats: Stats;
-  /** Set for an object that has no subdirectories but these, all of which its metadata names. */
+  /** The object's data dirs. Set only if its directory has no other subdirectories than those its xl.meta names. */
   readonly dataDirs?: readonly string[];
   /** Set for objects without `dataDirs`. Returns true for the directory entries that the walk will visit. */
   readonly isChild?: ((name: string) => boolean) | undefined;
 }
 
 interface WalkObserver {
-  /** True if the observer has found that the object has no keys below it. The entry is not passed again then. */
+  /**
+   * Offers an object to the observer before the walk reads the object's directory. Returns true if the observer has
+   * handled the object and found that no keys are below it. `pass` is then not called for this entry.
+   */
   passQuickly(entry: PassedEntry, meta: Uint8Array): boolean;
   pass(entry: PassedEntry): void;
 }
@@ -91,7 +94,7 @@ interface Frame {
   names: DirectoryNames | undefined;
   /** Set with the first page: false for entries that belong to an object stored in this directory. */
   isChild: ((name: string) => boolean) | undefined;
-  /** What is known of the objects in it, if the walk may use that. */
+  /** The cached metadata of the objects in this directory, if the walk may use the cache. */
   objectCache: ObjectCache | undefined;
   /** Key parts of the current page, of which those from `next` to `end` are still to come. */
   page: readonly string[];
@@ -105,7 +108,7 @@ interface Frame {
   readonly below: Subdirectory[];
 }
 
-/** A step without an entry: `nothing` after a short one, `slow` after one that read or sorted many names. */
+/** The result of a step that found no entry: `slow` if the step read or sorted many names, otherwise `nothing`. */
 type Pause = 'nothing' | 'slow';
 
 export class Walk {
@@ -113,7 +116,10 @@ export class Walk {
   readonly #isBeforeFrom: (key: string) => boolean;
   readonly #firstKeys = new FirstKeys((directory) => this.#isListedKey(directory));
   #first: WalkStep | undefined;
-  /** The search for a key below a directory, which is a prefix only if it has one. */
+  /**
+   * In a non-recursive walk, the running search for a key below a subdirectory. The subdirectory is returned as a
+   * prefix only if the search finds a key.
+   */
   #search: { readonly prefix: string; readonly walk: Walk } | undefined;
 
   constructor(
@@ -270,7 +276,10 @@ export class Walk {
     return meta instanceof Uint8Array && isListed(meta);
   }
 
-  /** An empty directory: a key by itself on some old drives. */
+  /**
+   * Returns the directory as a key if it is empty and on a drive that MinIO wrote from 2018 to 2020. Those releases
+   * stored a key that ends in `/` as an empty directory.
+   */
   #oldDirectory(directory: string, key: string): WalkStep | 'nothing' {
     const isWanted = key.startsWith(this.options.prefix) && !this.#isBeforeFrom(key);
     const meta = isWanted ? readOldDirectory(this.root, directory + DIRECTORY_SUFFIX) : undefined;
@@ -322,7 +331,8 @@ export class Walk {
     const { directory, keyPrefix, namePrefix } = frame;
     const { detail } = this.options;
     if (detail === 'brief' || detail === 'headers') frame.objectCache = this.directories.objectCache(directory, detail);
-    // A directory may be named xl.meta too: then it belongs to a key, and this directory is not an object's.
+    // An entry named xl.meta may itself be a directory, as for the key `a/xl.meta`. `#readMeta` then returns undefined,
+    // and the directory of this frame is not treated as an object.
     const meta = names.mayHave('xl.meta') || names.mayHave('xl.json') ? this.#readMeta(directory) : undefined;
     frame.isChild = meta instanceof Uint8Array ? this.#childTest(directory, meta) : () => true;
     // A name that sorts before `from` can hold later keys only if it is a prefix of `from`: with `from` = `ab/c`, the

@@ -1,4 +1,7 @@
-/** The open walks of a drive's thread. Each batch is produced on demand. */
+/**
+ * The open walks of a drive's thread. A walk traverses the keys of a volume in order, and returns them in batches. Each
+ * batch is produced on demand.
+ */
 import { assert } from '../../../../shared/base/index.js';
 import type { WalkRequest } from '../../drive.js';
 import { guarded } from '../../failures.js';
@@ -9,7 +12,10 @@ import { DirectoryCache } from './directory-cache.js';
 import { Walk } from './walk.js';
 import { MeasuredWalk } from '../space/measured-walk.js';
 
-/** A batch ends at the first of these: most pages of a listing fit in one, and other calls wait a few milliseconds at most. */
+/**
+ * A batch ends when it reaches any of these three limits. They are chosen so that most pages of a listing fit in one
+ * batch, and other calls to the drive wait a few milliseconds at most.
+ */
 const BATCH_ENTRIES_MAX = 1024;
 const BATCH_BYTES_MAX = 512 * 1024;
 const BATCH_MS = 5;
@@ -42,8 +48,9 @@ export class Walks {
   }
 
   /**
-   * Batches are not made in the message handler. Node.js handles up to a thousand messages in a row while more arrive,
-   * and the completed syncs of other requests would wait for all of them.
+   * Produces a batch after `turn`, in a later turn of the event loop, and not in the thread's message handler. Node.js
+   * handles up to a thousand messages in a row while more arrive. If each produced a batch at once, other requests
+   * whose fsync has finished could not continue until all those batches were done.
    */
   async #nextAfter(id: number, turn: Promise<void>): Promise<WalkBatch> {
     const open = this.#walks.get(id);
