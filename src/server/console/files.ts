@@ -30,10 +30,13 @@ const PAGE_HEADERS = {
 export class Files {
   #files: Promise<ReadonlyMap<string, Buffer>> | undefined;
 
-  /** @param root the public path of the console */
+  /** @param root the URL path under which browsers reach the console, such as `/minio/console/` */
   constructor(private readonly root: string) {}
 
-  /** Sends a file below `assets/`, or the page for any view's URL. Rejects if the build is missing. */
+  /**
+   * Sends the requested file for a path below `assets/`, and `index.html` for any other path. Rejects if the console's
+   * built files are missing.
+   */
   async send(path: string, message: IncomingMessage, response: ServerResponse): Promise<void> {
     const files = await (this.#files ??= readFiles(this.root));
     const isAsset = path.startsWith('assets/');
@@ -52,7 +55,7 @@ export class Files {
       'Content-Length': String(body.length),
       ...(isPacked && { 'Content-Encoding': 'gzip' }),
       Vary: 'Accept-Encoding',
-      // The name of an asset changes with its content.
+      // An asset can be cached forever, because its file name changes whenever its content does.
       'Cache-Control': isAsset ? 'public, max-age=31536000, immutable' : 'no-cache',
     });
     endResponse(response, message.method === 'HEAD' ? undefined : body);
@@ -63,7 +66,7 @@ async function readFiles(root: string): Promise<ReadonlyMap<string, Buffer>> {
   const names = [PAGE, ...(await readdir(new URL('assets/', FOLDER))).map((name) => `assets/${name}`)];
   const read = async (name: string): Promise<readonly [string, Buffer]> => {
     const bytes = await readFile(fileURLToPath(new URL(name, FOLDER)));
-    // The page is served at the URL of every view, so its relative links to assets become absolute.
+    // `index.html` is served at URLs of any depth, where relative links to assets would break. Make them absolute.
     const content = name === PAGE ? bytes.toString().replaceAll('"./assets/', `"${root}assets/`) : bytes;
     return [name, await promisify(gzip)(content, { level: 9 })];
   };

@@ -31,7 +31,10 @@ import { API, RETURN } from './paths.js';
 
 export interface ConsoleOptions extends AddressOptions {
   readonly s3: RequestHandler;
-  /** The admin handler. Its bodies are unencrypted, because a browser has no secret key to encrypt them with. */
+  /**
+   * The admin handler, in a variant that takes and returns plain bodies. The admin API normally encrypts some bodies
+   * with the caller's secret key, which the browser does not have.
+   */
   readonly admin: RequestHandler;
   readonly authority: Authority;
   readonly changes: Changes;
@@ -40,7 +43,7 @@ export interface ConsoleOptions extends AddressOptions {
   readonly log: Log;
   readonly region: string;
   readonly version: string;
-  /** Where websites are served, if they are. */
+  /** The port and domains on which the server hosts buckets as static websites; undefined if it hosts none. */
   readonly website?: { readonly port: number; readonly domains: readonly string[] } | undefined;
 }
 
@@ -74,9 +77,12 @@ const ASKED = [
   'admin:AttachUserOrGroupPolicy',
 ] as const;
 
-/** The admin calls that a status-only login may make. */
+/**
+ * The admin calls that a status-only login may make. A login is status-only if the cluster could not store the
+ * session's temporary credentials, for example without write quorum. The user can then only view status and logs.
+ */
 const STATUS_CALLS = new Set(['/info', '/storageinfo', '/background-heal/status', '/mts/history', '/log']);
-/** A status-only login needs one of these actions. */
+/** A status-only login is refused unless the user is allowed at least one of these actions. */
 const OF_STATUS: readonly string[] = ['admin:ServerInfo', 'admin:ConsoleLog'];
 
 /** A policy that denies either action prevents users from changing their own secret key. */
@@ -249,8 +255,8 @@ export class ConsoleHandler {
     // Paths below `/minio/` are the server's own APIs, for which no URL may be presigned.
     if (bucket === 'minio') throw new ConsoleError('CallMalformed', 'The bucket name minio is reserved.');
     const endpoint = new URL(this.#addresses.s3Origin(message));
-    // Authenticate again, so that a session that was revoked while its request arrived cannot obtain a URL that is
-    // signed with the user's secret key.
+    // The session may have been revoked while the request body was being read. Authenticate again, so that a revoked
+    // session cannot obtain a URL that is signed with the user's secret key.
     this.#sign(message, session.credentials);
     const { who } = await this.#authenticate(message, response);
     const lasting = await this.#sessions.linkCredentials(who, seconds);
@@ -323,7 +329,8 @@ export class ConsoleHandler {
       });
     const text = isStorageError(error) ? error.message : known.message;
     if (!message.complete) response.setHeader('Connection', 'close');
-    // A browser that navigates to a download would show the error's JSON instead of the login page.
+    // The session has ended and the browser is navigating, for example to a download. Redirect it to the login page, or
+    // it would display the error's JSON.
     if (known.status === 401 && message.headers.accept?.includes('text/html') === true)
       redirect(response, this.#addresses.root, 303);
     else send(response, known.status, { Code: known.code, Message: text });
@@ -337,7 +344,10 @@ function toKnown(error: unknown): ConsoleError | S3Error {
   return isStorageError(error, ...PROVIDER_ERRORS) ? new ConsoleError('LoginRefused') : toS3Error(error);
 }
 
-/** The display name of a user whose user name an identity provider generated. */
+/**
+ * The name to display for a user. An identity provider's user names can be unreadable IDs, so a claim such as `email`
+ * is preferred if the session has one.
+ */
 function nameOf({ user, claims }: Requester, { providerOf }: Sources): string {
   const role = claims['roleArn'];
   const nameClaim = providerOf(typeof role === 'string' ? role : '')?.nameClaim ?? '';
@@ -355,7 +365,7 @@ function send(response: ServerResponse, status: number, value: object): void {
   endResponse(response, body);
 }
 
-/** Throws CallMalformed. */
+/** Reads the request body as a JSON object. Throws CallMalformed if it is not one or is too large. */
 async function readMembers(message: IncomingMessage): Promise<Readonly<Record<string, unknown>>> {
   requireLength(message, JSON_LENGTH_MAX);
   const text = await readText(message);

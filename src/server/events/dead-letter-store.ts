@@ -1,4 +1,7 @@
-/** The events that one target rejected ("dead letters"): a directory with a limited number of files, one per event. */
+/**
+ * The events that one notification or log target rejected ("dead letters"). They are kept in a directory with one file
+ * per event, up to a limit.
+ */
 import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -37,8 +40,9 @@ export class DeadLetterStore {
   ) {}
 
   /**
-   * @param parent where the store's directory is created with the first event; undefined keeps events in memory
-   * @param target `primary:webhook`
+   * @param parent the directory in which the store creates its own directory when the first event is added; undefined
+   *   keeps the events in memory
+   * @param target the target's name, such as `primary:webhook`
    */
   static async open(
     parent: string | undefined,
@@ -108,7 +112,7 @@ export class DeadLetterStore {
   /**
    * Returns the IDs that were removed. IDs that are not in this store are ignored.
    *
-   * @param take receives the events in the order of rejection; an event stays unless it returns true
+   * @param take if given, is called for each event, oldest first. An event is removed only if `take` resolves to true.
    */
   async remove(ids: readonly string[], take?: (letter: DeadLetter) => Promise<boolean>): Promise<string[]> {
     const wanted = new Set(ids);
@@ -129,7 +133,10 @@ export class DeadLetterStore {
     return [...removed];
   }
 
-  /** The event stays in the queue until this resolves, so a crash that truncates the file loses nothing. */
+  /**
+   * The caller keeps the event in the target's delivery queue until this write has finished, so a crash that leaves a
+   * truncated file loses no event.
+   */
   async #write(folder: string, id: string, letter: DeadLetter): Promise<void> {
     const isNew = await createQueueDirectory(folder);
     try {

@@ -7,7 +7,7 @@ export type DeadLetterSource = Pick<Delivery<QueueRecord>, 'name' | 'deadLetters
 
 export interface ListedDeadLetter extends DeadLetter {
   readonly id: string;
-  /** `primary:webhook`. */
+  /** The target's name, such as `primary:webhook`. */
   readonly target: string;
 }
 
@@ -16,7 +16,7 @@ export interface DeadLetterChange {
   readonly count: number;
   /** The number of selected events that are still in the store. */
   readonly skipped: number;
-  /** The requested IDs that were found. */
+  /** The requested IDs that were found. Empty if the request was for `all`. */
   readonly found: readonly string[];
 }
 

@@ -1,6 +1,7 @@
 /**
- * Sends the queue of one target: at least once, and in order for each object. An outage is retried indefinitely with
- * backoff. An event that the target keeps rejecting moves to the dead-letter store.
+ * Sends the queued events of one notification or log target: at least once, and in order for each object. During an
+ * outage of the target, sending is retried indefinitely with backoff. An event that the target keeps rejecting moves to
+ * the dead-letter store.
  */
 import { backoffMs, isOverload, pause, withLimit, type Clock, type Log } from '../../shared/base/index.js';
 import type { DeadLetterStore } from './dead-letter-store.js';
@@ -9,10 +10,10 @@ import { ObjectQueues, type ObjectQueue } from './object-queues.js';
 import { limited, reasonOf, RejectedError, type Receiver } from './receiver.js';
 
 const CONCURRENCY = 16;
-/** Leaves slots for new events even if every retry runs into its timeout. */
+/** The most retries in flight. It is below `CONCURRENCY`, so new events are sent even if every retry hangs. */
 const RETRY_CONCURRENCY = 12;
 const BACKOFF = { firstMs: 250, maxMs: 3000 };
-/** The interval between retry rounds while the target is online. */
+/** Failed events are retried together, in rounds. This is the interval between rounds while the target is online. */
 const RETRY_MS = 500;
 /**
  * How long a probe (a single event sent after a connection failure) holds back the next event. The wait is limited
@@ -22,8 +23,8 @@ const PROBE_MS = 1000;
 const REJECTIONS_MAX = 5;
 const AMBIGUOUS_REJECTIONS_MAX = 10;
 /**
- * The least time between log messages on one topic. Without it, a failing log target would queue a message about each
- * of its own failures, without end.
+ * The least time before the same log message is repeated. The server log can itself be sent to a target. Without this
+ * limit, each failure of that target would queue a message for it, which would fail too, without end.
  */
 const LOG_INTERVAL_MS = 60_000;
 const REASON_LENGTH_MAX = 500;
@@ -41,9 +42,9 @@ export interface DeliveryState {
   readonly deadLetters: number;
   /** Events delivered. This and the following counters start at 0 when the server starts. */
   readonly sent: number;
-  /** Dropped because the queue or the dead-letter store was full. */
+  /** Events dropped because the queue or the dead-letter store was full. */
   readonly refused: number;
-  /** Moved to the dead-letter store. */
+  /** Events moved to the dead-letter store. */
   readonly rejected: number;
 }
 
@@ -74,7 +75,10 @@ export class Delivery<E extends QueueRecord> {
   #retrying = 0;
   #failures = 0;
   #mustPause = false;
-  /** After a connection failure, events are sent one at a time until one is accepted. This isolates a bad event. */
+  /**
+   * True from a connection failure until the target accepts an event. Meanwhile events are sent one at a time (see
+   * `PROBE_MS`), so that an event that breaks the connection does not make other events fail with it.
+   */
   #isProbing = false;
   /** Set while the latest probe holds back other events. */
   #probeTimer: NodeJS.Timeout | undefined;
@@ -89,7 +93,7 @@ export class Delivery<E extends QueueRecord> {
   #rejected = 0;
 
   constructor(
-    /** `primary:webhook`. */
+    /** The target's name, such as `primary:webhook`. */
     readonly name: string,
     private readonly queue: EventQueue<E>,
     readonly deadLetters: DeadLetterStore,
@@ -113,7 +117,8 @@ export class Delivery<E extends QueueRecord> {
   }
 
   /**
-   * Resolves when the event is in the queue or was dropped. Never rejects: the request has already succeeded.
+   * Resolves when the event is in the queue or was dropped. Never rejects, because the S3 request that caused the event
+   * has already succeeded.
    *
    * @param mayDefer delays writing the event to disk, so that no file is written if the target accepts it promptly
    */
@@ -123,7 +128,7 @@ export class Delivery<E extends QueueRecord> {
     this.#log('error', 'queue-full', `the queue of target ${this.name} is full; new events are dropped`, fields);
   }
 
-  /** Moves dead letters to the end of the queue, as far as it has space. Returns their IDs. */
+  /** Moves dead letters to the end of the queue, as long as the queue has space. Returns the IDs that were moved. */
   replay(ids: readonly string[]): Promise<string[]> {
     return this.deadLetters.remove(ids, async ({ record }) => {
       const event = record === '' ? undefined : this.queue.parse(record);
@@ -131,7 +136,7 @@ export class Delivery<E extends QueueRecord> {
     });
   }
 
-  /** Undelivered events stay in the queue. Does not wait for an unresponsive target. */
+  /** Undelivered events stay in the queue. Waits only briefly for an unresponsive target. */
   async close(): Promise<void> {
     this.#closing.abort();
     clearTimeout(this.#retryTimer);

@@ -1,4 +1,7 @@
-/** Routes bucket events to the matching notification targets and to listeners. */
+/**
+ * Routes bucket events to the matching notification targets and to listeners, which are clients that receive events
+ * live (ListenBucketNotification).
+ */
 import type { Clock, Tracer } from '../../shared/base/index.js';
 import { targetsOf, type NotificationRule } from '../../shared/bucket/index.js';
 import type { EventTargets } from './event-targets.js';
@@ -28,7 +31,7 @@ interface EventDispatcherOptions {
 export class EventDispatcher {
   constructor(private readonly options: EventDispatcherOptions) {}
 
-  /** Targets that notification rules may name: `primary:webhook`. */
+  /** The names of the targets that notification rules may refer to, such as `primary:webhook`. */
   get targets(): readonly string[] {
     return this.options.targets.names;
   }
@@ -43,7 +46,7 @@ export class EventDispatcher {
   }
 
   /**
-   * Resolves when the event is persisted.
+   * Resolves when the event is in the queue of every matching target.
    *
    * @param content loads the details of an existing object; called only if the event has a recipient
    */

@@ -1,7 +1,7 @@
 /**
- * The undelivered events of a target: a directory with one file per event. The files are compatible with MinIO's
- * queues, so either server delivers what the other left. mts starts each file name with the time, to keep the events in
- * order. MinIO sorts by modification time instead, which is less precise.
+ * The undelivered events of a notification or log target: a directory with one file per event. The files are compatible
+ * with MinIO's queues, so mts can deliver the events that MinIO left, and the reverse. mts starts each file name with
+ * the time, to keep the events in order. MinIO sorts by modification time instead, which is less precise.
  */
 import { readFile as readText, unlink as unlinkFile, writeFile as writeText } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
@@ -20,7 +20,7 @@ const ENDING = '.event';
 const AT_HAND_MAX = 1000;
 const READ_AT_ONCE = 64;
 const TRANSIENT_RETRY_MS = 250;
-/** After this time, the queue's disk counts as hung. */
+/** If a write takes longer than this, the queue's disk counts as hung. */
 const WRITE_WAIT_MS = 10_000;
 /** An event that is added with `isDeferred` is written to disk after one to two of these intervals. */
 const DEFER_MS = 100;
@@ -71,8 +71,10 @@ export class EventQueue<E extends QueueRecord> {
   ) {}
 
   /**
-   * Loads the events that an earlier process left.
-   * @param onStoreFailure receives the error if an event is in memory only
+   * Opens the queue, with the events that an earlier process left in `folder`.
+   *
+   * @param onStoreFailure is called if the directory cannot be opened or a write fails or hangs. The queue keeps
+   *   working, and holds the events that it could not write in memory.
    */
   static async open<E extends QueueRecord>(
     folder: string | undefined,
@@ -102,9 +104,11 @@ export class EventQueue<E extends QueueRecord> {
   }
 
   /**
-   * Resolves when the event is persisted, unless the disk hangs; false if the queue is full.
+   * Resolves with true after the attempt to write the event's file, or without waiting for it if the disk hangs.
+   * Resolves with false, and adds nothing, if the queue is full.
    *
-   * @param isDeferred resolves at once, and writes the event only if it is not delivered promptly
+   * @param isDeferred if true, the call does not wait for a write, and the event is written only if it is not delivered
+   *   promptly
    */
   async add(event: E, nowMs: number, isDeferred = false): Promise<boolean> {
     if (this.#kept >= this.limit) return false;
@@ -173,14 +177,15 @@ export class EventQueue<E extends QueueRecord> {
       this.#isFailing = false;
       return true;
     } catch (error) {
-      // Report only the first failure: if this queue belongs to a log target, each report would fail in it again.
+      // Report only the first of consecutive failures. The report is logged, so if this queue carries the server log,
+      // each report would add an event whose write fails and is reported in turn.
       if (!this.#isFailing) this.onStoreFailure(error);
       this.#isFailing = true;
       return false;
     }
   }
 
-  /** Frees the memory of an event once it is on disk. */
+  /** Writes the event to disk if that has not happened yet, and then drops its copy in memory. */
   evict(queued: QueuedEvent<E>): void {
     void this.#store(queued).then((isOnDisk) => {
       if (isOnDisk) queued.event = undefined;
@@ -225,7 +230,7 @@ export class EventQueue<E extends QueueRecord> {
     }
   }
 
-  /** Call when the event was delivered or dead-lettered. */
+  /** Deletes an event that was delivered, was moved to the store of rejected events, or is unreadable. */
   async remove(queued: QueuedEvent<E>): Promise<void> {
     const wasDeferred = this.#deferred.delete(queued);
     await queued.written;

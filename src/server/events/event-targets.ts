@@ -1,4 +1,7 @@
-/** The configured notification targets. `notify_webhook:primary` has the name `primary:webhook`. */
+/**
+ * The configured notification targets. The target that is configured as `notify_webhook:primary` is named
+ * `primary:webhook` here and in notification rules.
+ */
 import { join } from 'node:path';
 
 import { MAIN_TARGET, type Settings } from '../../shared/config/index.js';
@@ -33,7 +36,7 @@ export interface TargetOptions {
 
 export class EventTargets {
   private constructor(
-    /** `primary:webhook` */
+    /** The names of the enabled targets, such as `primary:webhook`. */
     readonly names: readonly string[],
     private readonly deliveries: ReadonlyMap<string, Delivery<SentEvent>>,
   ) {}
@@ -48,7 +51,7 @@ export class EventTargets {
     return new EventTargets(names, new Map(deliveries.map((delivery) => [delivery.name, delivery])));
   }
 
-  /** By name. */
+  /** The delivery state of each target, by the target's name. */
   states(): ReadonlyMap<string, DeliveryState> {
     return new Map([...this.deliveries].map(([name, { state }]) => [name, state]));
   }
@@ -93,7 +96,7 @@ async function openDelivery(
   const parent = settings.text(`${kind.subsystem}.queue_dir`, target) || folder;
   const limit = Number(settings.text(`${kind.subsystem}.queue_limit`, target)) || WAITING_MAX;
   const queue = await EventQueue.open(
-    // MinIO's directory name.
+    // MinIO names the queue's directory the same way, so the events that it left there are found.
     parent && join(parent, `minio-${kind.kind}-${target}`),
     limit,
     readSentEvent,

@@ -1,6 +1,7 @@
 /**
- * events: bucket notifications, the audit log and the server log: records, queues, dead letters and the clients in
- * `targets/`. It knows neither requests nor the object store: the code that changes an object reports the event.
+ * events: sends bucket notifications, the audit log and the server log to external targets. It contains the record
+ * formats, the queues, the store of rejected events (dead letters) and, in `targets/`, the clients of the services. It
+ * does not watch requests or the object store: the code that changes an object reports the event.
  */
 export { EventDispatcher } from './event-dispatcher.js';
 export { auditRecord } from './request-record.js';

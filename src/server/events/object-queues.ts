@@ -1,6 +1,8 @@
 /**
- * Chooses the next event to send. The events of one object form a queue and are sent in order. A queue whose first
- * event failed is parked until the next retry round, so that it holds up no other object.
+ * Chooses the next event to send to a target. Events are taken from the target's `EventQueue` and grouped into one
+ * `ObjectQueue` per object, whose events are sent in order. If the first event of an object queue fails, that queue is
+ * parked (set aside) so that it holds up no other object. The caller periodically calls `release` to retry parked
+ * queues, which is a retry round.
  */
 import type { EventQueue, QueuedEvent, QueueRecord } from './event-queue.js';
 
@@ -9,12 +11,13 @@ const CACHED_MAX = 16;
 
 export interface ObjectQueue<E extends QueueRecord> {
   readonly path: string;
-  /** Never empty. The other fields describe the first event. */
+  /** Never empty. `rejections` and `failedAt` describe the first event. */
   readonly events: [QueuedEvent<E>, ...QueuedEvent<E>[]];
   rejections: number;
   /**
-   * The target's count of attempts, for all objects, when this event last failed; undefined before its first failure.
-   * It shows whether the target has accepted another event since.
+   * How many send attempts the target had seen, over all objects, when the first event last failed; undefined if it has
+   * not failed. The caller compares it with the number of the latest successful attempt, to tell whether the target has
+   * accepted another event since.
    */
   failedAt: number | undefined;
 }
@@ -41,13 +44,17 @@ export class ObjectQueues<E extends QueueRecord> {
     return this.#hasNew || (mayRetry && this.#due.length > 0);
   }
 
-  /** Alternates between retries and new events. Returns undefined if the next event has to wait in its queue. */
+  /**
+   * Returns the object queue whose first event is to be sent next, alternating between retries and new events. Returns
+   * undefined if there is no event, or if the event taken is unreadable or must wait behind an earlier event of its
+   * object.
+   */
   async next(mayRetry: boolean): Promise<ObjectQueue<E> | undefined> {
     this.#wasRetry = mayRetry && this.#due.length > 0 && !(this.#wasRetry && this.#hasNew);
     return this.#wasRetry ? this.#due.shift() : (this.#ready.shift() ?? this.#take());
   }
 
-  /** Call when the first event has left the queue. */
+  /** Moves on to the next event of the object. Call it when the first event has been removed from the `EventQueue`. */
   advance(objectQueue: ObjectQueue<E>): void {
     if (objectQueue.events.length === 1) return void this.#byPath.delete(objectQueue.path);
     objectQueue.events.shift();

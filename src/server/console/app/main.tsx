@@ -20,7 +20,7 @@ import './style/frame.css';
 import './style/lists.css';
 import './style/files.css';
 
-/** What limits all views at present. */
+/** The warning to show above every view, if the server is unreachable or the session is restricted. */
 function warningOf(who: Session | null | undefined, isHere: boolean): string | undefined {
   if (!isHere) return t('The server is unreachable. Reconnecting…');
   if (who?.statusOnly !== undefined)

@@ -17,7 +17,7 @@ interface Way {
   readonly name: string;
   readonly icon: IconName;
   readonly to: string;
-  /** The first URL path segments that belong to this entry. */
+  /** The entry is marked as the current page if the first segment of the route is one of these. */
   readonly paths: readonly string[];
   readonly isOpen: boolean;
 }

@@ -1,4 +1,4 @@
-/** The dialog in which a built-in user changes their own password, which is their secret key. */
+/** The dialog in which a user changes their own password (secret key). Root, LDAP and OpenID users cannot use it. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { useAction } from './base/load.js';

@@ -1,4 +1,7 @@
-/** Anonymous access by prefix, with the same statements as `mts anonymous set`. Other statements are kept. */
+/**
+ * Grants anonymous access by prefix. It writes the same bucket policy statements as `mts anonymous set`, and keeps the
+ * policy's other statements.
+ */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import {
@@ -50,7 +53,7 @@ const describe = ({ prefix, access }: Rule): JSX.Element => (
 function problemOf(prefix: string): string | undefined {
   // A policy reads `*` and `?` as wildcards and `${` as a variable, and would grant access beyond the prefix.
   if (/[*?]|\$\{/.test(prefix)) return t('A prefix cannot contain wildcards or variables. Use a custom policy.');
-  // `/album/` and `album/ ` look like `album/`, but match none of its objects.
+  // The prefixes `/album/` and `album/ ` look like `album/`, but match none of the objects under `album/`.
   if (/^[/\s]|\s$/.test(prefix)) return t('A prefix cannot start with a slash, or start or end with a space.');
   return undefined;
 }

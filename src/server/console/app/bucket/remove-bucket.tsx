@@ -44,7 +44,8 @@ function Question({
     <Confirm
       title={t('Delete bucket {name}?', { name })}
       action={t('Delete')}
-      // Without force there is nothing to count: the server refuses to delete a bucket that is not empty.
+      // Count the versions only for a forced deletion. Otherwise none is deleted, because the server refuses to delete
+      // a bucket that is not empty.
       read={async (signal) => isForced && tally(versionsIn(name, { key: '', isFolder: true }, signal))}
       consequences={(contents) =>
         contents === false

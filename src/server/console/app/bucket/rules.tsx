@@ -16,7 +16,8 @@ export interface RuleDocument {
 }
 
 /**
- * A rule as XML. The `xmlns` attribute that the serializer adds is removed, because the document that is sent has none.
+ * A rule as XML. XMLSerializer adds an `xmlns` attribute to the rule. It is removed, because the configuration document
+ * that the console sends to the server declares no namespace.
  */
 export const serialize = (rule: Element): string =>
   new XMLSerializer().serializeToString(rule).replace(/^(<\w+) xmlns="[^"]*"/, '$1');
@@ -36,7 +37,7 @@ async function updateRules(
 export const addRule = (consent: Consent, document: RuleDocument, rule: string): Promise<void> =>
   updateRules(consent, document, (current) => [...current, rule]);
 
-/** Throws a conflict if another client has changed or removed the rule. */
+/** The index of `rule` among the server's `current` rules. Throws if another client has changed or removed it. */
 function positionOf(rule: Element, current: readonly string[]): number {
   const index = current.indexOf(serialize(rule));
   if (index < 0) throw conflict();
@@ -82,7 +83,7 @@ export type Condition = readonly [label: string, value: string];
 
 export const tagCondition = (tag: Element): Condition => [t('Tag'), `${textIn(tag, 'Key')}=${textIn(tag, 'Value')}`];
 
-/** The objects that a rule applies to. Conditions with an empty value are not set. */
+/** Shows which objects a rule applies to. A condition with an empty value counts as unset and is left out. */
 export function Filter({ conditions }: { readonly conditions: readonly Condition[] }): JSX.Element {
   const set = conditions.filter(([, value]) => value !== '');
   return (

@@ -22,7 +22,7 @@ export interface Target extends Status {
 interface Info {
   readonly region?: string;
   readonly services?: {
-    /** By kind, then by name. */
+    /** The status of each target, keyed by the target's kind (such as `webhook`) and then by its name. */
     readonly notifications?: readonly Readonly<Record<string, readonly Readonly<Record<string, Status>>[]>>[];
   };
 }
@@ -42,7 +42,7 @@ async function listTargets(signal: AbortSignal): Promise<readonly Target[]> {
 export const useTargets = (): Loaded<readonly Target[]> =>
   useLoad((signal) => (may('admin:ServerInfo') ? listTargets(signal) : Promise.resolve([])), 'targets');
 
-/** `primary:webhook` */
+/** The name and kind of a target, which are the last two parts of its ARN, such as `primary:webhook`. */
 export const nameOf = (arn: string): string => arn.split(':').slice(-2).join(':');
 
 export const TargetFault = ({ target }: { readonly target: Target | undefined }): JSX.Element | null =>
@@ -50,7 +50,7 @@ export const TargetFault = ({ target }: { readonly target: Target | undefined })
     <Problem error={new Error(`${nameOf(target.arn)}: ${t('The target is offline.')} ${target.mts?.reason ?? ''}`)} />
   ) : null;
 
-/** The last part of the ARNs of a subsystem's targets: `webhook` for `notify_webhook`. */
+/** The kind of target that a configuration subsystem defines, as in an ARN: `webhook` for `notify_webhook`. */
 export const kindOf = (subsystem: string): string =>
   subsystem === 'notify_postgres' ? 'postgresql' : subsystem.slice('notify_'.length);
 
@@ -58,9 +58,9 @@ export const eventsOf = (rule: Element): string =>
   [...rule.querySelectorAll('Event')].map((event) => event.textContent ?? '').join(', ');
 
 /**
- * The rules that use a target, of all buckets whose rules the user may read.
+ * Finds the notification rules that send to a target. Buckets whose rules the user may not read are skipped.
  *
- * @param target its name in the configuration, such as `notify_webhook:primary`
+ * @param target the target's name in the server configuration, such as `notify_webhook:primary`
  */
 export async function rulesSendingTo(
   target: string,

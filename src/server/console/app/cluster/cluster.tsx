@@ -1,4 +1,4 @@
-/** The views for operators: the map, healing, jobs, traffic and settings. */
+/** The Cluster page, with tabs for the overview, healing, disk space, jobs, traffic and configuration. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { useRoute } from '../base/route.js';
@@ -19,7 +19,8 @@ const EVERY_MS = 4000;
 export function Cluster(): JSX.Element {
   const [, part] = useRoute().path;
   const isShown = part === undefined || part === 'healing';
-  // The other tabs do not refresh the status, so it is discarded when the user returns from one of them.
+  // Only the Overview and Healing tabs show the cluster status and refresh it. `isShown` is also the key of the load,
+  // so a user who returns from another tab gets a newly loaded status instead of an outdated one.
   const now = useLoad(clusterNow, String(isShown), isShown ? EVERY_MS : undefined);
   return (
     <TabbedPage

@@ -1,4 +1,7 @@
-/** The fields of a subsystem or target, generated from the server's help. */
+/**
+ * The form fields for a configuration subsystem (such as `api`) or for one of its targets (such as
+ * `notify_webhook:primary`). They are generated from the help that the admin API returns for each key.
+ */
 import type { JSX } from 'preact';
 import { adminGet } from '../base/admin.js';
 import { useLoad, type Loaded } from '../base/load.js';

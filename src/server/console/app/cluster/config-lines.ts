@@ -6,7 +6,10 @@ import { call } from '../base/http.js';
 import { t } from '../base/text.js';
 
 export interface Config {
-  /** Lines by target name: `notify_webhook:primary`. Secrets that are set are left out. */
+  /**
+   * The configuration line of each target, keyed by its first word, such as `notify_webhook:primary` or `api`. The
+   * server leaves secrets that are set out of the lines.
+   */
   readonly targets: ReadonlyMap<string, string>;
   /** The environment variables that override these settings, as `NAME=value`. */
   readonly variables: readonly string[];
@@ -18,7 +21,7 @@ export async function readConfig(subsystem: string, signal?: AbortSignal): Promi
   return { targets: targetsIn(subsystem, text), variables };
 }
 
-/** Rejects if one of those targets has changed after it was loaded. */
+/** Rejects if one of the targets in `names` differs on the server from `seen`, the configuration that the user saw. */
 export async function expectTargets(
   subsystem: string,
   seen: Config,
@@ -29,7 +32,7 @@ export async function expectTargets(
   for (const name of names) expectUnchanged(seen.targets.get(name), targets.get(name));
 }
 
-/** Throws for a line of another subsystem and for a target that appears twice. */
+/** Splits `text` into lines by target name. Throws for a line of another subsystem and for a duplicate target. */
 export function targetsIn(subsystem: string, text: string): ReadonlyMap<string, string> {
   const targets = new Map<string, string>();
   for (const line of text.split('\n').map((one) => one.trim())) {
@@ -42,7 +45,7 @@ export function targetsIn(subsystem: string, text: string): ReadonlyMap<string, 
   return targets;
 }
 
-/** The keys and values of `api requests_max=0 cors_allow_origin="a b"`. */
+/** Parses the keys and values of a line such as `api requests_max=0 cors_allow_origin="a b"`. */
 export const valuesIn = (line = ''): ReadonlyMap<string, string> =>
   new Map(
     [...line.matchAll(/\s(\w+)=(?:"(.*?)"(?=\s|$)|(\S*))/g)].map(([, key = '', quoted, plain = '']) => [
@@ -63,7 +66,7 @@ function outcomeOf({ headers }: Response): string {
 const set = async (lines: readonly string[]): Promise<string> =>
   outcomeOf(await call(adminPath('set-config-kv'), { method: 'PUT', body: lines.join('\n') }));
 
-/** Sets some keys of `subsystem` or `subsystem:target`. Returns the outcome. */
+/** Sets some keys of `name`, which is `subsystem` or `subsystem:target`. Returns a message for the user. */
 export async function saveValues(
   _: Consent,
   name: string,
@@ -79,7 +82,8 @@ export async function saveValues(
   const before = valuesIn(seen.targets.get(name));
   const current = valuesIn(targets.get(name));
   for (const key of Object.keys(changes)) expectUnchanged(before.get(key), current.get(key));
-  // A line without `enable` switches the subsystem on, so the current value is sent again.
+  // The server enables a subsystem or target when it receives a line without `enable`. Send the current value of
+  // `enable` again, so that editing a disabled one does not enable it.
   const enable = current.get('enable');
   const pairs = Object.entries({ ...(enable !== undefined && { enable }), ...changes });
   return set([`${name} ${pairs.map(([key, value]) => `${key}="${value}"`).join(' ')}`]);
@@ -88,7 +92,10 @@ export async function saveValues(
 export const removedTargets = (seen: Config, wanted: Config['targets']): readonly string[] =>
   [...seen.targets.keys()].filter((name) => !wanted.has(name));
 
-/** Writes the targets that were edited, removes those that were deleted and leaves the rest. Returns the outcome. */
+/**
+ * Writes the targets that are new or changed in `wanted`, and removes the targets of `seen` that `wanted` lacks.
+ * Returns a message for the user.
+ */
 export async function saveTargets(
   consent: Consent,
   subsystem: string,

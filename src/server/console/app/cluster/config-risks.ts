@@ -1,4 +1,4 @@
-/** The settings that need a confirmation, because they lock someone out or remove parity. */
+/** The configuration changes that need a confirmation, because they can lock users out or set the parity to zero. */
 import { t } from '../base/text.js';
 
 /** The consequences of the changes; empty if they need no confirmation. */

@@ -1,6 +1,7 @@
 /**
- * The manual heal that this tab started. The server reports each result only once, and pauses a heal whose results
- * nobody fetches. So they are fetched while other views are open too, and the totals are kept across a reload.
+ * The manual heal that was started in this browser tab. The server reports each result only once, and pauses a heal
+ * whose results are not fetched. This module therefore keeps polling while the user is in other views of the console,
+ * and stores the totals in sessionStorage so that they survive a page reload.
  */
 import { errorMessage } from '../../../../shared/base/error-text.js';
 import type { HealResultItem, HealStart, HealStatus } from '../../../../shared/client/admin/types.js';
@@ -33,7 +34,8 @@ export async function startHeal(bucket: string, isDeep: boolean): Promise<void> 
   const path = `heal/${bucket}`;
   const body = { recursive: true, dryRun: false, remove: false, scanMode: isDeep ? 2 : 1 };
   const { clientToken: token } = JSON.parse(await adminRequest('POST', path, {}, body)) as HealStart;
-  // The server responds with the running heal if there is one for this path.
+  // If a heal is already running for this path, the server returns its token. Keep the totals if it is the heal that
+  // `healRun` already tracks.
   if (token === healRun.value?.token) return;
   const totals = { looked: 0, healed: 0, failed: 0, failures: [] };
   healRun.set({ user: session.value?.user, path, token, summary: 'running', detail: '', ...totals });

@@ -1,4 +1,4 @@
-/** Healing progress, manual healing and the quarantine. */
+/** Healing progress, manual healing and the quarantine, where the server keeps versions with too few shards to read. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { sum } from '../../../../shared/base/values.js';
@@ -80,7 +80,7 @@ function HealingDrive({ drive }: { readonly drive: DriveView }): JSX.Element {
 
 const REBUILDS_EVERY_MS = 4000;
 
-/** The totals of background healing do not include these rebuilds. */
+/** Lists the finished drive rebuilds. Their objects are not included in the totals under "Background healing". */
 function FinishedRebuilds(): JSX.Element {
   const { value, error } = useLoad(
     (signal) => adminGet<{ readonly jobs: readonly JobSummary[] }>('mts/jobs', {}, signal),
@@ -167,7 +167,7 @@ function HealResults({ run }: { readonly run: HealRun }): JSX.Element {
 const listQuarantine = (signal?: AbortSignal): Promise<readonly QuarantinedItem[]> =>
   adminGet('mts/quarantine', {}, signal);
 
-/** The number of IDs that fit in the body of one request. */
+/** The most quarantine IDs that one delete request carries, so that its body stays within the size limit. */
 const IDS_MAX = 2000;
 
 function Quarantine(): JSX.Element {

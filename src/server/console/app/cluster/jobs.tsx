@@ -47,7 +47,7 @@ export function Jobs(): JSX.Element {
 function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () => Promise<unknown> }): JSX.Element {
   const { id, state, percent, done, failed, etaSeconds, started } = job;
   const [isToggledOpen, setOpen] = useState<boolean>();
-  // The details name the objects that failed.
+  // The details start open if the job or any of its objects has failed, because they show what failed and why.
   const isOpen = isToggledOpen ?? (state === 'failed' || failed.objects > 0);
   const action = useAction();
   const change = async (verb: 'cancel' | 'resume'): Promise<void> => {
@@ -59,7 +59,8 @@ function Job({ job, reload }: { readonly job: JobSummary; readonly reload: () =>
       title: t('Cancel this job?'),
       action: t('Cancel job'),
       read: async (signal) => {
-        // The plan leaves out the progress, which changes all the time.
+        // The dialog calls `read` again on confirmation, and cancels the job only if the result is unchanged. The
+        // progress changes all the time, so it must not be part of the result.
         const current = await adminGet<JobDetails>('mts/jobs/status', { id }, signal);
         return [current.started, current.state];
       },

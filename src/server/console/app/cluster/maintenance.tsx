@@ -1,4 +1,4 @@
-/** Which servers can be stopped now, and otherwise why not and for how long. */
+/** Shows whether each server can be stopped now. If it cannot, shows the reasons and the time to wait, if known. */
 import type { JSX } from 'preact';
 import type { ClusterState } from '../../../../shared/health/status/cluster-views.js';
 import { duration } from '../base/format.js';

@@ -112,7 +112,10 @@ function SetMap({ set }: { readonly set: SetView }): JSX.Element {
   );
 }
 
-/** A drive with its fill level. The letter repeats the state that the colour shows. */
+/**
+ * A tile for one drive. Its bar shows the used space, or the progress while the drive is healing. The colour and the
+ * letter both show the drive's state.
+ */
 function Tile({ drive }: { readonly drive: DriveView }): JSX.Element {
   const { letter, tone, name } = driveLabels(drive);
   const part = drive.healing?.percent ?? ((drive.usedBytes ?? 0) * 100) / Math.max(1, drive.totalBytes ?? 1);

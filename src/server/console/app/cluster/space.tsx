@@ -33,7 +33,10 @@ const labels = (): Record<Exclude<SpaceCategory, 'remainder'>, string> => ({
 
 const RECLAIM = 'mts cluster space --reclaim ALIAS';
 
-/** The commands of `mts cluster space`. None names a bucket, so that pasting one deletes no version by accident. */
+/**
+ * The command that frees the space of each category, as `mts cluster space` suggests it. `BUCKET` stays a placeholder,
+ * so that a command that is pasted unchanged cannot delete versions by accident.
+ */
 const COMMANDS: Readonly<Partial<Record<SpaceCategory, string>>> = {
   noncurrent: 'mts ilm rule add --noncurrent-expire-days DAYS ALIAS/BUCKET',
   uploads: 'mts rm --incomplete -r --force ALIAS/BUCKET',
@@ -64,7 +67,8 @@ export function DiskSpace(): JSX.Element {
 function Shares({ report: { counted, drives } }: { readonly report: SpaceReport }): JSX.Element {
   if (counted === undefined) return <p>{t('The disk space has not been counted.')}</p>;
   const [names, advice] = [labels(), remarks()];
-  // Shares are relative to the drives' own files. On a shared disk, other data (the remainder) would dwarf them.
+  // The percentages leave out `remainder`, the used space of the file systems that no other category explains. On a
+  // disk that is shared with other programs, it would dwarf the other categories.
   const own = counted.categories.flatMap(({ category, bytes }) =>
     category === 'remainder' || bytes <= 0 ? [] : { category, bytes },
   );

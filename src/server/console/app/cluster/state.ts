@@ -90,7 +90,10 @@ export function healthLabel(health: SetHealth): { readonly name: string; readonl
 /** The translation of the cluster status; undefined for English. */
 export const statusTexts = (): Translation | undefined => (language.value === 'zh' ? CHINESE_STATUS : undefined);
 
-/** The commands that problems suggest contain `ALIAS`, because the console does not know the user's alias. */
+/**
+ * The cluster's problems. Their advice includes CLI commands, which contain the placeholder `ALIAS` because the console
+ * does not know the user's alias.
+ */
 export const problemsIn = (state: ClusterState): Problem[] => problemsOf(state, 'ALIAS');
 
 export const LEVEL_TONES: Readonly<Record<Summary['level'], Tone>> = {

@@ -1,4 +1,4 @@
-/** The versions by parity, as the scanner last counted them. */
+/** The number and size of the object versions that are stored with each parity, as the scanner last counted them. */
 import type { JSX } from 'preact';
 import type { ClusterState } from '../../../../shared/health/status/cluster-views.js';
 import { storedData } from '../../../../shared/health/status/stored-data.js';

@@ -17,7 +17,7 @@ interface Counts {
   readonly inflight: number;
   readonly receivedBytes: number;
   readonly sentBytes: number;
-  /** Counts by histogram bucket, not cumulative. */
+  /** The histogram of the time to first byte: the number of requests in each interval, not cumulative. */
   readonly firstByte: readonly number[];
 }
 

@@ -1,4 +1,4 @@
-/** Downloads the selection: one object directly, several as a zip file. */
+/** Downloads the selected entries: a single object directly, and folders or several objects as a zip file. */
 import { API } from '../base/http.js';
 import { addressOfObject, keysBelow } from '../base/s3.js';
 import { requireSession } from '../base/session.js';
@@ -9,7 +9,7 @@ import type { Entry } from './listing.js';
 /** The most objects in one zip file. The server enforces the same limit. */
 const FILES_MAX = 10_000;
 
-/** Throws if the selection is too large for an archive. */
+/** Throws if the selection contains no objects, or more than fit in one zip file. */
 export async function download(bucket: string, prefix: string, entries: readonly Entry[]): Promise<void> {
   await requireSession();
   const [only] = entries;

@@ -51,7 +51,7 @@ export function Buckets(): JSX.Element {
       )}
       {value !== undefined && value.length > 0 && (
         <>
-          {/* Object counts are updated only periodically. */}
+          {/* The server updates object counts only periodically, so hide the totals while all counts are 0. */}
           {value.some(({ objects }) => objects > 0) && <Summary buckets={value} />}
           {value.length >= SEARCHED_FROM && (
             <div class="finder">

@@ -1,4 +1,4 @@
-/** The warning on the first page while the cluster is not healthy. */
+/** The warning that the list of buckets shows while the cluster is not healthy. */
 import type { JSX } from 'preact';
 import { useLoad } from '../base/load.js';
 import { addressOf, Link } from '../base/route.js';

@@ -1,11 +1,11 @@
-/** Files and folders that were dropped or chosen, with the keys that they get. */
+/** The files that the user dropped on the page or chose in a file picker, each with the object key to upload it to. */
 
 export interface NewFile {
   readonly key: string;
   readonly file: File;
 }
 
-/** Call it during the drop event; the items are unavailable afterwards. */
+/** Must be called during the drop event, because the browser empties `transfer.items` afterwards. */
 export async function filesIn(transfer: DataTransfer, prefix: string): Promise<NewFile[]> {
   const entries = [...transfer.items].flatMap((item) => item.webkitGetAsEntry() ?? []);
   return (await Promise.all(entries.map((entry) => filesOf(entry, prefix)))).flat();

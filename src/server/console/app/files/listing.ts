@@ -17,7 +17,10 @@ export interface Entry {
   readonly isDeleted: boolean;
 }
 
-/** Leaves out the entries that are inside a folder among them, as search results can be. */
+/**
+ * Drops each entry that lies inside a folder that is also in `entries`. For example, search results can contain both
+ * `a/` and `a/b.txt`, and only `a/` is kept.
+ */
 export function outermost(entries: readonly Entry[]): readonly Entry[] {
   const folders = new Set(entries.flatMap(({ key, isFolder }) => (isFolder ? [key] : [])));
   const parentsOf = (key: string): string[] =>
@@ -65,12 +68,18 @@ export class Listing {
   readonly opened: Promise<void>;
   #next: Next = { 'max-keys': FIRST_PAGE };
   #isLoading = false;
-  /** The folders that the user's policies name. They are all added with the first page, so later pages skip them. */
+  /**
+   * The folders that the user's IAM policies name, which are shown even if they hold no objects. They are all added
+   * with the first page, so later pages skip them.
+   */
   #named: ReadonlySet<string> | undefined;
 
   #order: Ordering | undefined;
 
-  /** @param previous the listing that this one refreshes. It keeps that one's order, and loads at least as much. */
+  /**
+   * @param previous the listing that is being refreshed. The new listing keeps its sort order, and loads at least as
+   *   many entries as it had.
+   */
   constructor(
     readonly query: ListingQuery,
     previous?: Listing,
@@ -84,8 +93,8 @@ export class Listing {
   }
 
   /**
-   * Fetches the next page that has entries to show, if any. A search continues until it has enough matches, and a
-   * sorted listing until it is complete.
+   * Fetches pages until there is a new entry to show and at least `atLeast` entries in total, or the listing ends. A
+   * search of subfolders continues until it has `FOUND_MAX` more matches. A sorted listing is fetched to its end.
    */
   async more(atLeast = 0): Promise<void> {
     if (this.#isLoading || this.isComplete) return;
@@ -106,12 +115,12 @@ export class Listing {
     this.#changed();
   }
 
-  /** The order that the user chose, once the entries are in it. */
+  /** The sort order that the user chose. It is undefined until the listing is complete, and only then sorted. */
   get order(): Ordering | undefined {
     return this.isComplete ? this.#order : undefined;
   }
 
-  /** Sorting by anything but the name needs the complete listing. */
+  /** Sorts the loaded entries, folders first. S3 lists only in key order, so the listing has to be complete. */
   sort(ordering: Ordering): void {
     this.#order = ordering;
     const { by: order, isReversed } = ordering;
@@ -165,7 +174,7 @@ export class Listing {
   }
 }
 
-/** How long the previous listing stays visible while the next one loads. */
+/** After the query has changed, the previous listing stays visible at most this long while the next one loads. */
 const PATIENCE_MS = 200;
 
 /** @param round changing it reloads the listing */

@@ -15,12 +15,13 @@ import { Pending, showToast } from '../ui/notes.js';
 interface LockProps {
   readonly bucket: string;
   readonly objectKey: string;
-  /** Required even for the latest version, so that a change never applies to one uploaded after the panel opened. */
+  /** Required even for the latest version, so that a change never applies to a version that was uploaded later. */
   readonly versionId: string;
 }
 
 /**
- * HeadObject is not used: it omits both settings if the user may not read them, which looks as if they were not set.
+ * Reads the legal hold and the retention with their own S3 calls. HeadObject also returns them, but silently omits them
+ * if the user may not read them, which would look as if they were not set.
  */
 export function Lock({ bucket, objectKey, versionId }: LockProps): JSX.Element {
   const needs = (action: string) => [onObject(action, bucket, objectKey, versionId)];

@@ -1,6 +1,9 @@
 /** Decodes header values to the text that the uploader wrote. */
 
-/** RFC 2047, in which S3 returns user metadata that is not ASCII. A space between two encoded words is not text. */
+/**
+ * Matches an RFC 2047 encoded word, such as `=?UTF-8?B?w6Q=?=`. S3 returns non-ASCII user metadata in this form. The
+ * match includes any whitespace up to a following encoded word, because that whitespace is not part of the text.
+ */
 const ENCODED_WORD = /=\?utf-8\?([bq])\?([^?\s]*)\?=(?:\s+(?==\?))?/gi;
 
 /** Returns the value unchanged if it is not valid UTF-8. */

@@ -1,4 +1,4 @@
-/** The files that a confirmation is about. A long list is cut off with a count. */
+/** Lists the names of the objects that a confirmation dialog is about. A long list ends with "and N more". */
 import type { JSX } from 'preact';
 import { t } from '../base/text.js';
 

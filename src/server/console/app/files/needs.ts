@@ -4,7 +4,7 @@
 import { inFolder, listing, onObject, usePermissions, type Question } from '../base/permissions.js';
 import type { Entry } from './listing.js';
 
-/** Entries beyond this number are skipped, because `usePermissions` checks no more requests per control. */
+/** Entries beyond this number are skipped, because `usePermissions` checks at most 200 requests per button. */
 const ENTRIES_MAX = 200;
 
 /**

@@ -17,14 +17,15 @@ export function NewBucket({ onClose }: { readonly onClose: () => void }): JSX.El
   const [name, setName] = useState('');
   const [keepsVersions, setVersions] = useState(false);
   const [hasLocks, setLocks] = useState(false);
-  // Set once the bucket exists, so that a retry only enables versioning.
+  // The name of the bucket once it is created. If enabling versioning then fails, a retry skips CreateBucket.
   const [created, setCreated] = useState<string>();
   const { isBusy, error, run } = useAction();
   const isGood = GOOD_NAME.test(name);
   const make = (): void =>
     run(async () => {
-      // Object Lock is requested when a bucket is created. A retry that asks for it therefore sends CreateBucket again
-      // and gets the server's refusal, instead of reporting success for a bucket without Object Lock.
+      // Object Lock is requested with CreateBucket. If the user selects Object Lock only for a retry, when the bucket
+      // already exists, CreateBucket is sent again and the server refuses it. Skipping the call would report success
+      // for a bucket without Object Lock.
       if (created !== name || hasLocks)
         await put(pathOf(name), '', hasLocks ? { headers: { 'x-amz-bucket-object-lock-enabled': 'true' } } : {});
       setCreated(name);

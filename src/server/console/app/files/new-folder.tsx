@@ -16,7 +16,11 @@ interface NewFolderProps {
   readonly onClose: () => void;
 }
 
-/** Uploaded files form a folder that has no object of its own. A user who may not list it may still create it. */
+/**
+ * Whether any key starts with `prefix`. A listing is needed because a folder can exist without an object of its own:
+ * uploading `a/b.txt` creates no object `a/`. Returns false if the listing is denied, because the user may still be
+ * allowed to create the folder.
+ */
 const hasObjects = (bucket: string, prefix: string): Promise<boolean> =>
   listObjects(bucket, { prefix, delimiter: '/', 'max-keys': '1' }).then(
     ({ items, folders }) => items.length + folders.length > 0,

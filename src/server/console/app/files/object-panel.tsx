@@ -154,7 +154,10 @@ const Part = ({ title, children }: { readonly title: string; readonly children: 
   </section>
 );
 
-/** The standard headers to show. Cache-Control is left out, because the console adds its own to each response. */
+/**
+ * The standard headers to show. Cache-Control is left out: the console's server sets that header on each response, so
+ * the value need not be the object's own.
+ */
 const STANDARD = ['Content-Encoding', 'Content-Disposition', 'Content-Language'];
 
 /** The `expiry-date` in a header, as a local time. */

@@ -1,4 +1,4 @@
-/** The confirmation with which uploads replace existing objects. */
+/** The dialog that asks the user to confirm before uploads overwrite existing objects. */
 import { size, time } from '../base/format.js';
 import { ANY_ETAG, findObjects, type StoredObject } from '../base/s3.js';
 import { t } from '../base/text.js';

@@ -51,7 +51,7 @@ export function Preview({ bucket, objectKey, size, contentType, versionId, round
   if (kind === undefined || size === 0) return null;
   if (isBroken)
     return <p class="hint preview-none">{t('The preview could not be loaded. Download the object to view it.')}</p>;
-  // An SVG renders as an image only with its own content type.
+  // Browsers render an SVG only if it is served as `image/svg+xml`, so override the object's stored content type.
   const type = /\.svg$/i.test(objectKey) ? 'image/svg+xml' : undefined;
   if (kind === 'image') return <img class="preview" src={address(type)} alt={name} onError={onError} />;
   if (kind === 'video')

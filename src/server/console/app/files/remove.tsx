@@ -36,9 +36,9 @@ interface RemoveProps {
 }
 
 interface Plan extends Tally {
-  /** The selected files as they are now. Empty if all versions are deleted. */
+  /** The current state of the selected objects, without folders. Empty if "Delete all versions" is checked. */
   readonly files: readonly StoredObject[];
-  /** Says whether the deletion can be undone. */
+  /** The sentence that tells the user whether the deletion can be undone. */
   readonly permanence: string;
 }
 
@@ -55,7 +55,7 @@ export function Remove({ bucket, entries, isVersioned, onChange, onDone, onClose
       }),
     );
 
-  /** What is to be deleted, in pages that fit one request. */
+  /** Yields the objects or versions to delete, in pages that each fit in one DeleteObjects request. */
   async function* pagesOf(files: Plan['files'], signal?: AbortSignal): AsyncGenerator<readonly StoredObject[]> {
     for (let at = 0; at < files.length; at += REMOVALS_MAX) yield files.slice(at, at + REMOVALS_MAX);
     for (const entry of entries)

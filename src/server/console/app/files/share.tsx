@@ -26,7 +26,7 @@ const HOUR = 3600;
 export function Share({ bucket, objectKey, versionId, onClose }: ShareProps): JSX.Element {
   const [seconds, setSeconds] = useState(24 * HOUR);
   const [made, setMade] = useState<Link & { readonly seconds: number }>();
-  // A URL for another duration must not be copied by mistake.
+  // Hide the URL when the user selects another duration, so that a URL with the wrong expiry is not copied.
   const link = made?.seconds === seconds ? made : undefined;
   const { isBusy, error, run } = useAction();
   const make = (): void =>

@@ -13,8 +13,8 @@ import { again, cancel, clearDone, uploads, type Upload } from './uploads.js';
 const SHOWN_MAX = 200;
 
 /**
- * The first uploads keep their rows in every state, so that no button moves under the pointer. Of the later uploads,
- * only those that are being sent or need the user's attention have a row.
+ * The first `SHOWN_MAX` uploads keep their rows in every state, so that no button moves under the pointer. Of the later
+ * uploads, up to `SHOWN_MAX` more have a row while they are being sent or need the user's attention.
  */
 function shownOf(all: readonly Upload[]): readonly Upload[] {
   const later = all.slice(SHOWN_MAX).filter(({ state }) => ['sending', 'exists', 'failed'].includes(state));

@@ -64,7 +64,10 @@ export function again(id: number): void {
   start();
 }
 
-/** Retries an upload in place of the object with that ETag, or without one if the object has been deleted. */
+/**
+ * Retries an upload, which may then overwrite the existing object if that object still has `etag`. `etag` is undefined
+ * if the object has been deleted in the meantime; the upload then creates a new object.
+ */
 export function overwrite(_: Consent, id: number, etag: string | undefined): void {
   change(id, { replaces: etag });
   again(id);
@@ -76,7 +79,8 @@ export function clearDone(): void {
 
 export const isUploading = (): boolean => uploads.value.some(({ state }) => state === 'waiting' || state === 'sending');
 
-// The queue outlives an expired session, but another user must neither see nor send its files.
+// The upload queue is kept when a session expires, so that the same user can log in again and continue. It is cleared
+// when a different user logs in, who must neither see nor send the previous user's files.
 let owner = session.value?.user;
 session.follow(() => {
   const user = session.value?.user;
@@ -92,7 +96,10 @@ function change(id: number, changes: Partial<Upload>): void {
 
 let hasStored = false;
 
-/** Waits until no file is queued, so that a thousand files do not reload the listing a thousand times. */
+/**
+ * Makes the listings reload after completed uploads. Does nothing while a file is still queued, so that a thousand
+ * files do not cause a thousand reloads.
+ */
 function announceStored(): void {
   if (!hasStored || uploads.value.some(({ state }) => state === 'waiting')) return;
   hasStored = false;
@@ -213,7 +220,7 @@ function sendBody(
   });
 }
 
-/** The localStorage key of an unfinished upload, by file and destination. */
+/** The localStorage key that holds the ID of an unfinished multipart upload of this file to this destination. */
 const keptName = ({ bucket, key, file }: Upload): string =>
   `mts-upload:${bucket}/${key}:${file.size}:${file.lastModified}`;
 
@@ -287,14 +294,15 @@ async function begin(
     if (etags !== undefined) return { uploadId: kept, etags };
   }
   const headers = { 'content-type': type };
-  // This request is not canceled, because only its response names the upload that would have to be aborted.
+  // CreateMultipartUpload gets no abort signal. If the user cancels now, the upload ID in its response is still needed
+  // to abort the multipart upload on the server.
   const answer = await xml(pathOf(bucket, key, { uploads: '' }), { method: 'POST', headers });
   const uploadId = answer.querySelector('UploadId')?.textContent ?? '';
   localStorage.setItem(keptName(one), uploadId);
   return { uploadId, etags: new Map() };
 }
 
-/** undefined if the upload no longer exists. */
+/** The ETags of the uploaded parts that have the expected size, by part number; undefined if the upload is gone. */
 async function partsOf(
   bucket: string,
   key: string,

@@ -102,8 +102,8 @@ export function Versions({ bucket, objectKey, shownId, onShow, onChange }: Versi
       });
     });
   /**
-   * Returns the current versions, if `version` is still as it is shown. Each unversioned write reuses the ID `null`,
-   * and a delete marker may no longer be the latest version.
+   * Reads the object's versions again and returns them. Throws if `version` has changed since it was shown, which can
+   * happen under the same ID: each unversioned write reuses the ID `null`, and a later write clears `isLatest`.
    */
   const readWith = async (version: Version, signal: AbortSignal): Promise<readonly Version[]> => {
     const current = await versionsOf(bucket, objectKey, signal);

@@ -1,4 +1,4 @@
-/** The history of the cluster, in the words of `mts cluster events`. */
+/** The cluster's event history, with the same wording as `mts cluster events`. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import { eventText, gapText } from '../../../../shared/health/status/history/sentences.js';

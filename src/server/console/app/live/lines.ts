@@ -23,7 +23,7 @@ export function useLines<T>(
     const closed = new AbortController();
     const waiting: T[] = [];
     const listen = async (): Promise<void> => {
-      // The log begins each connection with its past lines.
+      // The `log` stream starts each connection by sending its recent lines again. Skip the lines already received.
       const known = new Set([...shown.current, ...waiting].map((line) => JSON.stringify(line)));
       for await (const line of stream<T>(name, query, closed.signal, () => setError(undefined)))
         if (!known.has(JSON.stringify(line))) waiting.push(line);
@@ -33,7 +33,8 @@ export function useLines<T>(
         try {
           await listen();
         } catch (reason) {
-          // Any other error is a broken connection. The next call then waits for the server, and says so.
+          // Only a CallError (an error response) is shown here. Any other error is a broken connection: the next
+          // attempt then waits until the server is reachable, and the console shows its own warning meanwhile.
           if (reason instanceof CallError) setError(reason);
           if (reason instanceof CallError && reason.status < 500) return;
         }

@@ -61,7 +61,7 @@ export function Chart({ title, series, format, length }: ChartProps): JSX.Elemen
   );
 }
 
-/** 1, 2 or 5 times a power of ten. */
+/** Rounds up to 1, 2 or 5 times a power of ten: 130 becomes 200. */
 function roundUp(value: number): number {
   if (value <= 0) return 1;
   const power = 10 ** Math.floor(Math.log10(value));

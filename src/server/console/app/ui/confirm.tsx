@@ -25,11 +25,11 @@ interface Confirmation<Plan> {
   readonly read: (signal: AbortSignal) => Promise<Plan>;
   /** The rule, policy or version that is affected. */
   readonly subject?: (plan: Plan) => ComponentChildren;
-  /** One paragraph each; `false` is skipped. */
+  /** The effects of the action. Each string is shown as a paragraph, and `false` entries are skipped. */
   readonly consequences: (plan: Plan) => readonly (string | false)[];
   /**
-   * Another client can still write after the plan was compared, so use a conditional request if the API has one. If the
-   * promise rejects, the dialog stays open and shows the error.
+   * Performs the action. Another client can still write after the plan was compared, so use a conditional request if
+   * the API has one. If the promise rejects, the dialog stays open and shows the error.
    */
   readonly run: (consent: Consent, plan: Plan, closed: AbortSignal) => Promise<unknown>;
 }
@@ -38,12 +38,12 @@ interface ConfirmProps<Plan> extends Confirmation<Plan> {
   /** The user's choices that `read` depends on. The plan is read again when they change. */
   readonly choices?: string;
   readonly isBlocked?: boolean;
-  /** Controls for those choices, shown above the buttons. */
+  /** The controls with which the user sets `choices`, shown above the buttons. */
   readonly children?: (isBusy: boolean) => ComponentChildren;
   readonly onClose: () => void;
 }
 
-/** A confirmation with controls of its own. Without any, call `confirmAction`. */
+/** A confirmation dialog that can contain controls, such as a checkbox. If it needs none, call `confirmAction`. */
 export function Confirm<Plan>(props: ConfirmProps<Plan>): JSX.Element {
   const { title, action, read, subject, consequences, choices = '', isBlocked = false, children, onClose } = props;
   const { ready, error: readError, readAgain } = usePlan(read, choices);
@@ -115,7 +115,7 @@ const pending = new Cell<JSX.Element | null>(null);
 const close = (): void => pending.set(null);
 let lastId = 0;
 
-/** Opens a confirmation in place of any other. */
+/** Opens a confirmation dialog. It replaces the one that an earlier call opened, if that is still open. */
 export const confirmAction = <Plan,>(confirmation: Confirmation<Plan>): void =>
   pending.set(<Confirm key={++lastId} {...confirmation} onClose={close} />);
 

@@ -17,7 +17,7 @@ export const CreateButton = ({ label, onClick }: ButtonProps): JSX.Element => (
 
 type IconButtonProps = ButtonProps & { readonly icon: IconName; readonly title?: string };
 
-/** Only screen readers present the label. */
+/** A button that shows only an icon. `label` is its name for screen readers. */
 export const IconButton = ({ icon, label, ...rest }: IconButtonProps): JSX.Element => (
   <button type="button" class="quiet bare" aria-label={label} {...rest}>
     <Icon name={icon} />
@@ -77,7 +77,7 @@ export const Select = <T extends string>({ label, options, onChange, ...rest }: 
 
 type TextInputProps = InputProps<string> & { readonly placeholder?: string; readonly type?: 'search' };
 
-/** Without a placeholder, it shows its label while it is empty. */
+/** A text input. `label` also serves as the placeholder, unless `placeholder` is given. */
 export const TextInput = ({ label, onChange, ...rest }: TextInputProps): JSX.Element => (
   <input aria-label={label} placeholder={label} {...rest} onInput={(event) => onChange(event.currentTarget.value)} />
 );

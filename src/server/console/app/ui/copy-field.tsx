@@ -15,7 +15,7 @@ export function CopyField({ label, value, hint }: CopyFieldProps): JSX.Element {
   const field = useRef<HTMLInputElement>(null);
   const copy = (): void => {
     field.current?.select();
-    // The Clipboard API needs TLS; execCommand works everywhere.
+    // Browsers offer the Clipboard API only on HTTPS or localhost. `execCommand` also works over plain HTTP.
     if (document.execCommand('copy')) setCopied(value);
   };
   return (

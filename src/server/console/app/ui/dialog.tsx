@@ -1,4 +1,4 @@
-/** A modal prompt or form. Escape closes it. A click beside it does not, because its text would be lost. */
+/** A modal prompt or form. Escape closes it. A click outside does not, so that a stray click discards no input. */
 import type { ComponentChildren, JSX } from 'preact';
 import { useId, useLayoutEffect, useRef } from 'preact/hooks';
 import { t } from '../base/text.js';
@@ -8,7 +8,7 @@ interface DialogProps {
   readonly title: string;
   readonly children: ComponentChildren;
   readonly onClose: () => void;
-  /** The label of the submit button; without one there is only Close. */
+  /** The label of the submit button. If it is undefined, the dialog has only a Close button. */
   readonly action?: string;
   readonly isDangerous?: boolean;
   readonly isBlocked?: boolean;
@@ -22,7 +22,7 @@ export function Dialog(props: DialogProps): JSX.Element {
   const { title, children, onClose, action, isDangerous, isBlocked, isBusy, error, onSubmit, isWide } = props;
   const element = useRef<HTMLDialogElement>(null);
   const id = useId();
-  // Opens before the next keystroke, so that further typing goes to the dialog.
+  // A layout effect opens the dialog before the next keystroke is handled, so that further typing goes to the dialog.
   useLayoutEffect(() => {
     const dialog = element.current;
     dialog?.showModal();

@@ -1,4 +1,4 @@
-/** Line drawings of 20 by 20, in the colour of the text around them. */
+/** Icons: SVG line drawings on a 20 by 20 grid, in the colour of the surrounding text. */
 import type { JSX } from 'preact';
 
 const PATHS = {

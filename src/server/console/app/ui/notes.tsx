@@ -54,7 +54,10 @@ export const Pending = ({ of: { error, reload } }: { readonly of: Loaded<unknown
     <Problem error={error} onRetry={() => void reload()} />
   );
 
-/** The age of the oldest outdated data on the page. It floats, so that no control moves when it appears. */
+/**
+ * Shows the age of the oldest data on the page whose refresh has failed or is overdue. The notice floats above the
+ * page, so that no control moves when it appears.
+ */
 export function DataAge(): JSX.Element | null {
   const times = useCell(outdated).map(({ loadedMs }) => loadedMs);
   const [, redraw] = useState({});

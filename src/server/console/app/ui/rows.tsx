@@ -19,7 +19,7 @@ interface RowsProps {
   readonly onKey?: (key: string) => void;
   /** Called when scrolling nears the end. */
   readonly onEnd: () => void;
-  /** The last row has not been loaded yet. */
+  /** True while more rows remain to be loaded, so `count` is not the total yet. */
   readonly isOpenEnded: boolean;
 }
 
