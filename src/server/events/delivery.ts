@@ -117,7 +117,7 @@ export class Delivery<E extends QueueRecord> {
   }
 
   /**
-   * Resolves when the event is in the queue or was dropped. Never rejects, because the S3 request that caused the event
+   * Resolves when the event is in the queue or was dropped. Never rejects, because the operation that caused the event
    * has already succeeded.
    *
    * @param mayDefer delays writing the event to disk, so that no file is written if the target accepts it promptly
