@@ -1,6 +1,8 @@
 /**
- * The directory of the queues and dead letters of targets without `queue_dir`. It can move to another drive while they
- * are in use. Callers name files by their path below the original directory; other paths are left as they are.
+ * The directory in which notification and log targets without `queue_dir` keep their queues and their dead letters
+ * (events that the target kept rejecting). It can move to another drive while its files are in use. Callers keep naming
+ * each file by its path below the original directory, and this class maps that to the file's actual path. A path
+ * outside the original directory is used unchanged.
  */
 import { access, copyFile, mkdir, open, readdir, unlink } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
@@ -8,7 +10,7 @@ import { isErrno, Slots } from '../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import { DRIVE_DIRECTORY_MODE, syncPath } from '../../shared/platform/index.js';
 
-/** If their disk hangs, the queues occupy only this many threads of libuv's pool. */
+/** The most concurrent file operations, so that a hung disk blocks no more threads of libuv's pool than this. */
 const FILE_CALLS_MAX = 4;
 
 export class QueueHome {
@@ -53,7 +55,10 @@ export class QueueHome {
     for (const filePath of this.candidatePaths(path)) await this.#calls.run(() => remove(filePath));
   }
 
-  /** Continues in another directory and moves all files there. After an error, they stay usable where they are. */
+  /**
+   * Sends new files to `root`, and moves the existing files there. If the move fails, each file can still be read and
+   * removed in whichever directory holds it.
+   */
   moveTo(root: string): Promise<void> {
     const moved = this.#moving.then(async () => {
       const current = this.#roots.at(-1);
@@ -71,8 +76,9 @@ export class QueueHome {
 }
 
 /**
- * Creates a directory and its parents, and returns whether it was missing. Throws ENOENT for a directory on a drive
- * that is not mounted, where the files would fill the root file system and vanish behind the mount.
+ * Creates a directory and its parents, and returns whether it was missing. Throws ENOENT if the path is below a
+ * `.minio.sys` that does not exist, which means that the drive is not mounted. Files written there would fill the root
+ * file system, and be hidden once the drive is mounted.
  */
 export async function createQueueDirectory(path: string): Promise<boolean> {
   const system = path.lastIndexOf(sep + SYSTEM_VOLUME + sep);

@@ -1,4 +1,7 @@
-/** The interface between delivery and a target's client, and the classification of its failures. */
+/**
+ * The interface through which queued events are sent to a target (a webhook, broker or database), and the errors that
+ * distinguish a rejected event from an outage.
+ */
 import { withTimeout } from '../../shared/base/index.js';
 
 /** Applies to connecting, and to sending unless the receiver sets its own. */
@@ -17,8 +20,8 @@ export interface Receiver<E> {
 
 interface RejectionOptions {
   /**
-   * True if an outage can cause the same failure, as with HTTP 500. Such a rejection counts against the event only
-   * while the target accepts other events.
+   * True if an outage can cause the same failure, as with HTTP 500. An event that is rejected too often is moved to the
+   * dead-letter store. An ambiguous rejection counts toward that limit only while the target accepts other events.
    */
   readonly isAmbiguous?: boolean;
   /** The connection is unusable afterwards. */

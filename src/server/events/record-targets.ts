@@ -94,7 +94,7 @@ export class LogTargets {
     }
   }
 
-  /** By name: `main:audit_webhook`. */
+  /** The state of each open target, by a name such as `main:audit_webhook`. */
   states(): ReadonlyMap<string, DeliveryState> {
     return new Map(
       [...this.#targets].flatMap(([name, { opened, endpoint }]) =>
@@ -154,9 +154,7 @@ interface OwnSettings {
   isOn(key: string): boolean;
 }
 
-/**
- * Reads a target's settings. The subsystems differ in their settings, and one that this subsystem lacks reads as empty.
- */
+/** Reads a target's settings. Not every subsystem has every setting: a setting that it lacks reads as ''. */
 function ownSettings(name: Subsystem, target: string, settings: Settings): OwnSettings {
   const subsystem = subsystemNamed(name);
   const text = (key: string): string =>

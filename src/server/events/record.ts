@@ -147,6 +147,6 @@ const formText = (text: string): string =>
     .replaceAll('%20', '+')
     .replaceAll(/[!'()*]/g, (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`);
 
-/** The message that most targets get. */
+/** The JSON message for webhooks and message brokers, which wraps the record. */
 export const messageOf = ({ name, path, record }: SentEvent): string =>
   `{"EventName":${JSON.stringify(name)},"Key":${JSON.stringify(path)},"Records":[${record}]}`;

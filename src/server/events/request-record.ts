@@ -1,4 +1,4 @@
-/** The audit record of a request, in MinIO's format. It contains no credentials. */
+/** The audit record of a request, in MinIO's format. Secrets in headers and parameters are redacted. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { STATUS_CODES } from 'node:http';
 import { sanitize, tryDecodeUri } from '../../shared/base/index.js';

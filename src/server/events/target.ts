@@ -28,9 +28,9 @@ export interface TargetSettings<S extends Subsystem> {
 }
 
 /**
- * Connects and checks that the service would accept events: the address, the credentials, the table or topic. Rejects
- * with a message for the operator and leaves nothing open. It is called again after an outage, so a target does not
- * reconnect by itself.
+ * Connects and checks that the service would accept events: the address, the credentials, the table or topic. On
+ * failure it rejects with a message for the operator and leaves nothing open. The caller opens the target again after
+ * an outage, so a target need not reconnect by itself.
  *
  * @param authorities additional CA certificates, PEM
  */

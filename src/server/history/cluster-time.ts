@@ -1,15 +1,23 @@
-/** The time of the history: the median of the nodes' clocks, so that one wrong clock misplaces no entry. */
+/**
+ * The clock for the timestamps of the history (the stored record of admin changes, deletions and problems). It is the
+ * median of all nodes' clocks, so that a node with a wrong clock still gives its entries the right time.
+ */
 import type { Clock } from '../../shared/base/index.js';
 import { fromMedian } from '../../shared/health/status/checks/clocks.js';
 import type { Peer } from '../../shared/net/index.js';
 
 /** A larger jump of the wall clock against the monotonic clock means that the clock was set. */
 const STEP_MS = 1000;
-/** After this node's clock was set, the measured offsets are wrong until all older pings have been replaced. */
+/**
+ * The offsets of the peers' clocks are measured by pings. After this node's clock was set, they are wrong until newer
+ * pings have replaced the older ones. For this long, the cluster's time advances by the monotonic clock alone.
+ */
 const REMEASURED_MS = 30_000;
 
 export class ClusterTime {
-  /** What must be added to the monotonic clock to get this node's wall clock, and the cluster's time. */
+  /**
+   * Adding `#ownBaseMs` to the monotonic clock gives this node's wall clock. Adding `#baseMs` gives the cluster's time.
+   */
   #ownBaseMs: number | undefined;
   #baseMs = 0;
   #heldUntilMs = -Infinity;
@@ -29,7 +37,7 @@ export class ClusterTime {
     return Math.round(this.#baseMs + monotonicMs);
   }
 
-  /** Converts a time of this node's own clock. */
+  /** Converts a time of this node's wall clock to the cluster's time. */
   fromOwn(ms: number): number {
     return Math.round(ms + this.now() - this.clock.now());
   }

@@ -1,4 +1,7 @@
-/** The files of the history on one drive. Each file holds one segment of an in-memory log (entry-log.ts). */
+/**
+ * One drive's copy of the history, which is this node's record of admin changes, deletions, problems and jobs. In
+ * memory, each kind of entry has a log that is divided into segments (entry-log.ts). Each file holds one segment.
+ */
 import { crc32 } from 'node:zlib';
 import { HungCallError, LocalDrive, type Drive } from '../../engine/drive/index.js';
 import { orUndefined, scheduleByTimers } from '../../shared/base/index.js';
@@ -6,7 +9,7 @@ import { SYSTEM_VOLUME } from '../../shared/format/index.js';
 import { decodeSegment, HISTORY_DIRECTORY, parseSegmentName, type EntryKind } from '../../shared/history/index.js';
 import type { EntryLog } from './entry-log.js';
 
-/** The writer's thread ends after this long without a write. */
+/** The thread that `save` starts for its writes ends after this long without a save. */
 const WRITER_IDLE_MS = 30_000;
 
 export type Logs = Readonly<Record<EntryKind, EntryLog>>;
@@ -14,7 +17,7 @@ export type Logs = Readonly<Record<EntryKind, EntryLog>>;
 export class DriveCopy {
   /** The drive's entries have been read at least once. */
   isLoaded = false;
-  /** A call has not returned. Each further attempt would leave another blocked thread. */
+  /** True while a call to the drive hangs. Do not save meanwhile: each attempt would leave another blocked thread. */
   isHung = false;
   /** The checksum of each file, as it was last read or written. */
   readonly #files = new Map<string, number>();
@@ -48,8 +51,9 @@ export class DriveCopy {
   }
 
   /**
-   * Makes the files equal to the logs. While requests are served it uses a thread of its own, because on a frozen file
-   * system a write would block the thread that serves the drive's reads.
+   * Writes and deletes files until they match the in-memory logs. While the server handles requests (`isServing`), this
+   * uses a thread of its own, because on a frozen file system a write would block the thread that serves the drive's
+   * reads.
    */
   async save({ isServing }: { readonly isServing: boolean }): Promise<void> {
     this.#cancelIdle?.();

@@ -1,7 +1,11 @@
 /**
- * The entries of one kind, in memory, divided into the segments that become files. The log has a fixed size, and drops
- * its oldest segment. Each day may use only a part of it, its allowance, so a flood cannot push out last week. Beyond
- * that, entries are merged into sums: single entries that count many occurrences.
+ * The history entries of one kind (such as admin changes or object deletions), in memory. They are divided into
+ * segments, each of which is saved as one file. When the log exceeds its size, it drops its oldest segment.
+ *
+ * Each day may fill only a part of the log, its allowance, so that a flood of entries cannot push out last week's.
+ * Beyond the allowance, entries are merged into sums: entries that count many occurrences. Entries with the same
+ * `sumKey` (for example the same user, action and bucket) are merged into a `similar` sum. When there is no space for
+ * another such sum, the remaining entries of the day are merged into one `rest` sum.
  */
 import { crc32 } from 'node:zlib';
 import { getOrInsert, sum } from '../../shared/base/index.js';
@@ -16,12 +20,16 @@ import {
 } from '../../shared/history/index.js';
 
 const KIB = 1024;
-/** A change rewrites its whole segment. */
+/** Segments are small, because changing one entry rewrites the file of its whole segment. */
 const SEGMENT_BYTES = 32 * KIB;
-/** A day may fill this share of the log with single entries, and half as much with sums. So 40 days of floods fit. */
+/**
+ * A day's allowance: the share of the log that it may fill with unmerged entries. Sums may take half as much again, so
+ * the log holds about 40 days even if each has a flood.
+ */
 const DAY_SHARE = 1 / 64;
 /**
- * The share of the day's allowance for entries with one `sumKey`. So a drive that flaps leaves room for other problems.
+ * The share of a day's allowance that entries with the same `sumKey` may use. This keeps one repeated problem, such as
+ * a drive that keeps going offline, from using up the space for other problems.
  */
 const KEY_SHARE = 1 / 4;
 
@@ -74,7 +82,7 @@ export class EntryLog {
   /** Oldest first. */
   readonly segments: Segment[] = [];
   readonly #segmentOf = new Map<string, Segment>();
-  /** Saves a search of the day's entries for each request of a flood. */
+  /** Caches the `similar` sums of the day `#sumsDay` by `sumKey`, so that `add` need not search during a flood. */
   readonly #sums = new Map<string, Entry>();
   #sumsDay = 0;
 
@@ -106,18 +114,21 @@ export class EntryLog {
     return rest === undefined ? this.#append({ ...added, sum: 'rest' }) : this.#addTo(rest, added);
   }
 
-  /** False once the day's allowance for sums is used up too. No entry may then grow by further folders. */
+  /**
+   * False once the day has used up both its allowance and the extra space for sums. An entry of deletions, which counts
+   * them by key prefix in `folders`, may then not get further prefixes.
+   */
   hasRoom(day: number): boolean {
     return bytesOf(this.#slotsOf(day)) < LOG_BYTES[this.kind] * DAY_SHARE * 1.5;
   }
 
-  /** Call it after changing an entry. One that has been dropped meanwhile is stored again. */
+  /** Call it after changing an entry. If the entry's segment has been dropped meanwhile, the entry is stored again. */
   changed(entry: Entry): void {
     entry.revision++;
     this.#put(this.#segmentOf.get(entry.id) ?? this.#current(), entry);
   }
 
-  /** Adds what a drive has in a segment, unless it is known in the same or a later revision. */
+  /** Adds the entries of a segment that was read from a drive, except those known in the same or a later revision. */
   absorb(number: number, entries: readonly Entry[]): void {
     let segment = this.segments.find((one) => one.number === number);
     if (segment === undefined) {
@@ -163,7 +174,7 @@ export class EntryLog {
     return segment;
   }
 
-  /** By size alone, so that a wrong clock expires nothing. */
+  /** Drops the oldest segments while the log is too large. Age is ignored, so that a wrong clock deletes nothing. */
   #trim(): void {
     while (sum(this.segments.map(({ bytes }) => bytes)) > LOG_BYTES[this.kind])
       for (const id of this.segments.shift()?.slots.keys() ?? []) this.#segmentOf.delete(id);

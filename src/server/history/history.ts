@@ -1,6 +1,7 @@
 /**
- * This node's entries. Recording changes only memory; `Storage` saves it shortly afterwards. When too many entries
- * arrive in a day, similar ones are merged into a sum (entry-log.ts).
+ * This node's history: entries about admin changes, object deletions, problems (failed health checks), jobs, its starts
+ * and stops, and daily samples of used space. Recording changes only memory; `Storage` saves it shortly afterwards.
+ * When too many entries arrive in a day, similar ones are merged into a sum: one entry that counts them (entry-log.ts).
  */
 import type { JobStatus } from '../../engine/jobs/index.js';
 import { sum, type Random } from '../../shared/base/index.js';
@@ -20,12 +21,12 @@ import { Storage, type StorageOptions } from './storage.js';
 
 const DAY_MS = 86_400_000;
 /**
- * Further deletions extend the entry of the same user and bucket, unless they have paused for the first of these times
- * or the entry has lasted for the second.
+ * Deletions by the same user in the same bucket share an entry. A new entry begins after a pause of `DELETION_GAP_MS`,
+ * or when the entry is `DELETION_SPAN_MS` old.
  */
 const DELETION_GAP_MS = 5 * 60_000;
 const DELETION_SPAN_MS = 3_600_000;
-/** Of the problems that have ended, the admin info gets only the latest. */
+/** The most ended problems that `recentProblems` returns. */
 const RECENT_PROBLEMS_MAX = 100;
 
 interface HistoryOptions extends StorageOptions {
@@ -51,7 +52,7 @@ export class History {
   };
   readonly #storage: Storage;
   readonly #writer: string;
-  /** Identifies this run of the node. The IDs of its entries start with it. */
+  /** Identifies this run of the node, from its start to its stop. The IDs of the run's entries start with it. */
   readonly #run: string;
   #count = 0;
   #start: Entry | undefined;
@@ -68,7 +69,10 @@ export class History {
     return this.options.time.now();
   }
 
-  /** Reads the stored entries, and records this start. A start without a recorded stop shows an unclean end. */
+  /**
+   * Reads the stored entries, and records this start. For an earlier start without a recorded stop, as after a crash,
+   * it also records an `unclean-end`.
+   */
   async open(): Promise<void> {
     const { node, version, isReadOnly } = this.options;
     await this.#storage.load();
@@ -91,17 +95,17 @@ export class History {
     await this.#storage.close();
   }
 
-  /** Includes those of other nodes, if a drive has been moved here. */
+  /** All entries, or those of one kind. This includes other nodes' entries if one of their drives was moved here. */
   entries(kind?: EntryKind): Entry[] {
     return (kind === undefined ? Object.values(this.#logs) : [this.#logs[kind]]).flatMap((log) => log.entries());
   }
 
-  /** The entries that this node may change. */
+  /** The entries that this node created. It may change only these. */
   own(kind?: EntryKind): Entry[] {
     return this.entries(kind).filter(({ writer }) => writer === this.#writer);
   }
 
-  /** The problems that last or have ended within a day. */
+  /** The problems that are ongoing, and the latest of those that ended in the past 24 hours. */
   recentProblems(): Entry[] {
     const sinceMs = this.now() - DAY_MS;
     const recent = this.own('problem').filter(({ endMs = Infinity }) => endMs >= sinceMs);
@@ -109,7 +113,7 @@ export class History {
     return [...recent.filter(({ endMs }) => endMs === undefined), ...ended];
   }
 
-  /** Returns the stored entry, which is a sum during a flood. */
+  /** Returns the stored entry. If the day has too many entries, that is the sum into which this one was merged. */
   add(added: Added): Entry {
     const nowMs = this.now();
     const id = `${this.#run}.${(++this.#count).toString(36).padStart(4, '0')}`;
@@ -128,7 +132,7 @@ export class History {
     const { node } = this.options;
     for (const some of deletions) this.#addDeletions(some);
     for (const { by, ...change } of changes) {
-      // A change of a drive or node belongs to that one's history, whichever node served the request.
+      // If the change names a node or drive, the entry is about that node or drive, whichever node served the request.
       const { drive, node: subject = node } = change.details;
       this.add({ facts: { kind: 'admin', ...by, ...change, node: subject, ...(drive !== undefined && { drive }) } });
     }
@@ -163,14 +167,16 @@ export class History {
     }
     const ended = { facts: { ...common, ...result }, endMs: this.now() };
     if (known !== undefined) return known.endMs === undefined ? this.change(known, ended) : undefined;
-    // Another node has the beginning, unless the job was too short to be seen running.
+    // This node has no entry for the job's start: another node recorded it, or the job ended before it was seen
+    // running. Only a drive's rebuild takes its start time from the status; for other jobs, this entry marks just the
+    // end.
     const startMs = subjects.drive === undefined ? ended.endMs : this.options.time.fromOwn(status.startedMs);
     this.add({ ...ended, startMs, links: [run] });
   }
 
   /**
-   * Keeps the first sample of used space of each day. One without buckets is replaced when the scanner has counted
-   * them.
+   * Keeps each day's first sample of used space. If that sample lists no buckets, because the scanner had not counted
+   * them yet, the day's first sample with buckets replaces it.
    */
   sample(sample: DailySample): void {
     const facts = { kind: 'sample', ...sample } as const;

@@ -1,4 +1,7 @@
-/** Collects what the requests of one process have done. Deletions are summed, and passed on once a second. */
+/**
+ * Collects the admin changes and object deletions of one process, and passes them to `send` for the node's history. A
+ * change is sent at once. Deletions are counted by requester, bucket and key prefix, and sent once a second.
+ */
 import { getOrInsert, scheduleByTimers } from '../../shared/base/index.js';
 import { addFolder, folderOf, type FolderSum, type Recorder, type Requested } from '../../shared/history/index.js';
 
@@ -21,7 +24,7 @@ export interface Deletions {
   readonly folders: FolderSum[];
 }
 
-/** A request worker sends it to its node's main process. */
+/** The argument of `send`. A worker process sends its batches to the node's main process, which keeps the history. */
 export interface Batch {
   readonly changes: readonly Change[];
   readonly deletions: readonly Deletions[];
@@ -46,7 +49,8 @@ export class BatchingRecorder implements Recorder {
       .slice(0, DETAILS_MAX)
       .map(([name, text]) => [name, limited(text)] as const);
     const change = { by, action, bucket: bucket && limited(bucket), details: Object.fromEntries(details) };
-    // Deletions go first, so that the removal of a bucket follows that of its objects.
+    // Pending deletions are sent with the change and recorded before it, so that the history shows the removal of a
+    // bucket after the deletion of its objects.
     this.#flush([change]);
   }
 

@@ -1,15 +1,18 @@
-/** Keeps the logs on two of this node's drives, and moves to another drive when one fails. No request waits for it. */
+/**
+ * Saves the in-memory logs of this node's history on two of its drives, and switches to another drive when one fails.
+ * No request waits for a save.
+ */
 import type { Drive } from '../../engine/drive/index.js';
 import { errorMessage, getOrInsert, withLimit, type Clock, type Log } from '../../shared/base/index.js';
 import { DriveCopy, type Logs } from './drive-copy.js';
 
 const COPIES = 2;
-/** Changes that belong together, such as a new user and their policy, share a write. */
+/** A save waits this long, so that related changes, such as a new user and their policy, share one write. */
 const SAVE_DELAY_MS = 250;
 /** The shortest time between two writes. A crash loses the entries of about this long. */
 const SAVE_INTERVAL_MS = 2000;
 const RETRY_MS = 60_000;
-/** A start or stop waits this long for a drive. */
+/** When the server starts or stops, each step waits at most this long for the drives. */
 const DRIVE_WAIT_MS = 2000;
 
 export interface StorageOptions {
@@ -23,7 +26,7 @@ export interface StorageOptions {
 export class Storage {
   readonly #copies = new Map<Drive, DriveCopy>();
   readonly #running = new Map<DriveCopy, Promise<void>>();
-  /** By the monotonic clock. */
+  /** When each copy last failed, by the monotonic clock. */
   readonly #failedMs = new Map<DriveCopy, number>();
   #targets: DriveCopy[] = [];
   #timer: NodeJS.Timeout | undefined;
@@ -42,7 +45,7 @@ export class Storage {
     return withLimit(Promise.all(this.#online().map((copy) => this.#run(copy, () => copy.load()))), DRIVE_WAIT_MS);
   }
 
-  /** Saves what the start has recorded. Later changes are saved in the background. Never rejects. */
+  /** Saves the entries recorded during startup. Later changes are saved in the background. Never rejects. */
   async open(): Promise<void> {
     await withLimit(this.#save(), DRIVE_WAIT_MS);
     this.#isServing = true;
@@ -85,7 +88,7 @@ export class Storage {
     if (isServing) this.#savedMs = nowMs;
     const online = this.#online().filter((copy) => !copy.isHung);
     const usable = online.filter((copy) => nowMs - (this.#failedMs.get(copy) ?? -Infinity) >= RETRY_MS);
-    // A drive stays a target while it works, because a new one needs all files.
+    // Keep saving to the same drives while they work, because a newly chosen drive must be sent every file.
     this.#targets = [...new Set([...this.#targets.filter((copy) => usable.includes(copy)), ...usable])].slice(
       0,
       COPIES,
@@ -110,7 +113,7 @@ export class Storage {
   #failed(copy: DriveCopy, error: unknown): void {
     this.#failedMs.set(copy, this.options.clock.monotonicMs());
     this.changed();
-    // The loss of a drive is logged where it is detected.
+    // Warn only once, and only if every drive has failed. The failure of a single drive is logged by other code.
     if (this.#hasWarned || !this.#online().every((other) => this.#failedMs.has(other))) return;
     this.#hasWarned = true;
     this.options.log.warn('the history cannot be saved on any drive, so a restart would lose its new entries', {

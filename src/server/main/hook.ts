@@ -1,6 +1,6 @@
 /**
- * A callback of a service whose receiver opens later, because the receiver depends on that service. Calls before then
- * are dropped.
+ * A callback whose receiver is connected later. It breaks a dependency cycle: a service needs the callback when it
+ * opens, but the receiver needs that service and so opens after it. Calls before `connect` are dropped.
  */
 export class Hook<T> {
   #receiver: ((value: T) => Promise<void>) | undefined;

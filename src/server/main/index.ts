@@ -1,6 +1,6 @@
 /**
- * main: assembles the modules into `mts server`, `startServer` and the health probes. It decides the startup and
- * shutdown order, and nothing about objects.
+ * main: assembles the modules into `mts server`, `startServer` and the health probes. It decides the order of startup
+ * and shutdown, and contains no logic for storing objects.
  */
 export { runServer } from './process/run-server.js';
 export { findServers, refuseRunningMinio } from './running/find-servers.js';

@@ -79,15 +79,18 @@ export interface ServerConfig extends DeploymentSettings, IsolationFlags {
   readonly environment?: Environment | undefined;
   /** The initial stored settings if the drives have none. */
   readonly oldConfig?: OldConfig | undefined;
-  /** Processes that serve requests. Default 1: this process. `auto` follows the available cores and memory. */
+  /**
+   * The number of processes that serve requests. With the default of 1, this process serves them itself. `auto` derives
+   * the number from the available cores and memory.
+   */
   readonly requestWorkers?: number | 'auto';
   /** The `KEY=VALUE` options of the SFTP server, which is off without any. */
   readonly sftp?: readonly string[];
-  /** The provisioning file, and the variables that it can refer to. */
+  /** The file of MTS_APPLY_FILE, which is applied at startup, and the environment variables that it can refer to. */
   readonly apply?: { readonly path: string; readonly variables: Environment } | undefined;
 }
 
-/** What exists before the store opens. */
+/** The parts of a server that are opened before its object store. */
 export interface OpenNode {
   readonly address: ListenAddress;
   readonly scheme: 'http' | 'https';
@@ -113,7 +116,7 @@ export interface OpenNode {
   readonly log: RecentLog;
   readonly tracer: Tracer;
   readonly traffic: Traffic;
-  /** The node's stored log of events. It has not read from or written to the drives yet. */
+  /** The node's record of admin changes, deletions and problems. The caller must still open it. */
   readonly history: History;
   readonly admission: RequestQueue;
 }
@@ -141,7 +144,10 @@ function s3Settings(config: ServerConfig): Omit<S3Settings, 'isIsolated'> {
   };
 }
 
-/** Listens for requests, which wait until the endpoints open, and opens the drives together with the other nodes. */
+/**
+ * Starts listening, and opens the drives together with the other nodes. Requests are held until the caller has opened
+ * the API endpoints.
+ */
 export async function openNode(config: ServerConfig, front: RequestRouter, services: Closing): Promise<OpenNode> {
   const { certificate, environment = {}, setDriveCount, stopped } = config;
   const address = parseListenAddress(config.address);
@@ -198,7 +204,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
 
   const fs = fsDrive && fsDeployment(fsDrive, new LocalDrive(fsDrive.path, { tracer, isReadOnly }));
   const served = new ServedSettings(s3.environment, log);
-  // The root user can query a node that waits for others.
+  // While this node waits for other nodes, the root user can make a few admin calls to find out why.
   const root = { accessKey, secretKey, isRootLocalOnly, isDisabled: () => isRootDisabled(served.latest) };
   const certificates = { expiresMs: certificate && earliestExpiryMs(certificate) };
   const waitingApi =
@@ -218,7 +224,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const opened =
     fs ?? (await openNodeDeployment(config, { layout, drives, peers, askPeers, onWaiting, clock, random, log }));
   services.defer(opened.close);
-  // Other nodes see this one leave before its drives close.
+  // Services close in reverse order. Registering `leave` again here disconnects the peers before the drives close.
   services.defer(leave);
   if (fs === undefined) await maintenance.start(opened, workers, services);
   if (fs === undefined) await recordIsolation(config, { isIsolated, opened, services, log });
@@ -227,7 +233,7 @@ export async function openNode(config: ServerConfig, front: RequestRouter, servi
   const locker = new ListedLocker(peers?.lockGroup(opened.deployment) ?? new LocalLocker(), clock);
   const self = peers?.self ?? `${reachableHosts(address.host).at(-1) ?? '127.0.0.1'}:${listener.port}`;
   const history = createHistory({ self, peers, opened, fsDrive, isReadOnly, clock, random, log });
-  // It closes after everything that records, and before the drives.
+  // Services close in reverse order, so the history closes after those that write to it, and before the drives.
   services.defer(() => history.close());
   return {
     address,

@@ -53,7 +53,7 @@ export const amqp = targetKind('notify_amqp', 'amqp', async (settings, authoriti
       await channel.assertExchange(exchange, type, { durable, autoDelete });
     }
 
-    /** Unroutable messages: the broker returns them before it confirms them. */
+    /** The IDs of messages that the broker could not route. It returns such a message before it confirms it. */
     const returned = new Set<string>();
     channel.on('return', ({ properties }) => returned.add(String(properties.messageId)));
     const mode = settings.number('delivery_mode');
@@ -103,8 +103,9 @@ function tlsOf(url: URL, authorities: readonly string[]): Promise<object> {
 }
 
 /**
- * A rejection if this message exceeds the broker's size limit. RabbitMQ then closes the channel, so smaller messages in
- * flight fail with the same error and must not be rejected.
+ * Returns a RejectedError if this message exceeds the size limit that the broker's error names. RabbitMQ closes the
+ * channel after an oversized message, so smaller messages in flight fail with the same error. They are not at fault, so
+ * the result for them is undefined.
  */
 function tooLarge(fault: Error | undefined, size: number): Error | undefined {
   const limit = Number(/is larger than (?:configured )?max size (\d+)/.exec(fault?.message ?? '')?.[1]);

@@ -1,4 +1,4 @@
-/** Closes a connection at the protocol level, without waiting for an unresponsive service. */
+/** Waits briefly for the protocol's closing handshake (`goodbye`), then destroys the socket in any case. */
 import type { Socket } from 'node:net';
 import { pause } from '../../../shared/base/index.js';
 

@@ -85,14 +85,14 @@ interface Written {
   >[];
 }
 
-/** Hashed as in MinIO, because object names can exceed the ID length limit. */
+/** The document ID. As in MinIO it is a hash, because object names can exceed the length limit of an ID. */
 const idOf = (text: string): string =>
   Buffer.from(highwayHash256(Buffer.from(text)))
     .toString('base64')
     .replaceAll('+', '-')
     .replaceAll('/', '_');
 
-/** True if the user may not read this information. Such a user may still be allowed to write events. */
+/** True if the Elasticsearch user may not make this request. That user may still be allowed to write events. */
 const isHidden = ({ status }: Answer): boolean => status === 403 || status === 405;
 
 async function checkVersion(ask: Ask): Promise<void> {

@@ -39,8 +39,9 @@ interface Broker {
 }
 
 /**
- * Connects and looks up the topic. The client library moves to the next broker only if a connection is refused, so
- * each broker gets a producer of its own when the one before it fails or is slow. The first to respond is kept.
+ * Connects and looks up the topic. The client library moves to the next broker only if a connection is refused, so a
+ * hung broker would block it. Therefore, whenever an attempt fails or is slow, another producer is started that tries
+ * the next broker first. The first producer that finds the topic is kept, and the others are closed.
  */
 export async function openTopic(settings: KafkaSettings, authorities: readonly string[]): Promise<Receiver<Message>> {
   if (settings.text('topic') === '') throw new Error('`topic` is not set');
@@ -65,14 +66,14 @@ export async function openTopic(settings: KafkaSettings, authorities: readonly s
   try {
     return await limited(open(), OPEN_MS_MAX);
   } catch (error) {
-    // Prefer the error that a broker returned: it explains more than the timeout of another broker.
+    // Prefer the error of the attempt that failed first: it explains more than the overall timeout does.
     throw errors[0] ?? error;
   } finally {
     cancel.abort();
   }
 }
 
-/** @param signal closes the producer unless it has found the topic */
+/** @param signal aborting it closes the producer, unless the producer has already found the topic */
 async function openProducer(
   settings: KafkaSettings,
   authorities: readonly string[],
@@ -156,7 +157,10 @@ function brokerOf(address: string): Broker {
   return { host: host.replaceAll(/[[\]]/g, ''), port: Number(port) };
 }
 
-/** FNV-1a, as in MinIO's client, so that the events of an object stay in their partition after a migration. */
+/**
+ * Hashes with FNV-1a, like MinIO's Kafka client, so that the events of an object keep their partition after a migration
+ * from MinIO.
+ */
 function partitionOf(key: Buffer, partitions: number): number {
   let hash = 0x811c9dc5;
   for (const byte of key) hash = Math.imul(hash ^ byte, 0x01000193);

@@ -1,4 +1,7 @@
-/** Shared by the targets that store events. Format `namespace`: each object's latest event. `access`: every event. */
+/**
+ * Shared by the targets that store events, such as databases. With `format=namespace` they keep the latest event of
+ * each object, and with `format=access` every event.
+ */
 import type { SentEvent } from '../record.js';
 
 /** The stored form of an event. */
@@ -15,8 +18,9 @@ interface Kept {
 }
 
 /**
- * @param isByObject true for format `namespace`, where a deletion removes the object's entry but a delete marker does
- * not
+ * Divides events into those to store and those that delete a stored entry.
+ * @param isByObject true for format `namespace`. There, deleting an object removes its entry, while the creation of a
+ * delete marker is stored like any other event.
  */
 export function sortEvents(events: readonly SentEvent[], isByObject: boolean): Kept {
   if (!isByObject) return { kept: events, gone: [] };

@@ -50,7 +50,8 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
     .catch((error: unknown) => {
       throw refusal(error as Refusal, url.host);
     });
-  // The client never settles a publication that is in flight when the connection ends.
+  // The reject functions of unconfirmed messages. The client library never calls back for a message that is in flight
+  // when the connection ends, so `end` rejects them.
   const inFlight = new Set<(error: Error) => void>();
   let fault: Error | undefined;
   const end = (error: Error): void => {
@@ -78,7 +79,10 @@ export const mqtt = targetKind('notify_mqtt', 'mqtt', async (settings, authoriti
   };
 });
 
-/** A failure to connect. `code` is the broker's numeric reason code, or a Node.js code such as `ECONNREFUSED`. */
+/**
+ * A failure to connect or to publish. `code` is the broker's numeric reason code, or a Node.js code such as
+ * `ECONNREFUSED`.
+ */
 interface Refusal extends Error {
   readonly code: number | string;
 }

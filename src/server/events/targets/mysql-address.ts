@@ -21,7 +21,10 @@ const TLS: Readonly<Record<string, MysqlAddress['tls']>> = {
   ...{ '': 'off', '0': 'off', false: 'off', '1': 'checked', true: 'checked' },
   ...{ 'skip-verify': 'unchecked', preferred: 'unchecked' },
 };
-/** Options of Go's client, which do not affect the stored data. Every other parameter is a session variable. */
+/**
+ * Parameters that configure MinIO's Go client library and do not affect the stored data. Any parameter that is neither
+ * here nor in `UNSERVED` is set as a session variable.
+ */
 const OF_CLIENT = new Set([
   ...['allowAllFiles', 'allowFallbackToPlaintext', 'allowNativePasswords', 'allowOldPasswords', 'charset'],
   ...['checkConnLiveness', 'clientFoundRows', 'collation', 'columnsWithAlias', 'connectionAttributes'],

@@ -52,10 +52,10 @@ async function open(address: MysqlAddress, ssl: { readonly ssl?: SslOptions }): 
     stream: () => socket,
     charset: 'utf8mb4_bin',
     connectTimeout: CONNECT_MS_MAX,
-    // MinIO's Go client also requests the server's public key when the connection has no TLS.
+    // Lets the client fetch the server's RSA key to encrypt the password when there is no TLS, as MinIO's client does.
     allowPublicKeyRetrieval: true,
   });
-  // The next query reports the error.
+  // Ignore connection errors here, because the next query fails and reports them.
   connection.on('error', () => undefined);
   try {
     await new Promise<void>((resolve, reject) => {

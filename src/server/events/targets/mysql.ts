@@ -22,8 +22,9 @@ interface Format {
 }
 
 const OBJECTS: Format = {
-  // MariaDB allows no generated column as a primary key. Only MySQL executes the SQL comment `!50700`, and only MariaDB
-  // the comment `M!`.
+  // MariaDB allows no generated column as a primary key, so there `key_hash` is only UNIQUE. The statement uses
+  // conditional SQL comments: only MySQL executes the one that starts with `!50700`, and only MariaDB the one with
+  // `M!`.
   create:
     '(key_name VARCHAR(3072) NOT NULL, key_hash CHAR(64) GENERATED ALWAYS AS (SHA2(key_name, 256)) STORED ' +
     '/*!50700 NOT NULL PRIMARY KEY */ /*M! UNIQUE */, value JSON) ' +
@@ -91,9 +92,9 @@ export const mysql = targetKind('notify_mysql', 'mysql', async (settings, author
   };
 });
 
-/** Data exceptions, constraint violations and errors raised by triggers. */
+/** The SQLSTATE classes of data exceptions, constraint violations and errors raised by triggers. */
 const BAD_ROW_STATE = /^(22|23|45)/;
-/** Incorrect string value and a violated CHECK constraint, for which MySQL has no specific state. */
+/** The error numbers of an incorrect string value and a violated CHECK constraint, which have no specific SQLSTATE. */
 const BAD_ROW_NUMBERS: readonly unknown[] = [1366, 3819];
 
 function rejection(error: Error & { readonly sqlState?: string; readonly errno?: number }): Error | undefined {

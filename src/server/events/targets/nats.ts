@@ -1,4 +1,7 @@
-/** NATS: each event is a message on one subject. JetStream stores them; otherwise only live subscribers get them. */
+/**
+ * NATS: each event is a message on one subject. With `jetstream` on, the server stores the messages. Otherwise only the
+ * subscribers that are connected at the time get them.
+ */
 import { isIP } from 'node:net';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { Authenticator } from '@nats-io/transport-node';
@@ -73,7 +76,7 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
     const { streams } = await jetstreamManager(connection, { checkAPI: false });
     await streams.find(subject);
   } catch (error) {
-    // A publish-only user may lack permission to list streams.
+    // A user who may only publish cannot look up streams, so a permission error does not fail this check.
     if (denied === undefined) {
       await close();
       throw refusal(error as Error, address);
@@ -90,7 +93,10 @@ export const nats = targetKind('notify_nats', 'nats', async (settings, authoriti
   };
 });
 
-/** The client passes only host names to TLS; without `host`, Node verifies an IP address as `localhost`. */
+/**
+ * Returns the TLS option `host` if the address is an IP address. The client library passes only DNS names to TLS, so
+ * Node.js would otherwise check the certificate against `localhost`.
+ */
 function ipHostOf(address: string): { readonly host?: string } {
   const host = address.replaceAll(/^.*:\/\/|:\d+$|[[\]]/g, '');
   return isIP(host) === 0 ? {} : { host };

@@ -1,5 +1,6 @@
 /**
- * NSQ: each event is a message on one topic, which nsqd confirms. The protocol is small and has no maintained client.
+ * NSQ: each event is a message on one topic, which nsqd confirms. This file implements the protocol itself, because it
+ * is small and has no maintained client library.
  */
 import { connect as connectPlainly, isIP, type Socket } from 'node:net';
 import { connect as connectSafely } from 'node:tls';
@@ -63,7 +64,7 @@ export const nsq = targetKind('notify_nsq', 'nsq', async (settings, authorities)
   };
 });
 
-/** An error from nsqd, or a message with a remedy. */
+/** An error whose message is ready for the operator: nsqd's own error text, or a fault with its remedy. */
 class Refusal extends Error {}
 
 const refusal = (error: unknown, address: string): Error =>
@@ -120,7 +121,10 @@ class NsqdLink {
     }
   }
 
-  /** nsqd closes the connection after an error. The error applies to the oldest command only. */
+  /**
+   * nsqd closes the connection after an error, so all pending commands fail. Only the oldest of them caused the error,
+   * so only that one can get a RejectedError.
+   */
   #fail(text: string): void {
     const message = `nsqd error: ${text}${text.includes('TLS required') ? ': set `tls` to on' : ''}`;
     if (text.startsWith('E_BAD_MESSAGE'))

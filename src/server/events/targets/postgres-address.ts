@@ -24,7 +24,7 @@ const PAIR = /\s*([^\s=]+)\s*=\s*(?:'((?:[^'\\]|\\.)*)'|(?!')((?:[^\s\\]|\\.)*))
 const OF_CONNECTION = [
   ...['host', 'port', 'user', 'password', 'dbname', 'application_name', 'fallback_application_name', 'options'],
   ...['connect_timeout', 'sslmode', 'sslcert', 'sslkey', 'sslrootcert', 'sslinline'],
-  // These control how Go's client encodes values.
+  // These control how MinIO's Go client library encodes values. They are accepted and ignored.
   ...['binary_parameters', 'disable_prepared_binary_result', 'client_encoding'],
 ];
 const UNSERVED = ['krbsrvname', 'krbspn', 'sslsni'];
@@ -80,7 +80,7 @@ function pairsOfUrl(text: string): ReadonlyMap<string, string> {
   return new Map([...stated.map(([name, value]) => [name, decodeURIComponent(value)] as const), ...searchParams]);
 }
 
-/** Interprets `sslmode` like Go's client: the default is TLS without certificate verification. */
+/** Interprets `sslmode` like MinIO's Go client library: the default is TLS without certificate verification. */
 async function tlsOf(
   given: ReadonlyMap<string, string>,
   authorities: readonly string[],

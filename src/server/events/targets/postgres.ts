@@ -43,7 +43,7 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
   const { default: pg } = await import('pg');
   const socket = new Socket();
   const client = new pg.Client({ ...address, stream: () => socket, query_timeout: ANSWER_MS_MAX, keepAlive: true });
-  // The next query reports the error.
+  // Ignore connection errors here, because the next query fails and reports them.
   client.on('error', () => undefined);
   const ask = async (statement: string, ...columns: readonly (readonly string[])[]): Promise<void> => {
     await client.query(statement, [...columns]);
@@ -83,10 +83,13 @@ export const postgres = targetKind('notify_postgres', 'postgresql', async (setti
   };
 });
 
-/** Data exceptions, constraint violations, values too large for an index, and errors raised by triggers. */
+/**
+ * The SQLSTATE codes of data exceptions, constraint violations, values too large for an index, and errors raised by
+ * triggers.
+ */
 const BAD_ROW = /^(22|23|54000|P0001)/;
 const NO_TABLE = '42P01';
-/** Missing columns, wrong column types, no unique key, or not a table. */
+/** The SQLSTATE codes of an incompatible table: a missing column, a wrong column type, no unique key, not a table. */
 const OTHER_TABLE = ['42703', '42804', '42P10', '42809'];
 const REMEDIES: Readonly<Record<string, string>> = {
   '28P01': 'check the user and password in `connection_string`',

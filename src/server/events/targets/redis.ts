@@ -66,7 +66,7 @@ export const redis = targetKind('notify_redis', 'redis', async (settings) => {
   };
 });
 
-/** A list entry. */
+/** The element that is appended to the Redis list for an event, with format `access`. */
 const entryOf = ({ record, time }: SentEvent): string => `[{"Event":[${record}],"EventTime":${JSON.stringify(time)}}]`;
 
 /** By the prefix of the Redis error. */

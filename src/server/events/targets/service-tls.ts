@@ -6,9 +6,9 @@ import { errorCode } from '../../../shared/base/index.js';
 import { certificatesAt, trusted } from '../../../shared/net/index.js';
 
 interface Files {
-  /** An additional certificate authority. */
+  /** The path of an additional CA certificate; empty for none. */
   readonly authority?: string;
-  /** The client certificate; empty for none. */
+  /** The path of the client certificate; empty for none. */
   readonly certificate?: string;
   readonly key?: string;
 }
@@ -19,7 +19,7 @@ export interface ServiceTls {
   readonly rejectUnauthorized: boolean;
 }
 
-/** Rejects if a file is missing or invalid. @param authorities PEM */
+/** Rejects if a file is missing or invalid. @param authorities additional CA certificates, PEM */
 export async function serviceTls(
   authorities: readonly string[],
   { authority = '', certificate = '', key = '' }: Files,

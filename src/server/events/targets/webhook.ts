@@ -35,7 +35,7 @@ interface Response {
 /** Posts the body, or sends a GET request if there is none. */
 type Request = (url: URL, authorization: string | undefined, body?: string) => Promise<Response>;
 
-/** Rejects if no connection can be established. The receiver takes JSON. */
+/** Returns a receiver that posts JSON strings to the endpoint. Rejects if no connection can be established. */
 export async function openWebhook(
   settings: Pick<TargetSettings<'notify_webhook'>, 'text'>,
   authorities: readonly string[],
@@ -76,7 +76,7 @@ const isHttp = ({ protocol }: URL): boolean => protocol === 'http:' || protocol 
 
 const isSuccess = (status: number): boolean => status >= 200 && status <= 299;
 
-/** The Authorization header, and the one to try if the receiver refuses the first. */
+/** The values for the Authorization header: the preferred one, and perhaps a second to try after a 401 or 403. */
 function tokenForms(token: string, isVerbatim: boolean): readonly string[] {
   if (token === '') return [];
   if (/\s/.test(token)) return [token];
@@ -88,7 +88,7 @@ function basicAuthorization({ username, password }: URL): string | undefined {
   return `Basic ${Buffer.from(`${unescape(username)}:${unescape(password)}`).toString('base64')}`;
 }
 
-/** Connects without sending a request, because a receiver written for MinIO expects nothing but events. */
+/** Connects without sending a request, because an endpoint written for MinIO expects nothing but events. */
 function probe(dispatcher: Dispatcher, { origin }: URL): Promise<void> {
   return new Promise((resolve, reject) => {
     dispatcher.dispatch(
@@ -104,10 +104,10 @@ function probe(dispatcher: Dispatcher, { origin }: URL): Promise<void> {
   });
 }
 
-/** The receiver hung or closed the connection after the request was sent. */
+/** The endpoint hung or closed the connection after the request was sent. */
 const isUnanswered = (code: unknown): boolean => code === 'UND_ERR_HEADERS_TIMEOUT' || isInterruptedCode(code);
 
-/** The cause may be the endpoint or this event. */
+/** An error for a failure that may be caused either by this event or by an outage of the endpoint. */
 const ambiguous = (message: string): Error => new RejectedError(message, { isAmbiguous: true });
 
 function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, string>>): Request {
@@ -139,8 +139,8 @@ function requester(dispatcher: Dispatcher, headers: Readonly<Record<string, stri
 
 /**
  * Posts the event, follows redirects and returns the last response. A 301 or 302 may mean that the endpoint has moved,
- * so the event is posted again at the new location. If that location does not support POST, it is a result page for an
- * event that was already accepted, and is fetched with GET.
+ * so the event is posted again at the new location. If that POST gets 404, 405 or 501, the endpoint is assumed to have
+ * accepted the event and redirected to a result page, which is then fetched with GET.
  */
 async function post(request: Request, endpoint: URL, credentials: string | undefined, json: string): Promise<Response> {
   let [url, authorization, mayBeResultPage] = [endpoint, credentials, false];
@@ -165,7 +165,7 @@ async function post(request: Request, endpoint: URL, credentials: string | undef
   throw ambiguous(`the endpoint redirects more than ${REDIRECTS_MAX} times: check \`endpoint\``);
 }
 
-/** Only to the same host or its subdomains, and never from HTTPS to HTTP. */
+/** Credentials follow a redirect only to the same host or its subdomains, and never from HTTPS to HTTP. */
 const mayForwardCredentials = (from: URL, to: URL): boolean =>
   (to.hostname === from.hostname || to.hostname.endsWith(`.${from.hostname}`)) &&
   (to.protocol === 'https:' || from.protocol === 'http:');

@@ -1,4 +1,4 @@
-/** Entry point of the thread that runs the servers of `startServer`. */
+/** Entry point of the worker thread that runs every server started through the library function `startServer`. */
 import { once } from 'node:events';
 import { parentPort } from 'node:worker_threads';
 

@@ -1,6 +1,7 @@
 /**
- * Runs the servers of `startServer` in a thread, because tests replace timers, the clock and other globals. All servers
- * share one thread, so that only the first waits for the code to load.
+ * Runs the servers that a program starts with `startServer` in a worker thread. The caller is often a test, and its
+ * fake timers, clock and other globals must not affect the server. All servers share one thread, so that only the first
+ * waits for the code to load.
  */
 import { URL } from 'node:url';
 import { MessageChannel, SHARE_ENV, type Worker } from 'node:worker_threads';
@@ -31,7 +32,7 @@ function openThread(): Worker {
 
 export function startInThread({ log, ...given }: StartServerOptions): Promise<RunningServer> {
   const { port1: port, port2 } = new MessageChannel();
-  // Copy the options through JSON. Extra properties, such as functions, could not be sent to the thread.
+  // Copy the options through JSON to drop properties that `postMessage` cannot clone, such as functions.
   const options = JSON.parse(JSON.stringify(given)) as StartRequest['options'];
   const request: StartRequest = { options, hasLog: log !== undefined, port: port2 };
   (thread ??= openThread()).postMessage(request, [port2]);

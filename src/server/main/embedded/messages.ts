@@ -1,12 +1,13 @@
 /**
- * The messages between the caller of `startServer` and the thread that runs its servers. Each server has its own port.
+ * The messages between the caller of `startServer` and the thread that runs its servers. Each server has its own
+ * MessagePort.
  */
 import type { MessagePort } from 'node:worker_threads';
 
 import type { Log } from '../../../shared/base/index.js';
 import type { RunningServer, StartServerOptions } from '../start-server.js';
 
-/** Any later message on `port` closes the server. */
+/** Asks the thread to start a server. To close that server, the caller sends any message on `port`. */
 export interface StartRequest {
   readonly options: Omit<StartServerOptions, 'log'>;
   readonly hasLog: boolean;

@@ -1,4 +1,4 @@
-/** Assembles the admin API of a server, and its control over the server. */
+/** Assembles the admin API of a server, including the calls that restart, stop and freeze it. */
 import {
   clusterDeadLetters,
   clusterDiagnostics,
@@ -87,11 +87,11 @@ export interface OpenAdmin {
   readonly handler: AdminHandler;
   readonly nodes: Nodes;
   readonly health: NodeHealth;
-  /** Aborted when streams end. */
+  /** Aborted by `endStreams`. */
   readonly closing: AbortSignal;
-  /** Ends streams, so that their connections do not hold up the listener's closing. */
+  /** Ends streaming responses, such as traces, whose connections would otherwise keep the listener from closing. */
   endStreams(): void;
-  /** Starts recording problems in the history, and returns the function that stops it. */
+  /** Starts recording failed health checks in the node's history, and returns the function that stops the recording. */
   watchProblems(): () => Promise<void>;
   /** Stops heals that clients started. */
   close(): Promise<void>;
@@ -218,7 +218,10 @@ export function openAdmin(options: AdminOptions): OpenAdmin {
   };
 }
 
-/** Every report gets what this node knows of cordons and of drives that were taken offline. */
+/**
+ * Gives access to the status reports of all nodes. Each report is extended with this node's knowledge of which nodes an
+ * operator has cordoned (marked for maintenance) and which drives an operator has taken offline.
+ */
 function openNodes(
   { endpoint: self, cluster, opened, maintenance, clock }: AdminOptions,
   report: () => Promise<NodeReport>,

@@ -18,7 +18,7 @@ export interface ConsoleSettings
 }
 
 interface OpenConsole {
-  /** Handles browser requests to the server's own address. */
+  /** Handles browser requests to the S3 port: serves the console, or redirects to it if it has its own address. */
   readonly answer: RequestHandler;
   readonly port: number;
   setCertificate(certificate: Certificate): void;
@@ -39,8 +39,8 @@ export async function openConsole(settings: ConsoleSettings, services: Closing):
     ...(address === '' && { s3Port: undefined }),
   });
   const answer: RequestHandler = (request, response) => {
-    // Do not serve the console under a website's host name. Browsers share cookies between the ports of a host, so the
-    // website's pages would share the console's cookies.
+    // Do not serve the console under the host name of a bucket's static website. Browsers share cookies between the
+    // ports of a host, so the website's pages would share the console's cookies.
     if (websiteBucket(request.headers.host, settings.website?.domains ?? []) === '')
       return handler.answer(request, response);
     response.writeHead(403, { 'Content-Type': 'text/plain' });

@@ -14,7 +14,7 @@ interface Options {
   readonly endpoint: string;
   readonly region: string;
   readonly deploymentId: string;
-  /** undefined in a worker process. That passes clients who listen for events on to the node's main process. */
+  /** undefined in a worker process, which forwards requests that listen for events to the node's main process. */
   readonly admin: Pick<OpenAdmin, 'nodes' | 'closing'> | undefined;
   readonly tracer: Tracer;
   readonly clock: Clock;
@@ -37,7 +37,8 @@ export function openEventDispatcher({
       try {
         return notificationRules(await store.bucketSettings(bucket));
       } catch (error) {
-        // The operation is complete, so it must succeed even if the bucket is gone or its rules are unreadable.
+        // The S3 operation that caused the event has already succeeded. Do not fail its request because the bucket is
+        // gone or its notification rules are unreadable.
         if (isStorageError(error)) return [];
         throw error;
       }

@@ -14,7 +14,7 @@ export interface FrontEndSettings {
   readonly sftp: SftpSettings | undefined;
 }
 
-/** With the actual ports; undefined for a front end that is off. */
+/** The addresses that the front ends listen on, with the ports that were bound; undefined for one that is off. */
 export interface FrontEndAddresses {
   readonly website?: { readonly port: number; readonly domains: readonly string[] } | undefined;
   readonly sftp?: ListenAddress | undefined;

@@ -14,8 +14,9 @@ export interface HealthOptions {
   /** undefined while the server starts. */
   readonly node: NodeHealth | undefined;
   /**
-   * True while the server has yet to apply its provisioning file or to open another port, such as SFTP. The readiness
-   * probe then fails. A server with neither reports ready even while it starts, as MinIO does.
+   * True while the server has yet to apply its provisioning file (MTS_APPLY_FILE) or to open another port, such as
+   * SFTP. The readiness probe then fails. A server without a provisioning file or a second port reports ready even
+   * while it starts, as MinIO does.
    */
   readonly isUnready?: boolean;
   /** True if no storage class is configured. */
@@ -64,7 +65,8 @@ async function answer(
   if (probe !== 'cluster' && probe !== 'cluster/read') return end(response, 404, {});
   if (node === undefined) return end(response, 503, starting);
   const need = probe === 'cluster' ? 'write' : 'read';
-  // A load balancer needs to know whether this node can serve, whatever the others see.
+  // Use only this node's view of the drives: a load balancer needs to know whether this node can serve requests, even
+  // if other nodes reach more or fewer drives.
   const facts = await node.ownView();
   const { canRead, canWrite, isOutOfSpace, sets: all } = clusterHealth(facts);
   const sets = all.filter((_, index) => facts.sets[index]?.isRetired !== true);
@@ -89,12 +91,15 @@ async function answer(
   );
   const scoped = { ...headers, ...(meant === undefined && { 'X-Mts-Maintenance-Scope': 'any-node' }) };
   if (obstacles.length === 0) return end(response, 200, scoped);
-  // The probe is unsigned, so it names no drive or node.
+  // Anyone can send this probe, so the response gives only the kinds of obstacles and names no drive or node.
   const kinds = [...new Set(obstacles.map(({ kind }) => kind))].join(',');
   return end(response, 412, { ...scoped, 'X-Mts-Maintenance-Obstacles': kinds });
 }
 
-/** The node that a client reaches at `host:port`, if that is certain. An unsigned request causes no DNS lookup. */
+/**
+ * The name of the node at `address` (`host:port`), or undefined if that is uncertain. Host names are compared and not
+ * resolved, because an unauthenticated request must not trigger a DNS lookup.
+ */
 function nodeAt(address: string, self: string, names: readonly string[]): string | undefined {
   if (names.length === 1) return self;
   const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];

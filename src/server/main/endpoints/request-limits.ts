@@ -9,24 +9,32 @@ import type { ServedSettings } from '../node/served-settings.js';
 import { openFilesMax } from '../process/resources.js';
 
 /**
- * The memory that requests may reserve in total, and for each use, in multiples of the memory budget (by default a
- * sixth of the machine).
+ * The memory that requests may reserve, in multiples of the process's memory budget. By default, the budgets of a
+ * node's processes add up to a sixth of the machine's memory. `requests` limits their state and socket buffers,
+ * `buffers` the data of uploads and Select queries, and `all` the sum of both.
  */
 const MEMORY_SHARES = { all: 2.25, requests: 1.5, buffers: 1.75 };
 /** The memory of one connection. Idle connections together may take about as much as the memory budget. */
 const CONNECTION_BYTES = 16 * 1024;
-/** The descriptors of threads, and of the connections to other nodes. */
+/** File descriptors that are set aside for threads and for the connections to other nodes. */
 const RESERVED_FILES = 48;
 const RESERVED_FILES_PER_DRIVE = 4;
 const RESERVED_FILES_PER_NODE = 8;
-/** How the remaining descriptors are shared. The rest is for healing and for outgoing requests. */
+/**
+ * How the unreserved descriptors are divided. The shares add up to 0.96, which leaves some for healing and for outgoing
+ * requests.
+ */
 const FILE_SHARES = { busyConnections: 0.44, idleConnections: 0.07, partFiles: 0.31, driveThreads: 0.14 };
-/** The fewest concurrent uploads: extracting an archive needs its own part files and those of the extracted file. */
+/**
+ * The limit on part files allows at least this many concurrent uploads, because an uploaded archive that the server
+ * extracts needs part files both for itself and for the file being extracted.
+ */
 const UPLOADS_MIN = 2;
 const CONNECTIONS_MIN = 16;
 /**
- * The most requests that wait for admission. In a worker process, each of them can be an open call to the main process.
- * Open calls are limited too, and the worker must still be able to make the calls that commit writes.
+ * The most requests that wait for admission. In a worker process, each waiting request can hold a pending call to the
+ * main process. The number of pending calls is limited too, so waiting requests must leave enough of them for the calls
+ * that commit writes.
  */
 const WAITING_MAX = 4096;
 const DEFAULT_WAIT_MS = 10_000;
@@ -57,7 +65,7 @@ const capacityOf = (layout: ClusterLayout): Capacity => ({
 
 export const filesPerDrive = (layout: ClusterLayout): number => fileLimits(capacityOf(layout)).filesPerDrive;
 
-/** Sets the limits of this process. Returns its queue, which follows the settings. */
+/** Sets the limits of this process. Returns its request queue, whose limits are updated when the settings change. */
 export function openRequestQueue(served: ServedSettings, layout: ClusterLayout): RequestQueue {
   const capacity = capacityOf(layout);
   const files = fileLimits(capacity);
@@ -75,8 +83,9 @@ export function openRequestQueue(served: ServedSettings, layout: ClusterLayout):
 }
 
 /**
- * The limits on connections and open files. The node that receives an upload counts all of its part files, including
- * those on other nodes' drives. Every node applies the same limit, which also bounds what their uploads open here.
+ * The limits on connections and open files. All part files of an upload count against the limit of the node that
+ * receives it, including those on other nodes' drives. In return, files that other nodes' uploads open on this node are
+ * not counted here: the same limit on those nodes bounds them.
  */
 export function fileLimits({ budgetBytes, filesMax, nodeCount, ownDriveCount, setSize }: Capacity): FileLimits {
   const reserved = RESERVED_FILES + RESERVED_FILES_PER_DRIVE * ownDriveCount + RESERVED_FILES_PER_NODE * nodeCount;

@@ -9,8 +9,8 @@ import { handleHealth, type HealthOptions } from './health.js';
 import { StartupHandler } from './starting.js';
 
 /**
- * How long a node waits for other nodes before it serves the few admin calls that help to diagnose that wait. Nodes
- * that start together need less, and their clients should get the response of the started server.
+ * After a starting node has waited this long for other nodes, it serves the few admin calls that help to diagnose the
+ * wait. Nodes that start together find each other sooner, so their clients get the usual responses of a started server.
  */
 const USUAL_WAIT_MS = 2000;
 const PEER_SITE_CALL =
@@ -36,8 +36,9 @@ export class RequestRouter {
   readonly #listeners: Pick<Listener, 'close'>[] = [];
 
   /**
-   * @param provisions true if the server applies a provisioning file (MTS_APPLY_FILE) before it serves. The gate is
-   * shut until then, because it also holds the requests that worker processes receive.
+   * @param provisions true if the server applies a provisioning file (MTS_APPLY_FILE) before it serves. The gate stays
+   * shut until the file is applied. `#starting` alone would not suffice, because only the gate also holds the requests
+   * that worker processes receive.
    */
   constructor({ provisions = false } = {}) {
     this.#provisions = provisions;
@@ -53,7 +54,10 @@ export class RequestRouter {
     this.#health = { ...this.#health, isUnready: true };
   }
 
-  /** Lets other sites deliver their changes during startup, because applying the provisioning file waits for them. */
+  /**
+   * Serves the site replication calls of peer sites during startup. The provisioning file is applied only after those
+   * sites have delivered their changes, so holding their calls would stall the start.
+   */
   servePeerSites(admin: RequestHandler): void {
     this.#starting.offerTo((request, response) => {
       const isOfPeer = PEER_SITE_CALL.test(request.url ?? '');
@@ -85,7 +89,7 @@ export class RequestRouter {
     this.#starting.offerTo(isShown ? (request, response) => api.handle(request, response, state) : undefined);
   }
 
-  /** Adds a listener that requests come from. */
+  /** Registers a network listener, so that `close` closes it. */
   follow(listener: Pick<Listener, 'close'>): void {
     this.#listeners.push(listener);
   }

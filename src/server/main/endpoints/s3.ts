@@ -1,4 +1,4 @@
-/** The S3 API, the same in the node's process and in its request workers. */
+/** Assembles the S3 API. A node's main process and its worker processes both use this. */
 import type { Recorder } from '../../../shared/history/index.js';
 import type { Clock, Log, Random, Tracer } from '../../../shared/base/index.js';
 import { loadSnappy, type CompressionRules, type Kms } from '../../../engine/content/index.js';
@@ -26,7 +26,7 @@ export interface S3Settings extends IdentitySettings {
   readonly encryptsAll: boolean;
   /** The domains whose subdomains name buckets, from MINIO_DOMAIN. */
   readonly domains: readonly string[];
-  /** Identifies this start of the node to peer sites. */
+  /** A random ID, new at each start of the node, which it sends to replication targets to identify itself. */
   readonly instanceId: string;
   readonly hasConsole: boolean;
   /** The console has no port of its own. */
@@ -41,12 +41,15 @@ interface Tools {
   readonly store: Store;
   readonly kms: Kms | undefined;
   readonly authority: Authority;
-  /** Logs warnings about policies. Pass the node's own, so that each policy is reported once. Default: a new one. */
+  /**
+   * Logs warnings about policies. Pass the listener that the node already uses, so that each policy is reported only
+   * once. If absent, a new listener is created.
+   */
   readonly onPolicy?: PolicyListener | undefined;
   readonly events: EventDispatcher;
   readonly recorder: Recorder;
   readonly replication?: Replication;
-  /** Absent for the server's own requests. */
+  /** Limits concurrent requests. Absent in the handler for requests that the server makes to itself. */
   readonly admission?: Admission;
   readonly sites?: SiteChecks;
   readonly proxy?: TargetProxy;
@@ -91,7 +94,7 @@ export function openS3(
 
 async function warnWithoutCompressor(log: Log): Promise<void> {
   if ((await loadSnappy()) !== undefined) return;
-  // The executable contains the module, and has already reported why it does not load.
+  // Reinstalling does not help the single executable: it contains the module, and has logged why loading failed.
   const advice = process.getBuiltinModule('node:sea').isSea() ? '' : '; reinstall mts without --omit=optional';
   log.warn(
     `compression is enabled, but the native Snappy module cannot be loaded, so new objects are stored uncompressed${advice}`,

@@ -4,13 +4,16 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pause } from '../../../shared/base/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 
-/** How long a request waits for startup. Nodes rarely take longer, and a clear error is due within ten seconds. */
+/**
+ * How long a request waits for startup before it gets a 503. Startup rarely takes longer, and a client should get a
+ * clear error within ten seconds.
+ */
 const START_WAIT_MS = 5000;
 
 const NOT_READY =
   '<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>XMinioServerNotInitialized</Code><Message>Server not initialized yet, please try again.</Message></Error>';
 
-/** Returns false if it leaves the request to the started server. */
+/** Handles a request during startup and returns true, or returns false to leave it to the started server. */
 export type EarlyHandler = (request: IncomingMessage, response: ServerResponse) => boolean;
 
 /** Holds requests until the server can handle them. Their bodies are not read meanwhile. */
@@ -18,7 +21,7 @@ export class StartupHandler {
   #handler: RequestHandler | undefined;
   #early: EarlyHandler | undefined;
   readonly #held = new Map<IncomingMessage, ServerResponse>();
-  /** Aborted when requests are served, or never will be. */
+  /** Aborted by `open` or `giveUp`, which ends the wait of the held requests. */
   readonly #started = new AbortController();
 
   readonly answer: RequestHandler = (request, response) => {

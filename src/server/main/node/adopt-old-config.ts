@@ -1,4 +1,4 @@
-/** Migrates the settings of a `config.json` to the drives once, as MinIO did in 2019. */
+/** Migrates the settings in the `config.json` of an old MinIO to the drives, once. MinIO did the same in 2019. */
 import { errorMessage, type Log } from '../../../shared/base/index.js';
 import type { OldConfig } from '../settings/index.js';
 import type { SettingsDocument } from './settings-document.js';

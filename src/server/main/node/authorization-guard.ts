@@ -1,12 +1,12 @@
-/** Stored settings that hand authorization to another server, which mts does not support. */
+/** Denies requests if the stored settings delegate authorization to another server, which mts does not support. */
 import { StorageError, type Log } from '../../../shared/base/index.js';
 import { externalAuthorizer } from '../../iam/index.js';
 import type { ServedSettings } from './served-settings.js';
 
 /**
- * Returns a check that throws while local policies must not decide: before the stored settings have been read, and
- * while they name an authorization plugin. It is not applied to the root credentials, so an operator can remove the
- * setting.
+ * Returns a check that throws while this server's own IAM policies must not authorize requests: before the stored
+ * settings have been read, and while those settings name an authorization plugin. Callers skip the check for the root
+ * credentials, so that an operator can remove the setting.
  */
 export function guardLocalPolicies(served: ServedSettings, log: Log): () => void {
   let reason: string | undefined;

@@ -19,15 +19,24 @@ import { PeriodicTask } from '../../../engine/jobs/index.js';
 import { ChangeLog, type ChangeLogOptions, type LoggedChange } from './change-log.js';
 
 const POLL_MS = CACHE_AGE_MAX_MS / 2;
-/** Retries for 30 s if a changed document could not be read, because the change may be a revocation. */
+/**
+ * If a changed document could not be read, poll at this faster rate for up to 30 s, because the change may revoke
+ * credentials or permissions.
+ */
 const RETRY = { pauseMs: 200, rounds: 150 };
-/** How long a request waits for an overdue check, so that a hung drive does not hold up requests to other sets. */
+/**
+ * The longest that a request waits for outdated caches to be refreshed. Without a limit, a hung drive that holds the
+ * change log would also block requests for objects in other erasure sets.
+ */
 const WAIT_MS = 2000;
-/** The interval of full reloads, for changes that are not logged, such as temporary credentials. */
+/** The interval of full reloads, for changes that the change log omits, such as temporary credentials. */
 const RELOAD_MS = 5 * 60_000;
 
 export interface DocumentCache {
-  /** Reloads these documents, named without the prefix, and any that it failed to read before. Never rejects. */
+  /**
+   * Reloads these documents, and any that the cache failed to read before. The paths omit the prefix under which the
+   * cache was registered with `follow`. Never rejects.
+   */
   reload(paths: readonly string[]): Promise<void>;
   /** True while a changed document is still to be read. */
   isBehind?(): boolean;
@@ -37,8 +46,11 @@ export interface DocumentCache {
 
 interface CacheSyncOptions extends ChangeLogOptions {
   /**
-   * `alone`: the only process. `main`: the main process of a single node with request workers, which makes every logged
-   * change itself. `peer`: the main process of a cluster node. `worker`: a request worker.
+   * The kind of this process. Only `peer` and `worker` read the change log.
+   * `alone`: the only process of a single-node server.
+   * `main`: the main process of a single node with worker processes. It makes every logged change itself.
+   * `peer`: the main process of a cluster node.
+   * `worker`: a worker process that serves requests.
    */
   readonly role: 'alone' | 'main' | 'peer' | 'worker';
   readonly clock: Clock;
@@ -58,7 +70,7 @@ export class CacheSync {
   readonly #unlogged = new Set<string>();
   #needsReload = false;
   #hasWarned = false;
-  /** Consecutive checks that left a cache behind. */
+  /** The number of consecutive checks after which a cache still had a changed document to read. */
   #incompleteChecks = 0;
   /** Until when requests wait for failed reads to be retried; undefined while the caches are current. */
   #retriesUntilMs: number | undefined;
@@ -67,7 +79,7 @@ export class CacheSync {
     this.#readsLog = options.role === 'peer' || options.role === 'worker';
     this.#changes = new ChangeLog(options);
     this.#checked = new Revalidated(() => this.#check(), options.clock, this.#readsLog ? CACHE_AGE_MAX_MS : Infinity);
-    // Drive failures are logged where they are detected.
+    // The periodic tasks ignore their errors, because the code that detects a drive failure reports it.
     const ignore = (): void => undefined;
     const pollMs = (): number =>
       this.#incompleteChecks > 0 && this.#incompleteChecks <= RETRY.rounds ? RETRY.pauseMs : POLL_MS;
@@ -88,7 +100,7 @@ export class CacheSync {
     return sync;
   }
 
-  /** @param prefix of the cache's documents, below `.minio.sys` */
+  /** Registers a cache. @param prefix the common path prefix of the cache's documents, below `.minio.sys` */
   follow(prefix: string, cache: DocumentCache): void {
     this.#caches.set(prefix, cache);
   }
@@ -100,8 +112,9 @@ export class CacheSync {
   }
 
   /**
-   * Returns a check for a request to await if the caches may be outdated, as after the process was suspended or could
-   * not read the drives; otherwise undefined. It never rejects: without the drives, the caches stay in use.
+   * If the caches may be outdated, as after the process was suspended or could not read the drives, starts to refresh
+   * them and returns a promise for the request to await. Otherwise returns undefined. The promise never rejects: if the
+   * drives cannot be read, the request uses the caches as they are.
    */
   overdue(): Promise<void> | undefined {
     if (this.#isCurrent) return (this.#retriesUntilMs = undefined);
@@ -117,13 +130,17 @@ export class CacheSync {
     );
   }
 
-  /** Logs a change of these documents. If this throws, do not report success to the client; logging is retried. */
+  /**
+   * Adds these paths to the change log. If this throws, do not report success to the client. The paths are then added
+   * again at the next poll.
+   */
   async record(paths: readonly string[]): Promise<void> {
     if (this.options.role === 'alone') return;
     try {
       await this.#changes.append(paths);
     } catch (error) {
-      // An invalid log does not fail the change, because every process then compares all documents instead.
+      // A corrupt change log does not fail the change, because a process that cannot parse the log reloads all
+      // documents.
       if (isStorageError(error, 'state-unreadable')) return;
       for (const path of paths) this.#unlogged.add(path);
       throw error;
@@ -149,7 +166,10 @@ export class CacheSync {
     return (!this.#readsLog || this.#checked.isCurrent) && !this.#isBehind;
   }
 
-  /** Retries, because the first reads after a suspension fail until the other nodes are connected again. */
+  /**
+   * Checks the change log until the caches are current, for up to `WAIT_MS`. One attempt is not enough: after the
+   * process was suspended, reads fail until the other nodes are connected again.
+   */
   async #catchUp(): Promise<void> {
     const { clock } = this.options;
     const untilMs = (this.#retriesUntilMs ??= clock.monotonicMs() + WAIT_MS);
@@ -179,7 +199,7 @@ export class CacheSync {
     if (this.#incompleteChecks === 1) this.#poll.wake();
   }
 
-  /** Empty if the log is invalid. */
+  /** Returns no changes if the log is corrupt, which makes `#check` reload everything. */
   async #readLog(): Promise<readonly LoggedChange[]> {
     try {
       return await this.#changes.read();

@@ -5,16 +5,19 @@ import { storedDocument } from '../../../shared/encoding/index.js';
 import type { Documents } from '../../../engine/store/index.js';
 
 const PATH = 'mts/config-changes.json';
-/** The lock for changes. It differs from the document's own name, which the store locks during each write. */
+/**
+ * The lock that `append` holds from its read to its write. Its name differs from `PATH`, because the store takes a lock
+ * of that name during each write.
+ */
 const LOCK = 'mts/config-changes';
 const LOCK_TIMEOUT_MS = 10_000;
-/** The most paths in the log. A process that has missed more reloads everything. */
+/** The most paths in the log. If a process falls further behind than this, it reloads all documents. */
 const PATHS_MAX = 128;
 
 export interface LoggedChange {
   /** Random, so that a log that was lost or replaced cannot be mistaken for its predecessor. */
   readonly id: string;
-  /** Below `.minio.sys`. */
+  /** The paths of the changed documents, relative to `.minio.sys`. */
   readonly paths: readonly string[];
 }
 
@@ -44,8 +47,8 @@ export class ChangeLog {
   async append(paths: readonly string[]): Promise<void> {
     const { documents, random } = this.options;
     const append = async (lock: Held): Promise<void> => {
-      // Start a new log if the old one lacks a read quorum. That is safe: a process that does not find its position in
-      // the log reloads everything.
+      // Start a new log if the old one lacks a read quorum. That is safe: a process reloads all documents if the log
+      // does not contain the last entry that it has read.
       const earlier = await this.read().catch((error: unknown) => {
         if (!isStorageError(error, 'read-quorum')) throw error;
         return [];

@@ -1,4 +1,7 @@
-/** Opens the drives of a layout as a deployment, once enough other nodes have opened theirs. */
+/**
+ * Opens the drives that the command line lists (the layout) as one deployment. In a cluster, this waits until enough
+ * other nodes have opened their drives.
+ */
 import { scheduleAligned, type Clock, type Log, type Random } from '../../../shared/base/index.js';
 import {
   NewDirectories,
@@ -21,13 +24,13 @@ export interface DeploymentSettings {
   /** MINIO_STORAGE_CLASS_STANDARD, MINIO_STORAGE_CLASS_RRS. */
   readonly standardClass?: string | undefined;
   readonly reducedClass?: string | undefined;
-  /** MINIO_CI_CD: allows drives on the root device, wherever the other drives are. */
+  /** MINIO_CI_CD: allows a drive on the root file system, even if the other drives are on separate disks. */
   readonly allowRootDrive: boolean;
   /** MINIO_ROOTDRIVE_THRESHOLD_SIZE. */
   readonly rootThresholdBytes?: number | undefined;
   /** Opens the drives without modifying them and rejects every write. */
   readonly isReadOnly?: boolean | undefined;
-  /** Permanently removed pools, as they were last specified. */
+  /** Pools that the operator has declared permanently lost, each given by its former drive arguments. */
   readonly withoutPools?: readonly string[] | undefined;
   /** Resolves when the server must stop, even if it is still waiting for other nodes. */
   readonly stopped?: Promise<unknown> | undefined;
@@ -49,7 +52,10 @@ interface DeploymentTools {
 /** The schedule of the periodic drive checks, which also cover idle drives. */
 export const DRIVE_MONITOR = { intervalMs: 2000, schedule: scheduleAligned };
 
-/** Throws a StoppedError, or a UsageError, with nothing written, if the drives do not belong together. */
+/**
+ * Throws a StoppedError if the server is stopped while it waits. Throws a UsageError, without having written anything,
+ * if the drives do not belong together.
+ */
 export function openNodeDeployment(
   {
     standardClass,

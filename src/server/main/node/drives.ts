@@ -1,4 +1,7 @@
-/** Opens the drives of a layout: local ones in threads, remote ones over the internode connections. */
+/**
+ * Opens the drives that the command line lists (the layout): local ones in threads, remote ones over the internode
+ * connections.
+ */
 import { assert, Slots, StorageError, type Clock, type Log, type Tracer } from '../../../shared/base/index.js';
 import type { ClusterLayout, DriveEndpoint } from '../../../engine/cluster/index.js';
 import {
@@ -31,7 +34,10 @@ interface NodeDrivesOptions {
 const RECORD_SAVES_MAX = 4;
 
 const TAKEN_OFFLINE = 'it was taken offline, and `mts drive online` brings it back';
-/** For a single node. It exits if too few drives are left, and `mts drive online` then has no server to reach. */
+/**
+ * The reason that a single-node server gives. Such a server exits if too few drives are online, and `mts drive online`
+ * then has no server to reach, so the message adds a manual remedy.
+ */
 const TAKEN_OFFLINE_HERE = `${TAKEN_OFFLINE}; if the server cannot start, delete .minio.sys/${MAINTENANCE_PATH} from all drives`;
 const STILL_HUNG =
   'a system call from before it was taken offline still hangs; the drive is used again when that call returns, or ' +
@@ -79,7 +85,10 @@ export class NodeDrives {
       else this.#switchOf(name)?.turnOn();
   }
 
-  /** Waits a few seconds. False if a hung system call of this process still holds a drive that was taken offline. */
+  /**
+   * Waits a few seconds for this process to let go of a drive that was taken offline. Returns false if a hung system
+   * call still holds the drive.
+   */
   async isReleased(name: string): Promise<boolean> {
     return (await this.#switchOf(name)?.isReleased()) ?? true;
   }
@@ -93,7 +102,10 @@ export class NodeDrives {
     return this.#switches.get(this.#paths.get(name) ?? '');
   }
 
-  /** The drives inside a drive's directory. Only its own node can see them. */
+  /**
+   * Finds other drives whose directories lie inside this drive's directory. For a remote drive, it asks the node that
+   * has the drive.
+   */
   async nestedIn({ path, node }: DriveEndpoint): Promise<NestedDrive[]> {
     const { peers } = this.options;
     if (peers === undefined || node?.isThisNode !== false) return nestedDrives(path);
@@ -119,7 +131,7 @@ export class NodeDrives {
     return drive;
   }
 
-  /** Opens another instance of a drive, by its name in the layout. */
+  /** Opens a temporary instance of a drive (see `isGuest` of `open`), by the drive's name in the layout. */
   openUnattached(name: string): Drive {
     const drives = this.options.layout.pools.flatMap((pool) => pool.drives);
     const endpoint = drives.find((drive) => drive.name === name);
@@ -129,7 +141,8 @@ export class NodeDrives {
 
   #openLocal(path: string, name: string, isGuest: boolean): LocalDrive {
     const { threads, tracer, isReadOnly, clock, log } = this.options;
-    // A temporary instance gets no share of libuv's pool: on a hung disk, each would leave more threads occupied.
+    // A temporary instance may not use libuv's thread pool: on a hung disk, every new instance would block more of the
+    // pool's threads.
     const share = isGuest && { poolShare: 0 };
     return new LocalDrive(path, {
       tracer,

@@ -3,6 +3,6 @@ import { join } from 'node:path';
 
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 
-/** The directory for the queues and dead letters of targets without `queue_dir`. */
+/** The directory in which targets without `queue_dir` keep their queued events and the events that they rejected. */
 export const queueFolder = (drive: string | undefined): string | undefined =>
   drive && join(drive, SYSTEM_VOLUME, 'mts', 'events');

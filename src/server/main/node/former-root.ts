@@ -9,7 +9,7 @@ import { sealPayload } from '../../../shared/encoding/index.js';
 
 const AGAIN_MS = 5000;
 
-/** The store that holds the documents, and the KMS that decrypts some of them. */
+/** The store that holds the system documents (IAM and settings), and the KMS that decrypts some of them. */
 interface Kept {
   readonly store: Store;
   readonly kms: Kms | undefined;
@@ -22,7 +22,10 @@ export interface AdoptedRoot {
   readonly accessKeys: number;
 }
 
-/** Idempotent. Throws store errors. */
+/**
+ * Re-encrypts the documents with the current root credentials, and moves the previous root user's access keys to the
+ * current one. Idempotent. Throws store errors.
+ */
 export async function adoptRootOnce(
   former: RootUser,
   settings: IdentitySettings,
@@ -47,7 +50,8 @@ async function reseal(documents: Documents, keys: DocumentKeys, rootCredential: 
   const resealed: string[] = [];
   for await (const { path } of documents.list('config/')) {
     if ((await outdated(path)) === undefined) continue;
-    // The document is read again under the lock of its writers, because a revocation may have replaced it.
+    // Read the document again under the lock that its writers take. It may have changed since the first read, for
+    // example to revoke a key, and writing the old content back would undo that change.
     await documents.locked(path.startsWith(IDENTITIES) ? IDENTITIES_LOCK : SETTINGS_LOCK, async (lock) => {
       const opened = await outdated(path);
       if (opened === undefined) return;
@@ -58,7 +62,10 @@ async function reseal(documents: Documents, keys: DocumentKeys, rootCredential: 
   return resealed;
 }
 
-/** Starts immediately and retries until it succeeds or is refused. Returns the function that stops it. */
+/**
+ * Runs the migration in the background and retries until it succeeds. It gives up if the previous root user's name
+ * belongs to another user. Returns the function that stops it.
+ */
 export function adoptFormerRoot(
   former: RootUser,
   settings: IdentitySettings,

@@ -1,15 +1,18 @@
-/** Presents a drive without erasure coding (FS) as a deployment, and provides the messages about it. */
+/**
+ * Supports a drive in MinIO's legacy FS format, which has no erasure coding and is served read-only: describes it as a
+ * deployment, and provides the messages for the operator.
+ */
 import type { DriveStatus, ErasureSet, OpenedDeployment } from '../../../engine/cluster/index.js';
 import type { Drive } from '../../../engine/drive/index.js';
 import { generationName } from '../../../shared/format/index.js';
 import type { FsDrive } from '../../../engine/store/index.js';
 
-/** The remedy, for the end of a sentence. */
+/** Tells the operator how to migrate to writable drives. The text starts in lower case, to be appended to a message. */
 export function convertHint(path: string): string {
   return `to make changes, stop this server and migrate the objects to new drives: mts convert ${path} /mnt/new{1...4}`;
 }
 
-/** For the banner. */
+/** The notice in the startup banner. */
 export function fsNotice({ path, format }: FsDrive): string {
   return (
     `${path} uses ${generationName(format.generation)}, which has no erasure coding, and is served READ ONLY; ` +

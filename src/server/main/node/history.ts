@@ -1,4 +1,7 @@
-/** Opens this node's history, its stored log of events, and records lifecycle expirations and jobs there. */
+/**
+ * Creates this node's history, the stored record of admin changes, deletions, problems and jobs, and records lifecycle
+ * expirations and jobs in it.
+ */
 import type { OpenedDeployment } from '../../../engine/cluster/index.js';
 import type { JobStatus } from '../../../engine/jobs/index.js';
 import type { Expired, FsDrive } from '../../../engine/store/index.js';

@@ -1,4 +1,4 @@
-/** Sets up IAM from the identities on the drives and the root user, who exists only in the server's settings. */
+/** Sets up IAM from the identities on the drives and from the root user, whose credentials are not stored there. */
 import { StorageError, type Clock, type Log } from '../../../shared/base/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
 import type { DocumentKeys, Kms, KmsSettings } from '../../../engine/content/index.js';
@@ -55,7 +55,10 @@ interface Tools {
 }
 
 export interface OpenIdentities {
-  /** Site replication sends changes through `documents` to all sites. Those through `unrecorded` stay on this one. */
+  /**
+   * Access to the IAM documents. Writes through `documents` are replicated to the other sites, if site replication is
+   * set up. Writes through `unrecorded` stay on this site.
+   */
   readonly documents: IamDocuments;
   readonly unrecorded: IamDocuments;
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
@@ -133,8 +136,9 @@ export const keysOf = (
 export const credentialOf = ({ accessKey, secretKey }: RootUser): string => `${accessKey}:${secretKey}`;
 
 /**
- * The documents below `IDENTITIES`. `lost` tracks the policies, attachments and groups that the drives have lost. Such
- * a loss must not be taken for a deletion, which could remove a Deny.
+ * Gives access to the documents below `IDENTITIES`, by paths relative to that prefix. `lost` tracks the policies,
+ * policy attachments and groups that have become unreadable through drive failures. Treating such a document as deleted
+ * could remove a Deny, and so grant more permissions.
  */
 export function identityDocuments(documents: Documents, lost: LostDocuments | undefined): IamDocuments {
   const whole = (path: string): string => IDENTITIES + path;

@@ -1,6 +1,8 @@
 /**
- * Makes the drives remember `--isolated` until a start with `--end-isolation`. A test copy that lost its isolation in a
- * restart would replicate its changes to production, and delete production's data from the tiers.
+ * `--isolated` is for a server that runs on a test copy of production's drives: it changes nothing outside those
+ * drives. This file records the flag on the drives, where it stays in force until a start with `--end-isolation`.
+ * Otherwise a test copy that was restarted without the flag would replicate its changes to production, and delete
+ * production's data from the remote tiers.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -20,11 +22,14 @@ import {
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Closing } from '../closing.js';
 
-/** A plain file on each drive, because a node must know its state before it contacts other nodes or the KMS. */
+/**
+ * The isolation record. It is a plain file on each drive, not an erasure-coded object, because a node must know whether
+ * it is isolated before it contacts other nodes or the KMS.
+ */
 const RECORD_PATH = 'mts/isolation.json';
 /** A hung drive must not hold up the start. */
 const DRIVE_WAIT_MS = 5000;
-/** How soon a replaced drive gets the record. */
+/** How often an isolated node writes the record to drives that lack it, such as a replaced drive. */
 const SPREAD_EVERY_MS = 2000;
 
 export interface IsolationFlags {
@@ -36,14 +41,17 @@ export interface IsolationFlags {
 }
 
 interface IsolationRecord {
-  /** Increases with each change, so that a drive that was offline when the isolation ended does not restore it. */
+  /**
+   * Increases with each change, and the highest generation wins. So a drive that was offline when the isolation ended
+   * does not make the server isolated again.
+   */
   readonly generation: number;
   readonly isIsolated: boolean;
 }
 
 /** Stands for a drive without the file. */
 const NEVER_ISOLATED: IsolationRecord = { generation: 0, isIsolated: false };
-/** Stands for a damaged file. Any intact file overrides it. */
+/** Stands for a damaged file, which counts as isolated to be safe. Any intact file overrides it. */
 const DAMAGED: IsolationRecord = { generation: 0, isIsolated: true };
 
 /** Whether the server is isolated, by its flags and its own drives, which are not open yet. Throws a UsageError. */
@@ -67,8 +75,8 @@ interface Options {
 }
 
 /**
- * Confirms the decision with the open drives of all nodes, and records it on this node's drives. Call it before
- * anything is served. Throws a UsageError.
+ * Checks the result of `decideIsolation` against the open drives of all nodes, and records it on this node's drives.
+ * Call it before anything is served. Throws a UsageError.
  */
 export async function recordIsolation(
   flags: IsolationFlags,
@@ -78,7 +86,7 @@ export async function recordIsolation(
   const latest = latestOf(await onAnyDrive('read from', online().map(readRecord)));
   const isChanged = latest.isIsolated !== isIsolated;
   // Refuse to start if the drives of all nodes contradict this node's earlier decision. That happens, for example, if
-  // the drives with the record were mounted only while this node waited for the others.
+  // the drives with the record were mounted only while this node waited for the other nodes.
   if (isChanged && flags.isIsolated !== true && flags.endsIsolation !== true)
     throw new UsageError(
       "the isolation that the drives record differs from what this node's drives showed when it started",
@@ -126,7 +134,7 @@ function decode(bytes: Uint8Array): IsolationRecord {
   }
 }
 
-/** Within one generation, isolation wins. */
+/** The record with the highest generation. If records of that generation disagree, the isolated one wins. */
 const latestOf = (records: readonly IsolationRecord[]): IsolationRecord =>
   records.reduce(
     (latest, record) =>

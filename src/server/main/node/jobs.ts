@@ -1,4 +1,7 @@
-/** Registers the kinds of background jobs and the scanner's hooks. Each is imported when it is first needed. */
+/**
+ * Registers the kinds of background jobs, and starts running jobs and tier transitions. The code of each kind of job is
+ * imported when it is first needed.
+ */
 import { BATCH_TYPES, loadBatch, type BatchRunTools } from '../../batch/index.js';
 import type { RequestHandler } from '../../../shared/net/index.js';
 import { Traffic } from '../../s3/index.js';
@@ -10,7 +13,7 @@ import { openS3, type S3Settings } from '../endpoints/s3.js';
 type JobTools = Omit<BatchRunTools, 'localS3'> &
   Omit<Parameters<typeof openS3>[1], 'deploymentId' | 'defer'> & { readonly s3: S3Settings };
 
-/** Call it last: jobs stop before the services that they use. */
+/** Call it after opening the services that jobs use. Services close in reverse order, so jobs then stop first. */
 export function startJobs(store: Store, services: Closing, tools: JobTools): void {
   registerBatchJobs(tools, services);
   store.jobs.register('tier-recall', async () => (await loadRecallJob()).recallJob(store));
@@ -24,7 +27,8 @@ function registerBatchJobs(tools: JobTools, services: Closing): void {
   let handler: RequestHandler | undefined;
   let closeHandler = (): Promise<void> => Promise.resolve();
   services.defer(() => closeHandler());
-  // The jobs' handler has its own traffic counters. Counted as client traffic, a job's requests would throttle the job.
+  // Batch jobs send their requests to an S3 handler with its own traffic counters. Jobs slow down while clients are
+  // active, so a job whose requests counted as client traffic would throttle itself.
   const localS3 = (): RequestHandler =>
     (handler ??= openS3(tools.s3, {
       ...tools,

@@ -22,7 +22,10 @@ interface LayoutOptions {
   readonly setDriveCount?: string | undefined;
   /** No root credentials are configured, so all nodes must be on this machine. */
   readonly isRootLocalOnly: boolean;
-  /** Resolves when the server is stopped. Without it, a host name that does not resolve is an error at once. */
+  /**
+   * Resolves when the server is stopped, which ends the wait for this node's host name to resolve. If the option is
+   * absent, there is no wait: a host name that does not resolve is an error at once.
+   */
   readonly stopped?: Promise<unknown> | undefined;
   readonly log: Log;
 }
@@ -61,7 +64,10 @@ async function parseWhenResolved(
   }
 }
 
-/** Nodes authenticate each other with the root credentials, so with the default ones any host could act as a node. */
+/**
+ * Throws unless all nodes are on this machine. Nodes authenticate each other with the root credentials, so with the
+ * publicly known default credentials any host could act as a node.
+ */
 async function requireOneMachine({ nodes }: ClusterLayout): Promise<void> {
   for (const { host } of nodes) {
     const addresses = await systemHosts.addressesOf(host).catch(() => []);
@@ -80,15 +86,15 @@ export function ownDrives({ pools }: ClusterLayout): DriveEndpoint[] {
   return pools.flatMap((pool) => pool.drives).filter(({ node }) => node?.isThisNode !== false);
 }
 
-/** The directories of this node's drives, without those of the drives with these names. */
+/** The directories of this node's drives, except the drives that are named in `without`. */
 export function ownFolders(layout: ClusterLayout, without: readonly string[] = []): string[] {
   return ownDrives(layout).flatMap(({ name, path }) => (without.includes(name) ? [] : path));
 }
 
 /**
  * True for the one node that performs one-time tasks, such as formatting new pools. It is the first node in the
- * arguments. While `mts cluster resize` moves the data to new drives, it is the first node of those, because the old
- * first node may be about to leave.
+ * arguments. While `mts cluster resize` moves the data to new drives, it is the node that has the first of the new
+ * drives, because the old first node may be about to leave.
  */
 export function isFirst({ nodes, pools }: ClusterLayout): boolean {
   return (pools.find(({ isAdded }) => isAdded)?.drives[0]?.node ?? nodes[0])?.isThisNode !== false;

@@ -1,7 +1,7 @@
 /**
- * Keeps this node's drives, request workers and peers in step with the maintenance state: which drives an operator has
- * taken offline, and which nodes are cordoned. Nodes exchange the state when they connect, during each command, and
- * periodically in case a message was lost.
+ * Keeps this node's drives, worker processes and peers in step with the maintenance state: which drives an operator has
+ * taken offline, and which nodes are cordoned (marked for maintenance). Nodes exchange the state when they connect,
+ * during each maintenance command, and periodically in case a message was lost.
  */
 import type { MaintenanceNodes, MaintenanceStep, NodeOutcome, StepOutcome } from '../../admin/index.js';
 import {
@@ -20,9 +20,15 @@ import type { NodeDrives } from './drives.js';
 import type { Peers } from './peers.js';
 
 const CALL = 'maintenance.exchange';
-/** The deadline for asking another node to run each step. It exceeds the sum of the timeouts within that step. */
+/**
+ * The deadline for a call to another node, by the step that the node is to run. `read` only exchanges the state, `save`
+ * also writes it to the drives, and `apply` also waits until it has taken effect. Each deadline exceeds the sum of the
+ * timeouts within its step.
+ */
 const DEADLINES_MS = { read: 2000, save: 5000, apply: 20_000 } as const;
-/** How long `drive online` waits for the check of the disk, which continues afterwards. */
+/**
+ * How long `mts drive online` waits for the check of the disk. A check that takes longer continues in the background.
+ */
 const CHECK_MS = 10_000;
 const MOVE_MS = 5000;
 const SPREAD_EVERY_MS = 10_000;
@@ -46,7 +52,10 @@ export class NodeMaintenance implements MaintenanceNodes {
   #moveQueues: (() => Promise<void>) | undefined;
   #queuesMoved = Promise.resolve();
 
-  /** Create it before the port opens: other nodes take a node that does not serve `CALL` for an older release. */
+  /**
+   * Create it before the port opens. Otherwise a peer's `CALL` would find no handler, and the peer would conclude that
+   * this node runs an older release.
+   */
   constructor(
     readonly view: MaintenanceView,
     private readonly options: NodeMaintenanceOptions,
@@ -89,7 +98,10 @@ export class NodeMaintenance implements MaintenanceNodes {
     services.defer(() => task.close());
   }
 
-  /** The event queues are files on one of the node's drives. `move` puts them on one that is in use, and never rejects. */
+  /**
+   * Sets the callback that runs when one of this node's drives is taken offline. The event queues are files on one of
+   * those drives, so `move` must move them to a drive that is still in use. It must never reject.
+   */
   moveQueuesBy(move: () => Promise<void>): void {
     this.#moveQueues = move;
   }

@@ -12,7 +12,8 @@ interface Options extends Omit<Parameters<typeof CacheSync.open>[0], 'role'> {
 export async function openCaches({ peers, workers, ...tools }: Options, services: Closing): Promise<CacheSync> {
   const caches = await CacheSync.open({ ...tools, role: peers ? 'peer' : workers ? 'main' : 'alone' });
   services.defer(() => caches.close());
-  // Reload everything when a node is lost or returns, because it may have failed before it logged its last change.
+  // Reload all cached documents when a node is lost or returns. That node may have crashed after changing a document,
+  // but before adding it to the change log from which the other nodes learn of changes.
   peers?.onMembershipChange(() => caches.reloadAll());
   return caches;
 }

@@ -28,7 +28,7 @@ interface Tools extends Pick<OpenNode, 'served' | 'kms' | 'peers' | 'workers' | 
 export interface NodeIdentities extends SharedIdentities {
   readonly authority: Authority;
   readonly sites: Sites;
-  /** The store for clients' requests: its changes of buckets apply to all sites. */
+  /** The store for clients' requests. Changes to buckets that are made through it are replicated to other sites. */
   readonly clientStore: Store;
   readonly onPolicy: PolicyListener | undefined;
   readonly adoptRoot: (former: RootUser) => Promise<AdoptedRoot>;

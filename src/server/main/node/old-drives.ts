@@ -1,8 +1,10 @@
 /**
- * Cleans up this node's old drives after `mts cluster resize` has moved the data to new ones, at the first start with
- * only the new layout. Each old drive keeps a marker: its format.json and pool list, with which no release of mts or
- * MinIO starts, and a file with the new arguments. Only empty directories and known bookkeeping are removed. Everything
- * else stays, and is reported.
+ * Cleans up this node's old drives after `mts cluster resize` has moved the data to new ones. It runs when the server
+ * starts with only the new drives as arguments. Only empty directories and known bookkeeping files are removed.
+ * Everything else stays, and is reported.
+ *
+ * Each old drive keeps a few files, together called its marker: format.json and the pool list, whose contents make
+ * every release of mts and MinIO refuse to start on the drive, and a file that names the new drive arguments.
  */
 import { lstat, mkdir, readdir, readFile, realpath, rename, rmdir, unlink, writeFile } from 'node:fs/promises';
 import { dirname, join, sep } from 'node:path';
@@ -24,7 +26,7 @@ import { decodeFormatJson, SYSTEM_VOLUME, type PoolState } from '../../../shared
 import type { OldDrive } from '../../../shared/health/index.js';
 import { ownFolders } from './layout.js';
 
-/** These patterns match paths in the system volume. */
+/** `MARKER` (kept) and `BOOKKEEPING` (removed) match paths relative to `.minio.sys`. */
 const MARKER = /^(?:format\.json(?:\.mts-\w+)?|pool\.bin|mts\/(?:resizing|format\.json\.before))$/;
 const BOOKKEEPING = [
   /^mts\/(?:spare|generation|lost|missed|history|served-by\.json|isolation\.json|drive-record\.json|knock)(?:\/|$)/,
@@ -47,7 +49,10 @@ interface EmptiedDrive {
   readonly isMarked: boolean;
 }
 
-/** Lists all drives of the emptied pools; those of other nodes have no `left`. Never rejects. */
+/**
+ * Cleans up this node's old drives, and returns an entry for every drive of the emptied pools. Only the entries of the
+ * drives that were cleaned up have `left`, the list of what remains on them. Never rejects.
+ */
 export async function retireOldDrives(start: Start): Promise<OldDrive[]> {
   const { opened, layout, log } = start;
   const current = await Promise.all(ownFolders(layout).map((path) => realpath(path).catch(() => path)));
@@ -105,7 +110,10 @@ async function identify(
   return { endpoint, path, isMarked };
 }
 
-/** Returns the names of what stays beside the marker. Throws if another server uses the drive. */
+/**
+ * Cleans up one drive, and returns the names of what remains besides the marker. Throws if another server uses the
+ * drive.
+ */
 async function retire({ path }: EmptiedDrive, current: readonly string[], { args, log }: Start): Promise<string[]> {
   const [drive, claims] = [new LocalDrive(path), new DriveClaims(log)];
   try {

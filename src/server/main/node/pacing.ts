@@ -1,4 +1,4 @@
-/** The inputs of the throttles of background work: the speed settings and the foreground load. */
+/** Tells background work how fast it may run: provides the speed settings, and whether clients are active. */
 import type { Clock } from '../../../shared/base/index.js';
 import type { Traffic, TrafficReport } from '../../s3/index.js';
 import type { Speeds, StoreOptions } from '../../../engine/store/index.js';
@@ -33,7 +33,7 @@ export function pacing(options: PacingOptions): Pick<StoreOptions, 'isBusy' | 's
   };
 }
 
-/** Whether any process of any node is serving S3 requests. It is sampled only while background work asks. */
+/** Finds out whether any process of any node is busy with S3 requests. Only calls of `isBusy` trigger a sample. */
 class ForegroundLoad {
   #local = { atMs: -Infinity, requests: 0, isBusy: Promise.resolve(false) };
   #isBusy = false;

@@ -156,7 +156,8 @@ export class Peers {
 
   /**
    * Subscribes to peer notifications: a bucket was created, deleted or reconfigured; drives were formatted or healed.
-   * Resolves when the drives of every reachable node have been checked: a write must not skip healthy drives.
+   * Resolves when the drives of every reachable node have been checked, so that the first writes do not skip healthy
+   * drives that still count as offline.
    */
   async join(opened: OpenedDeployment, bucketChanged: (bucket: string) => Promise<void>): Promise<void> {
     this.server.handle('bucket.changed', ({ payload }) =>

@@ -1,6 +1,6 @@
 /**
- * Keeps this node's processes and event queues in step with decommissions and rebalances. It also continues one that
- * MinIO began on these drives.
+ * Keeps this node's processes and event queues in step with decommissions and rebalances. It also continues a
+ * decommission or rebalance that MinIO began on these drives.
  */
 import { errorMessage, isStorageError, scheduleByTimers, type Log } from '../../../shared/base/index.js';
 import { isResizing, type ClusterLayout } from '../../../engine/cluster/index.js';
@@ -43,7 +43,7 @@ export class NodePools {
     this.options.peers?.server.handle('pools.changed', () => this.#refresh());
   }
 
-  /** Chooses the directory for event queues, and moves there those that an earlier start left on other drives. */
+  /** Chooses the directory for event queues. Queues that an earlier run left on other drives are moved into it. */
   async openQueues(
     maintenance: NodeMaintenance,
   ): Promise<{ readonly folder: string | undefined; readonly home: QueueHome }> {
@@ -52,7 +52,8 @@ export class NodePools {
     const folder = isReadOnly ? undefined : await this.#queueFolder();
     for (const pool of folder === undefined ? [] : layout.pools) {
       const used = ownFolders({ ...layout, pools: [pool] }, view.offlineDrives);
-      // Look on the pool's first drive only, unless drives were ever taken offline: queues may then be on any drive.
+      // Queues are normally on this node's first drive in a pool, so look only there. If drives were ever taken offline
+      // (`view.states` is not empty), they may have moved to any drive.
       for (const other of (view.states.length === 0 ? used.slice(0, 1) : used).map(queueFolder))
         if (folder !== undefined && other !== undefined && other !== folder)
           await moveQueueFiles(other, folder).catch((error: unknown) => this.#warnOfQueues(error));
@@ -63,8 +64,8 @@ export class NodePools {
   }
 
   /**
-   * Periodically continues a decommission or rebalance that the drives record as running, but that has no job. A failed
-   * decommission is retried once per start, as MinIO does.
+   * Periodically continues a decommission or rebalance that the drives record as running, but that no background job is
+   * working on, for example because MinIO began it. A failed decommission is retried once per start, as MinIO does.
    */
   start(services: Closing): void {
     const { layout, log } = this.options;
@@ -110,7 +111,10 @@ export class NodePools {
       .catch((error: unknown) => this.#warnOfQueues(error));
   }
 
-  /** On this node's first drive that is neither being decommissioned nor taken offline, if it has one. */
+  /**
+   * The directory for event queues. It is on this node's first drive that is neither being decommissioned nor taken
+   * offline. If there is no such drive, the first drive that is not offline is used, and failing that the first drive.
+   */
   async #queueFolder(): Promise<string | undefined> {
     const { layout } = this.options;
     const leaving = await this.#pools?.leaving();

@@ -1,12 +1,13 @@
 /**
- * Tells a node of release 0.6, which may stay in the cluster during a rolling upgrade, from older ones. All of them
- * report protocol version 1, but only 0.6 serves `NESTED_CALL`, and does so as soon as its port is open.
+ * Distinguishes nodes of release 0.6, which may stay in the cluster during a rolling upgrade, from nodes of older
+ * releases, which may not. Both report protocol version 1, but only 0.6 serves `NESTED_CALL`, and does so as soon as
+ * its port is open.
  */
 import { isStorageError, silentLog, systemRandom } from '../../../shared/base/index.js';
 import type { ClusterLayout } from '../../../engine/cluster/index.js';
 import { connectPeer, PeerError, UPGRADE_PATH, type NodeOptions } from '../../../shared/net/index.js';
 
-/** Lists the drives inside a drive's directory. */
+/** The internode call that lists other drives inside a drive's directory. */
 export const NESTED_CALL = 'drive.nested';
 const CALL_MS = 2000;
 

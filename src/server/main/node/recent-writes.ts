@@ -5,7 +5,7 @@
  */
 import { randomUUID } from 'node:crypto';
 
-/** A reader that has missed more than this lists the drives instead. */
+/** The number of paths that a node remembers. A reader that has missed more writes lists the drives instead. */
 const PATHS_MAX = 4096;
 
 export interface WritePosition {
@@ -46,14 +46,20 @@ export class RecentWrites {
 export interface Writer {
   /** Undefined without a response, as from a node that is offline or runs release 0.6. */
   readonly since: (from: WritePosition | undefined) => Promise<WritesSince | undefined>;
-  /** This process has loaded every write up to here. Undefined until it has listed the drives. */
+  /**
+   * The position in this writer's list up to which this process has loaded the documents. Undefined until this process
+   * has listed the drives.
+   */
   loaded: WritePosition | undefined;
 }
 
 export interface MissedWrites {
   /** `unreachable`: a writer did not respond. `outdated`: all responded, but one has forgotten some of the paths. */
   readonly paths: readonly string[] | 'unreachable' | 'outdated';
-  /** Call it after reading `paths`, or after a listing of all documents that began later than this query. */
+  /**
+   * Advances each writer's `loaded` position. Call it after reading the documents in `paths`, or after a listing of all
+   * documents that began after `missedWrites` returned.
+   */
   readonly markLoaded: () => void;
 }
 

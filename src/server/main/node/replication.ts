@@ -28,7 +28,10 @@ export function openReplication({ peers, ...options }: Options): Replication {
   });
 }
 
-/** Sending stops after the jobs that use it, and before the event targets. */
+/**
+ * Call it after opening the event targets and before starting the jobs. Services close in reverse order, so replication
+ * then stops after the jobs that use it, and before the targets to which it sends events.
+ */
 export function startReplication(replication: Replication, services: Closing): void {
   replication.start();
   services.defer(() => replication.close());

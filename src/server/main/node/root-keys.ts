@@ -1,7 +1,8 @@
 /**
- * Keeps the root user's access keys working while the root user is renamed node by node. A key's document names its
- * owner. A renamed node therefore also writes the previous name into it, as `FORMER_OWNER`, and a node that still has
- * that name reads the key as its own root user's. No request can set that field.
+ * Keeps the root user's access keys (service accounts) working while the root user is renamed node by node. A key's
+ * document names its owner in `parentUser`, so a node that still has the old root name would not recognize a key that a
+ * renamed node wrote. A renamed node therefore also writes the old name into the field `FORMER_OWNER`. A node that
+ * finds its own root name in that field treats the key as its root user's. No request can set the field.
  */
 import { isRecord } from '../../../shared/base/index.js';
 import type { IamDocuments } from '../../iam/index.js';
@@ -11,7 +12,7 @@ const FORMER_OWNER = 'mtsFormerRootUser';
 interface RootNames {
   readonly current: string;
   readonly former: string | undefined;
-  /** True if a built-in user has the root user's name, so that the owner of a key is uncertain. */
+  /** True if an IAM user has the same name as the root user, so that a key with that owner may belong to either. */
   readonly hasNamesake: () => boolean;
 }
 
@@ -19,8 +20,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 export function followingRootName(documents: IamDocuments, { current, former, hasNamesake }: RootNames): IamDocuments {
   const forThisNode = (document: Fields, credentials: Fields): Fields | undefined =>
-    // Keep the stored owner if it is this node's former root user, as after a rename is undone. The migration from the
-    // former root user (`adoptRoot`) looks for keys under that name, and would otherwise miss this one.
+    // Keep `parentUser` if it names this node's former root user. That happens when a rename from A to B is undone: the
+    // key has `parentUser` B and `FORMER_OWNER` A, and the root user is A again. The migration (`adoptRoot`) looks for
+    // the keys of B, and would miss this one if it were read as A's.
     document[FORMER_OWNER] === current && credentials['parentUser'] !== former
       ? { ...document, credentials: { ...credentials, parentUser: current } }
       : undefined;
@@ -48,7 +50,7 @@ function changedKey(
   try {
     document = JSON.parse(Buffer.from(bytes).toString());
   } catch {
-    // The reader of the document reports the damage.
+    // Pass invalid JSON on unchanged. The code that parses the document reports the error.
     return bytes;
   }
   const changed = isRecord(document) && isRecord(document['credentials']) && change(document, document['credentials']);

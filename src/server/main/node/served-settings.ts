@@ -13,7 +13,10 @@ const SOON_MS = 5000;
 export class ServedSettings {
   #latest: Settings;
   #atStart: Settings | undefined;
-  /** Reads overlap, so they are numbered: the last one started, and the newest that succeeded and that failed. */
+  /**
+   * Reads can overlap, so they are numbered. These are the numbers of the latest read that was started, the latest
+   * whose result was applied, and the latest that failed.
+   */
   readonly #reads = { started: 0, applied: 0, failed: 0 };
   #loaded: Promise<void> | undefined;
   readonly #closing = new AbortController();
@@ -21,7 +24,10 @@ export class ServedSettings {
 
   #documents: Pick<Documents, 'read'> | undefined;
 
-  /** @param storedAtStart in a request worker, which can start long after its node: what the node started with */
+  /**
+   * @param storedAtStart only in a worker process: the stored settings with which the node started. A worker can start
+   * long after its node, and must use the same values for settings that need a restart.
+   */
   constructor(
     private readonly environment: Environment,
     private readonly log: Log,
@@ -51,7 +57,7 @@ export class ServedSettings {
     listener(this.#latest);
   }
 
-  /** Resolves when the stored settings are read, or the server closes. Never rejects. */
+  /** Resolves when the stored settings are read, all attempts have failed, or the server closes. Never rejects. */
   load(documents: Pick<Documents, 'read'>): Promise<void> {
     this.#documents = documents;
     return (this.#loaded = this.#load());
@@ -79,15 +85,17 @@ export class ServedSettings {
   }
 
   /**
-   * Reads the document if it is among the changed paths, or if the last read failed: dynamic settings apply once the
-   * drives, or the KMS that encrypted them, are back. Never rejects.
+   * Reads the settings document again if `changed` is not empty, or if the last read failed. The retry lets the stored
+   * settings take effect once the drives, or the KMS that encrypted the document, are available again. Never rejects.
    */
   async reload(changed: readonly string[]): Promise<void> {
     if (changed.length > 0) await this.refresh();
     else if (this.#reads.applied < this.#reads.failed) await this.#read();
   }
 
-  /** After a change, here or on another node. `reload` retries a failed read. Never rejects. */
+  /**
+   * Reads the settings again after this or another node changed them. `reload` retries a failed read. Never rejects.
+   */
   async refresh(): Promise<void> {
     const failure = await this.#read();
     if (failure === undefined) return;

@@ -1,4 +1,7 @@
-/** Stores the settings of `mc admin config` and `mc idp` in one document, with a history of the changes as typed. */
+/**
+ * Stores the settings of `mc admin config` and `mc idp` in one document. A history keeps the text of each change as the
+ * operator typed it.
+ */
 import { randomUUID } from 'node:crypto';
 
 import { StorageError } from '../../../shared/base/index.js';
@@ -10,14 +13,17 @@ export const SETTINGS_PATH = 'config/config.json';
 const HISTORY = 'config/history/';
 const ENDING = '.kv';
 
-/** The lock for changes. It differs from the document's own name, which the store locks during each write. */
+/**
+ * The lock that is held from reading the settings to writing them back. Its name differs from `SETTINGS_PATH`, because
+ * the store takes a lock of that name during each write.
+ */
 export const SETTINGS_LOCK = 'config';
 const LOCK_TIMEOUT_MS = 10_000;
 
 export interface PastChange {
   readonly id: string;
   readonly madeMs: number;
-  /** undefined if it was encrypted with another key. */
+  /** The change as it was typed; undefined if it is encrypted with a key that this server does not have. */
   readonly text: string | undefined;
 }
 
@@ -28,7 +34,10 @@ export class SettingsDocument {
     private readonly announce: () => Promise<void>,
   ) {}
 
-  /** Throws key-wrong if it was encrypted with another key: unreadable settings must not be overwritten. */
+  /**
+   * Throws key-wrong if the document is encrypted with a key that this server does not have. Returning empty settings
+   * instead would let the next change overwrite the stored ones.
+   */
   async read(): Promise<StoredSettings> {
     return (await this.#find()) ?? {};
   }
@@ -75,7 +84,7 @@ export class SettingsDocument {
     return Promise.all(last.map(async (change) => ({ ...change, text: await this.pastText(change.id) })));
   }
 
-  /** Returns undefined if the change or its key is missing. */
+  /** Returns undefined if the change does not exist, or if this server lacks the key to decrypt it. */
   async pastText(id: string): Promise<string | undefined> {
     const bytes = /^[\w-]+$/.test(id) ? await this.documents.read(HISTORY + id + ENDING) : undefined;
     return bytes && Buffer.from(bytes).toString('utf8');

@@ -15,7 +15,7 @@ interface Options {
   readonly root: string;
   readonly peers: Pick<Peers, 'broadcast' | 'followIdentities' | 'shareIdentityWrites'> | undefined;
   readonly workers: Pick<RequestWorkers, 'reloadDocuments' | 'reloadCaches'> | undefined;
-  /** The writes of all processes of this node. */
+  /** The paths of the IAM documents that any process of this node has written recently. Other nodes query it. */
   readonly writes: RecentWrites;
   readonly clock: Clock;
   readonly log: Log;
@@ -24,7 +24,10 @@ interface Options {
 export interface SharedIdentities {
   readonly changes: Changes;
   readonly identitySync: () => IdentitySync;
-  /** A request worker has stored temporary credentials or a login's policies, and awaits this before it responds. */
+  /**
+   * Called when a worker process has written the IAM document at `path`: temporary credentials, or the policies of a
+   * login. The worker waits for this call before it responds to its client.
+   */
   readonly workerWrote: (path: string) => void;
 }
 
@@ -55,8 +58,8 @@ export function shareIdentities(options: Options): SharedIdentities {
       missed?.markLoaded();
       isFailing = false;
       if (changed.length > 0) await workers?.reloadDocuments(whole(changed));
-      // If the drives have lost another document, make the workers reload everything. A worker that never read that
-      // document learns of the loss only from a full listing.
+      // If a document has newly been found lost (unreadable through drive failures), make the workers reload
+      // everything. A worker that never read that document learns of the loss only from a full listing.
       const losses = [...identities.directory().losses.keys()];
       if (losses.some((path) => !knownLosses.has(path))) await workers?.reloadCaches();
       knownLosses = new Set(losses);

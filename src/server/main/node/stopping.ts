@@ -1,9 +1,9 @@
-/** Waits during startup that a signal can interrupt. */
+/** A pause for the retry loops of startup, which ends early if the server is told to stop. */
 
 /** Thrown if the server is stopped while it waits for other nodes. */
 export class StoppedError extends Error {}
 
-/** Throws a StoppedError. */
+/** Waits for `pauseMs`. Throws a StoppedError if `stopped` resolves first. */
 export async function pauseUnless(stopped: Promise<unknown> | undefined, pauseMs: number): Promise<void> {
   let timer: NodeJS.Timeout | undefined;
   const isStopped = await Promise.race([

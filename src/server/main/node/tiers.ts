@@ -1,4 +1,4 @@
-/** The tiers of one process. */
+/** Opens a process's access to the remote tiers, to which lifecycle rules transition objects. */
 import { RemoteTiers, type TierOptions } from '../../tiers/index.js';
 import type { Closing } from '../closing.js';
 

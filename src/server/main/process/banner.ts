@@ -14,7 +14,7 @@ export interface BannerInfo extends FrontEndAddresses {
   readonly consolePort?: number | undefined;
   readonly keys: RootKeys;
   readonly drives: readonly DriveStatus[];
-  /** A sentence about what is served. */
+  /** A notice about an unusual mode of the server, such as a legacy FS drive that is served read-only. */
   readonly notice?: string | undefined;
 }
 
@@ -29,7 +29,10 @@ function countDrives(drives: readonly DriveStatus[]): DriveCounts {
   return { online, offline: drives.length - online, healing: drives.filter((drive) => drive.isHealing).length };
 }
 
-/** The hosts at which the root credentials work; the local one is last. Test suites connect to the first. */
+/**
+ * The hosts at which the root credentials work. If the server listens on all interfaces, 127.0.0.1 is last. Test suites
+ * that parse the banner connect to the first host, so it must accept those credentials.
+ */
 function hostsOf({ host }: ListenAddress, { isRootLocalOnly }: RootKeys): string[] {
   return reachableHosts(host).slice(isRootLocalOnly ? -1 : 0);
 }
@@ -62,7 +65,8 @@ export function bannerLines(info: BannerInfo): string[] {
   );
   if (info.notice !== undefined) lines.push(`NOTE: ${info.notice}`);
   if (keys.areDefaults) lines.push(`WARNING: ${defaultKeysWarning(keys)}`);
-  // Without keys the command prompts for them, which keeps a secret key out of the process list.
+  // Print credentials only if they are the defaults. Without them, `mts alias set` prompts for them, which keeps the
+  // secret key out of the process list.
   const shown = keys.areDefaults ? ` ${keys.accessKey} ${keys.secretKey}` : '';
   lines.push(`CLI: mts alias set local ${urls.at(-1) ?? ''}${shown}`);
   return lines;

@@ -36,8 +36,8 @@ export function followCertificate(
       if (!(error instanceof UsageError)) throw error;
       const { message } = error;
       failure = { message, count: failure.message === message ? failure.count + 1 : 1 };
-      // Report only the second failure in a row: the certificate and key mismatch briefly while their files are
-      // replaced.
+      // When polling, report an error only the second time that it occurs, because the certificate and the key mismatch
+      // briefly while their files are being replaced.
       if (isAsked || failure.count === 2) log.error(`the previous certificate remains in use: ${message}`);
     }
   };

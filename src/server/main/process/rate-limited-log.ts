@@ -1,11 +1,17 @@
-/** A full drive fails every write, and an outage every request: logging each failure would fill the log's disk. */
+/**
+ * Limits repeated log messages. A full drive makes every write fail, and an outage makes every request fail, so logging
+ * each failure would fill the disk that holds the log.
+ */
 import type { Log } from '../../../shared/base/index.js';
 
 /** The most lines per minute for each message and drive. */
 const LINES_MAX = 10;
 const PERIOD_MS = 60_000;
 
-/** Logs the first warnings and errors of each kind, then the number suppressed in that minute. */
+/**
+ * Logs the first `LINES_MAX` warnings or errors with the same message and drive in a minute. At the end of that minute,
+ * it logs how many more were suppressed.
+ */
 export function rateLimitedLog(log: Log): Log {
   const counts = new Map<string, number>();
   const sparing =

@@ -21,7 +21,8 @@ export function availableResources(): Resources {
 }
 
 /**
- * The soft limit, which Node.js has raised to the hard one. Infinity if there is none, and on systems without /proc.
+ * The limit on open files: the soft limit, which Node.js has raised to the hard one. Infinity if there is none, and on
+ * systems without /proc.
  */
 export const openFilesMax = (): number => limit(Number(/^Max open files +(\d+)/m.exec(read('/proc/self/limits'))?.[1]));
 
@@ -41,7 +42,8 @@ export function cgroupLimits(root: string): Resources {
       lowest.cores = Math.min(lowest.cores, limit(Number(quota) / Number(period)));
       for (const name of ['memory.max', 'memory.high', 'memory.limit_in_bytes'])
         lowest.memoryBytes = Math.min(lowest.memoryBytes, limit(Number(file(name))));
-      // With cgroup v1, this is the only trace of an ancestor that is not mounted in the container.
+      // With cgroup v1, only `memory.stat` shows the memory limit of an ancestor group that is not mounted in the
+      // container.
       const inherited = /^hierarchical_memory_limit (\d+)$/m.exec(file('memory.stat'))?.[1];
       lowest.memoryBytes = Math.min(lowest.memoryBytes, limit(Number(inherited)));
       lowest.tasks = Math.min(lowest.tasks, limit(Number(file('pids.max'))));

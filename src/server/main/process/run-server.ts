@@ -51,7 +51,7 @@ interface RunOptions {
   readonly isReadOnly: boolean;
   readonly isIsolated: boolean;
   readonly endsIsolation: boolean;
-  /** Permanently removed pools, as they were last specified. */
+  /** Pools that the operator has declared permanently lost, each given by its former drive arguments. */
   readonly withoutPools: readonly string[];
   /** The values of `--sftp`. */
   readonly sftp: readonly string[];
@@ -69,7 +69,8 @@ export async function runServer(options: RunOptions): Promise<number> {
   const stop = signalled(log);
   let address = options.address;
   for (;;) {
-    // Read the files with settings for each start, because they may have changed before a restart.
+    // Read the files that hold settings again at each start, because an operator may have edited them and then
+    // requested a restart.
     const given = await withFiles(options.environment);
     const oldConfig = await readOldConfig(options.configDir, given, log);
     const environment = withOldConfig(given, oldConfig);
@@ -196,7 +197,10 @@ interface LoadedCertificate {
   readonly load: () => Promise<Certificate | undefined>;
 }
 
-/** undefined: plain HTTP. Throws a UsageError if --certs-dir looks mistyped. */
+/**
+ * Returns undefined if the server is to serve plain HTTP. Throws a UsageError if --certs-dir names a directory that
+ * does not exist, except for the `minio` command.
+ */
 async function findCertificate(
   options: CertificateOptions,
   password: string | undefined,
@@ -221,7 +225,7 @@ async function findCertificate(
   return certificate && { folder, certificate, load };
 }
 
-/** `127.0.0.1` of `127.0.0.1:0`. */
+/** The address without its port: `127.0.0.1` for `127.0.0.1:0`. */
 function hostPart(address: string): string {
   return address.slice(0, Math.max(0, address.lastIndexOf(':')));
 }
@@ -232,7 +236,10 @@ interface Signals {
   remove(): void;
 }
 
-/** Installed first, so that a server signalled during startup stops once it has started. */
+/**
+ * Installs the signal handlers. The first SIGTERM or SIGINT resolves `first`, and the next one `second`. Call it before
+ * the server opens, so that a signal during startup causes an orderly stop instead of killing the process.
+ */
 function signalled(log: Log): Signals {
   const resolvers: (() => void)[] = [];
   const first = new Promise<void>((resolve) => resolvers.push(resolve));
@@ -244,7 +251,8 @@ function signalled(log: Log): Signals {
   };
   process.on('SIGTERM', onSignal);
   process.on('SIGINT', onSignal);
-  // SIGHUP reloads certificates, so it must not terminate a server that has none.
+  // Operators send SIGHUP to reload certificates. A server without a certificate has no other handler for it, and would
+  // be terminated.
   process.on('SIGHUP', ignore);
   return {
     first,
