@@ -1,13 +1,13 @@
 /**
- * The files with which each drive marks a lost version (one with too few shards to be read). Healing may move a lost
- * version out of its bucket, so its absence does not show that a client has deleted it. The drive therefore renames the
- * mark when it prepares a client's deletion of that version.
+ * A lost version is one with too few shards to be read. Each drive gets a small file for it, called its mark. Healing
+ * may move a lost version out of its bucket, so the version's absence does not show that a client has deleted it. To
+ * record such a deletion, the drive renames the mark when it prepares to delete the version for a client.
  */
 import { createHash } from 'node:crypto';
 
 import type { ChangedName } from './drive.js';
 
-/** In the system volume. */
+/** The directory of the marks, relative to the system volume (`.minio.sys`). */
 export const LOST_MARKS = 'mts/lost';
 
 /** The mark's path in the system volume, before and after the deletion. */

@@ -1,6 +1,7 @@
 /**
- * One end of the channel between the event loop and a thread that serves several drives. The batches of one turn of the
- * event loop travel as one message, because waking the other side costs more than most calls.
+ * One end of the channel between the event loop and a thread that serves several drives. A batch holds the calls, or
+ * the responses, of one drive. The batches of one turn of the event loop travel as one message, because waking the
+ * other side costs more than most calls.
  */
 
 /** One drive's batch, with the buffers to transfer. */
@@ -9,7 +10,7 @@ export interface OutgoingBatch<Batch> {
   readonly transfers: readonly ArrayBuffer[];
 }
 
-/** Batches by the number of the drive's channel. */
+/** One message: batches, each with the channel number that identifies its drive. */
 export type BatchEnvelope<Batch> = readonly (readonly [channel: number, batch: Batch])[];
 
 export class Mailbox<Batch> {

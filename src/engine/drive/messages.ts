@@ -1,6 +1,9 @@
 /**
- * The messages between a LocalDrive and its thread: batches of calls and of responses. The byte strings of a batch are
- * packed into one buffer, because transferring many small ones costs more than the file calls.
+ * The messages between a LocalDrive and its thread: batches of calls and of responses. The small byte strings of a
+ * batch are packed together into a few buffers, because transferring many small ones costs more than the file calls.
+ *
+ * A write is a transaction that is staged (made durable, but invisible), committed, and settled (cleaned up). A walk
+ * lists the keys of a volume. A frame is a bitrot hash and the shard data that it covers.
  */
 import { allocateBytes, LARGE_BUFFER_BYTES, type DriveErrorCode } from '../../shared/base/index.js';
 import type { XlVersionHeader } from '../../shared/format/index.js';
@@ -28,7 +31,7 @@ export type BytesRef = readonly [buffer: number, offset: number, length: number]
  */
 export const ARENA = -1;
 
-/** A part file of a transaction; `writer` tells the thread's open files apart. */
+/** A part file of a transaction; `writer` is a number that identifies the open file in the thread. */
 export interface PartName {
   readonly writer: number;
   readonly transaction: string;
@@ -54,7 +57,10 @@ export type PackedChange = (
 ) &
   Pick<OneChange, 'freeVersionId'>;
 
-/** A batch of a walk. Sizes: bytes of each entry's meta, -1 for a prefix. Keys hold no NUL, so it separates them. */
+/**
+ * A batch of a walk's entries. `keys` joins their keys with NUL, which no key contains. `metas` joins their metadata,
+ * and `sizes` has the length of each entry's metadata, or -1 for a prefix.
+ */
 export interface WalkBatch {
   readonly keys: string;
   readonly sizes: Int32Array<ArrayBuffer>;
@@ -94,7 +100,7 @@ export interface Calls {
     args: readonly [transaction: string, volume: string, path: string, changes: readonly PackedChange[]];
     result: StageResult;
   };
-  /** True if nothing is left to settle. */
+  /** The result is true if nothing is left to settle. */
   commit: { args: readonly [transaction: string, leavesTrace: boolean]; result: boolean };
   settle: { args: readonly [transaction: string]; result: void };
   listStaged: { args: readonly [abandoned: readonly string[], only?: string | undefined]; result: StagedTransaction[] };
@@ -102,14 +108,14 @@ export interface Calls {
     args: readonly [transaction: string, uploadPath: string, dataDir: string, partNumber: number, partMeta: BytesRef];
     result: void;
   };
-  /** Buffers in shared memory are passed as they are, others packed. */
+  /** Buffers in shared memory are passed without a copy; other buffers are packed into the batch. */
   writePart: { args: readonly [part: PartName, buffers: readonly (Uint8Array | BytesRef)[]]; result: void };
   closePart: { args: readonly [part: PartName]; result: void };
   abortPart: { args: readonly [part: PartName]; result: void };
   reserveData: { args: readonly [transaction: string, dataDir: string]; result: void };
   syncParts: { args: readonly [transaction: string]; result: void };
   dropParts: { args: readonly [transaction: string]; result: void };
-  /** `openPart` is opened at once. */
+  /** `openPart` is the number of a part whose file is opened at once instead of at its first read. */
   openData: {
     args: readonly [reader: number, volume: string, path: string, dataDir: string, openPart?: number | undefined];
     result: void;
@@ -186,7 +192,7 @@ export interface ThreadData {
   readonly filesMax?: number;
 }
 
-/** Byte strings that are not large share buffers of up to this size. */
+/** Byte strings shorter than `LARGE_BUFFER_BYTES` are packed together into buffers of up to this size. */
 const PACKED_BYTES = 64 * 1024;
 
 function copyOf(bytes: Uint8Array): ArrayBuffer {

@@ -1,8 +1,8 @@
 /**
- * A drive of another node in a request worker, an additional process of this node that serves S3 requests. Object reads
- * and writes use the worker's own connection to that node. The drive's state and all other calls go through this node's
- * main process. So do reads and writes while the direct connection is down, so that a worker can use every drive that
- * its node reports as online.
+ * A drive of another node, as a request worker of this node uses it. A request worker is an additional process that
+ * serves S3 requests. Object reads and writes use the worker's own (direct) connection to the drive's node. The drive's
+ * state and all other calls go through this node's main process. So do reads and writes while the direct connection is
+ * down, so that a worker can use every drive that its node reports as online.
  */
 import type { CommitOptions, DataReader, ShardWriter, StageResult, WalkEntry, WalkOptions } from './drive.js';
 import { RemoteDrive, type RemoteDriveOptions } from './remote/remote-drive.js';
@@ -19,7 +19,10 @@ export class PeerDrive extends RemoteDrive {
   readonly #options: PeerDriveOptions;
   #direct: RemoteDrive;
   #directPeer: RemoteDriveOptions['peer'];
-  /** The route of each transaction that has part files, until it is settled. Undefined: through the main process. */
+  /**
+   * For each transaction (write) that has part files, the direct drive that wrote them, or undefined if they went
+   * through the main process. The entry stays until `settle` ends the transaction.
+   */
   readonly #routes = new Map<string, RemoteDrive | undefined>();
   #attachedMs = 0;
 
@@ -65,7 +68,10 @@ export class PeerDrive extends RemoteDrive {
     return this.#routeOf(args[0])?.commitPart(...args) ?? super.commitPart(...args);
   }
 
-  /** Commits by any route, because a staged transaction is kept by the drive's owner and not by a connection. */
+  /**
+   * Commits over whichever connection is available. After `stage`, the drive's node keeps the transaction even if the
+   * connection that wrote it closes.
+   */
   override commit(transaction: string, options?: CommitOptions): Promise<void> {
     return this.#route()?.commit(transaction, options) ?? super.commit(transaction, options);
   }

@@ -1,22 +1,28 @@
 /** A drive's record: what has gone wrong on its disk, and when all of its shards were last verified. */
 import { storedDocument } from '../../shared/encoding/index.js';
 
-/** In the system volume. It is a plain file that belongs to one drive, so no heal copies it to a replacement. */
+/**
+ * The record's path in the system volume (`.minio.sys`). It is a plain file that belongs to one drive, so no heal
+ * copies it to a replacement.
+ */
 export const RECORD_PATH = 'mts/drive-record.json';
 
-/** What any process can report about a drive. The drive's owner adds it to the record. */
+/** What any process can report about a drive. The main process of the drive's node adds it to the record. */
 export type DriveEvent =
   | {
       readonly kind: 'corrupt';
       /** `bucket/key`, for the log. */
       readonly object: string;
-      /** Tells the object's shards on this drive apart. */
+      /** Identifies the shard among the object's shards on this drive. */
       readonly shard: string;
       readonly isRepaired: boolean;
     }
   | { readonly kind: 'io-error'; readonly message: string }
   | { readonly kind: 'timeout' }
-  /** A deep scan divides the keys into `stepCount` steps. It has verified `count` steps, starting at step `first`. */
+  /**
+   * A deep scan (bitrot check) divides all keys into `stepCount` groups, called steps. This event reports that `count`
+   * steps were verified, starting at step `first` and wrapping around after the last step.
+   */
   | { readonly kind: 'verified'; readonly first: number; readonly count: number; readonly stepCount: number };
 
 export interface DriveRecord {

@@ -23,9 +23,12 @@ type SharedDriveOptions = RemoteDriveOptions & WorkerFilesOptions;
 export class SharedDrive extends RemoteDrive {
   override readonly isLocal = true;
   readonly #options: SharedDriveOptions;
-  /** Present once the drive has an identity. */
+  /** Undefined until `attach` gives the drive its ID. */
   #files: WorkerFiles | undefined;
-  /** The syncs of the part files of each transaction that has some, until it is settled. */
+  /**
+   * For each transaction (write) with part files, the syncs that make them durable. `settle` or `abandon` removes the
+   * entry.
+   */
   readonly #syncs = new Map<string, Promise<void>[]>();
 
   constructor(options: SharedDriveOptions) {
@@ -98,7 +101,7 @@ export class SharedDrive extends RemoteDrive {
     };
   }
 
-  /** The owner syncs the staged `xl.meta` while the part files are synced here. */
+  /** The main process writes and syncs the new, not yet visible `xl.meta` while this worker syncs the part files. */
   override async stage(
     transaction: string,
     volume: string,

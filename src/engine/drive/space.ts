@@ -5,7 +5,7 @@
  */
 import type { FileSystemUse, SpaceTally, SpaceUse } from '../../shared/space/index.js';
 
-/** A directory of part files that the xl.meta beside it does not name, or that has none beside it. */
+/** A directory of part files that no version in the xl.meta beside it refers to, or that has no xl.meta beside it. */
 export interface Orphan {
   /** The object's directory in its volume. */
   readonly path: string;
@@ -24,7 +24,10 @@ export interface Measured {
 export type SweepOptions =
   /** Measures everything on the drive except the contents of these volumes. */
   | { readonly kind: 'measure'; readonly except: readonly string[] }
-  /** Removes the leftovers and caches at or below a path in `.minio.sys`, and nothing else. */
+  /**
+   * `remove` deletes the leftover files and caches at or below a path in `.minio.sys`, and nothing else. `preview` only
+   * measures what `remove` would delete.
+   */
   | { readonly kind: 'remove' | 'preview'; readonly path: string; readonly olderThanMs: number };
 
 /** What a sweep has measured or removed since its previous step. */
@@ -35,17 +38,17 @@ export interface SweepStep {
 }
 
 /**
- * `quarantine` moves the directory to `entry` below `.minio.sys`, after writing `record` to the file `recordName`
- * there. `restore` moves it back.
+ * `entry` is a directory below `.minio.sys`. `quarantine` writes `record` to the file `recordName` in `entry`, and then
+ * moves the orphan into `entry`. `restore` moves the orphan back.
  */
 export type OrphanAction =
   | { readonly kind: 'check' }
   | { readonly kind: 'quarantine'; readonly entry: string; readonly recordName: string; readonly record: string }
   | { readonly kind: 'restore'; readonly entry: string };
 
-/** The figures are 0 if the drive does not have the directory. */
+/** The space that an orphan uses is 0 unless the action was `check` and found the directory without an `obstacle`. */
 export interface OrphanState extends SpaceUse {
-  /** Since its last modification, on the drive's clock. */
+  /** The time since the last modification of the orphan or its files, on the drive's clock. */
   readonly ageMs: number;
   /** Why the directory must not be moved. If this is set, it was left in place. */
   readonly obstacle?: string;

@@ -11,7 +11,10 @@ import { Mailbox, type OutgoingBatch, type BatchEnvelope } from '../mailbox.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../messages.js';
 import type { DriveThread } from './thread-link.js';
 
-/** A thread allocates only small objects; without a limit each would accumulate tens of megabytes of garbage. */
+/**
+ * The limit of a thread's young generation in V8. A thread allocates only small objects; without a limit each thread
+ * would accumulate tens of megabytes of garbage.
+ */
 const YOUNG_HEAP_MB = 12;
 /** The pause before a thread that could not start is started again. */
 const RETRY_MS = 250;
@@ -40,7 +43,8 @@ export class DriveThreads {
 
 /**
  * A thread, with a numbered channel for each of its drives. If it cannot start for lack of descriptors or threads, it
- * emits `error` without `exit`, and starts again. Batches are held back until it runs, so that none is lost.
+ * emits `error` without `exit`, and starts again. The drives' batches of calls are held back until the thread runs, so
+ * that none is lost.
  */
 class SharedThread extends EventEmitter {
   #worker: Worker | undefined;

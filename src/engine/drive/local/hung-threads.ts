@@ -10,7 +10,10 @@ interface Thread {
 
 const hung = new Set<Thread>();
 
-/** Keeps this thread from delaying the exit of the process. Call the result when its calls have returned. */
+/**
+ * Tracks the thread as hung, so that it does not delay the exit of the process. Returns a function that undoes the
+ * tracking; call it once the thread's system calls have returned.
+ */
 export function abandonThread(thread: Thread): () => void {
   thread.unref();
   if (hung.size === 0) process.on('exit', terminateProcess);

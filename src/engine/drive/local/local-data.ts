@@ -1,4 +1,7 @@
-/** The two streams of a local drive: a part file being written, and a data dir being read. */
+/**
+ * The two streams of a local drive: a part file being written, and a data dir (the directory with the part files of one
+ * object version) being read.
+ */
 import { assert, BULK_BYTES_MIN, StorageError, toError } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
 import type { DataReader, ShardWriter } from '../drive.js';
@@ -24,7 +27,8 @@ export class LocalShardWriter implements ShardWriter {
   }
 
   write(buffers: readonly Uint8Array[]): Promise<void> {
-    // Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once.
+    // The drive's thread writes buffers in shared memory to the file without a copy. Other buffers are copied now, so
+    // the caller can reuse those at once.
     const parts = buffers.map((buffer) => sharedRef(buffer) ?? this.link.pack(buffer));
     return this.#watched(() => this.link.call('writePart', [this.part, parts]));
   }
@@ -37,7 +41,8 @@ export class LocalShardWriter implements ShardWriter {
     try {
       await this.link.call('abortPart', [this.part]);
     } catch {
-      // Ignore the failure: the transaction's whole directory is removed when it is settled, or by recovery.
+      // Ignore the failure: the file's whole directory is removed anyway, by the cleanup at the end of the write or by
+      // crash recovery.
     }
   }
 

@@ -44,7 +44,7 @@ import { ThreadLink, type DriveThread } from './thread-link.js';
 import type { Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from '../space.js';
 
 interface LocalDriveOptions {
-  /** Every call ends within this. Default 30 s: a sleeping disk needs some ten to spin up. */
+  /** Every call ends within this time. Default 30 s, because a sleeping disk needs about 10 s to spin up. */
   readonly deadlineMs?: number;
   /** Receives every call while a trace is active. */
   readonly tracer?: Tracer;
@@ -63,7 +63,7 @@ interface LocalDriveOptions {
 export const DEADLINE_MS = 30_000;
 /** A server that stops waits this long for a frozen drive to save its record. */
 const RECORD_DEADLINE_MS = 5000;
-/** Limits `#settled`, because the ID of a transaction for which `settle` is never called stays in it forever. */
+/** Limits the size of `#settled`, which keeps a transaction's ID forever if `settle` is never called for it. */
 const SETTLED_MAX = 10_000;
 /**
  * Limits the deletes that are staged at once. Bulk deletes arrive by the hundred: other calls would wait behind all of
@@ -71,7 +71,10 @@ const SETTLED_MAX = 10_000;
  */
 const STAGING_DELETES_MAX = 32;
 
-/** A write is retried only with this much free space. With less, a small test file may fit although uploads do not. */
+/**
+ * `#retryWrite` writes its test file only if the drive has this much free space. With less, the small file may fit
+ * although uploads do not.
+ */
 const RETRY_FREE_BYTES = 4 * 1024 ** 2;
 const RETRY_PATH = 'tmp/.write-retry';
 
@@ -86,7 +89,10 @@ export class LocalDrive implements Drive {
   readonly #unlisten: () => void;
   readonly #order: StagedOrder;
   readonly #keeper: RecordKeeper | undefined;
-  /** Committed transactions that left nothing in the thread: settling them needs no message. */
+  /**
+   * Transactions that left nothing to clean up when they were committed, or that changed and wrote nothing. Settling
+   * them needs no message to the thread.
+   */
   readonly #settled = new Set<string>();
   readonly #stagingDeletes = new Slots(STAGING_DELETES_MAX);
   readonly #isReadOnly: boolean;
@@ -173,7 +179,8 @@ export class LocalDrive implements Drive {
   }
 
   /**
-   * If this process is overloaded, returns the last result, because health checks take a failure for an offline drive.
+   * Asks the thread for the drive's info. If that fails because this process is short of descriptors or memory, returns
+   * the previous result, because health checks would mistake the failure for an offline drive.
    */
   async #readInfo(): Promise<DriveInfo> {
     try {
@@ -275,7 +282,8 @@ export class LocalDrive implements Drive {
   ): Promise<StageResult> {
     const stage = (): Promise<StageResult> => this.#stage(transaction, volume, path, change, inPlaceOf);
     const isDelete = partsOf(change).every((one) => one.kind === 'remove' || one.entry.header.type === 'delete-marker');
-    // Wait for a slot before `stage` records the change's order, because the thread must receive changes in that order.
+    // A delete waits for its slot before `#stage` registers it in `#order`. If it waited afterwards, the thread could
+    // receive changes in another order than the registered one.
     return isDelete ? this.#stagingDeletes.run(stage) : stage();
   }
 

@@ -1,4 +1,7 @@
-/** The event loop's side of a walk: prefetches one batch ahead of the consumer, up to the expected entry count. */
+/**
+ * The event loop's side of a walk, which lists a volume's keys in the drive's thread. It prefetches one batch ahead of
+ * the consumer, up to the expected entry count.
+ */
 import type { WalkEntry, WalkOptions } from '../drive.js';
 import type { WalkBatch } from '../messages.js';
 import type { ThreadLink } from './thread-link.js';

@@ -31,7 +31,10 @@ export interface RecordOptions {
 
 const SAVE_DELAY_MS = 1000;
 const RETRY_MS = 60_000;
-/** Beyond this many, the oldest unrepaired shard is forgotten, and counts again when it is found. */
+/**
+ * The record lists unrepaired corrupt shards, so that each is counted only once. Beyond this many, the oldest is
+ * dropped from the list, and is counted again if it is reported again.
+ */
 const UNREPAIRED_MAX = 1000;
 /**
  * Repeats of an event within this time count once. One hang times out every waiting call in every process, and one bad
@@ -49,7 +52,7 @@ export class RecordKeeper {
   #isReading = false;
   /** `DriveInfo.formattedMs` of the disk that the record is about. */
   #disk: number | undefined;
-  /** By timeout or error message: when it was last counted. */
+  /** When each fault was last counted. The key is an I/O error's message, or `timeout` for all timeouts. */
   readonly #recent = new Map<string, number>();
   #isChanged = false;
   #hasWarned = false;
@@ -65,7 +68,7 @@ export class RecordKeeper {
     this.#record = emptyRecord(options.clock.now());
   }
 
-  /** Undefined until the stored record has been looked for. */
+  /** Undefined until the first attempt to read the stored record has ended, unless an event has changed the record. */
   get record(): DriveRecord | undefined {
     if (this.#file === 'unread' && !this.#isChanged) return undefined;
     const { sinceMs, corruptShards, ioErrors, timeouts, lastErrorMs, lastDeepScanMs } = this.#record;

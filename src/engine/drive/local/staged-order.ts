@@ -21,7 +21,7 @@ export class StagedOrder {
   readonly #next = new Map<string, string>();
   /** Transactions whose part files are being written, until they are settled. */
   readonly #written = new Set<string>();
-  /** Ended transactions that failed to settle or commit because the drive was offline or hung. */
+  /** Transactions that no caller will finish: their commit or settle failed, or their writer disconnected. */
   readonly #left = new Set<string>();
 
   /** Unsettled transactions that wrote part files before the drive was last taken offline. */
@@ -85,7 +85,10 @@ export class StagedOrder {
     );
   }
 
-  /** True if the transaction was written or staged through this instance, so the drive may hold data of it. */
+  /**
+   * Forgets a transaction. Returns true if it was written or staged through this instance, so the drive may hold data
+   * of it.
+   */
   settle(transaction: string): boolean {
     this.#interrupted.delete(transaction);
     const wasWritten = this.#written.delete(transaction);
@@ -96,13 +99,13 @@ export class StagedOrder {
     return true;
   }
 
-  /** Records that a transaction failed to commit or settle. */
+  /** Records that no caller will finish a transaction, so that `abandoned` returns it. */
   leave(transaction: string): void {
     this.#left.add(transaction);
   }
 
   /**
-   * Transactions that failed to commit or settle, and staged ones that have been idle for `idleMs`, whose server is
+   * Transactions that were passed to `leave`, and staged ones that have been idle for `idleMs`, whose server is
    * presumed gone. Transactions that are still writing part files never time out here, because a client may be slow.
    */
   abandoned(idleMs = Infinity): string[] {

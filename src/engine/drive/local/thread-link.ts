@@ -35,20 +35,24 @@ const CALLS_MAX = 16_384;
 const PROBE_INTERVAL_MS = 1000;
 /** The longest that `notifyLater` waits for another call, to spare the thread a wakeup. */
 const DEFERRED_MS = 100;
-/** How long the calls in a thread may still take after `cut`, before the thread is terminated as in a crash. */
+/**
+ * How long the calls in a thread may still take after `cut`, before the thread is terminated as in a crash. A thread
+ * that other drives share keeps running.
+ */
 const DRAIN_MS = 1000;
 
 /** The part of a worker thread that a drive depends on. */
 export interface DriveThread {
   on(event: 'message', listener: (batch: ResponseBatch) => void): unknown;
   /**
-   * The thread could not start for lack of descriptors or threads. It is started again, and takes no batch until then.
+   * The thread has failed. If it could not start for lack of descriptors or threads, it is started again, and takes no
+   * batch until then.
    */
   on(event: 'error', listener: (error: Error) => void): unknown;
   on(event: 'exit', listener: () => void): unknown;
   /** Calls `write` for the batch to send at the end of this turn of the event loop. */
   schedule(write: () => OutgoingBatch<RequestBatch>): void;
-  /** Sends what is planned without waiting for the end of the turn. */
+  /** Sends the scheduled batch without waiting for the end of the turn. */
   flushSoon?(): void;
   /** True if other drives use the thread too. `terminate` then leaves it running. */
   readonly isShared?: boolean;
@@ -74,7 +78,10 @@ export class ThreadLink {
   #hasExited = false;
   #hasSent = false;
   readonly #pending = new InFlightMap<number, Pending>();
-  /** Calls that have timed out, each with the function that reports its end. */
+  /**
+   * Calls that may still run in the thread but are not pending, for example after a timeout or `cut`. Each has a
+   * function to call when it ends.
+   */
   readonly #hung = new Map<number, () => void>();
   readonly #batchBuffer = new BatchBuffer();
   readonly #meter = new CallMeter();
@@ -222,7 +229,7 @@ export class ThreadLink {
     return (this.#termination ??= this.worker.terminate().finally(this.#onEnded));
   }
 
-  /** Resolves when the thread has responded to a call that nobody waits for any more. */
+  /** Resolves when the thread responds to a call that is not pending (for example one that timed out), or exits. */
   #endOf(id: number): Promise<void> {
     const earlier = this.#hung.get(id);
     return new Promise((resolve) =>
@@ -385,8 +392,8 @@ export class ThreadLink {
   }
 
   /**
-   * Fails the calls that wait for the thread to start. Notifications (ID 0) stay queued. None of them refers to the
-   * batch buffer, so that can be discarded.
+   * Fails the calls that wait for the thread to start. Notifications (ID 0) stay queued. No notification refers to
+   * bytes in the batch buffer, so the buffer's contents can be discarded.
    */
   #refuseUnsent(shortage: Shortage, { message }: Error): void {
     const limits = shortage === 'files' ? 'the open file limit (ulimit -n)' : 'the limits of tasks and memory';

@@ -1,7 +1,7 @@
 /**
- * The files of a local drive as a request worker (an additional process that serves S3 requests) uses them, in its own
- * thread. It reads anything, but writes only part files, into directories that the drive's owner, the node's main
- * process, has reserved.
+ * The files of a local drive as a request worker (an additional process that serves S3 requests) uses them, through a
+ * thread of that process. The worker reads any file, but writes only part files, into directories that the drive's
+ * owner, the node's main process, has reserved.
  */
 import type { Tracer } from '../../../shared/base/index.js';
 import { arenaMemory } from '../../../shared/erasure/index.js';
@@ -30,8 +30,8 @@ export class WorkerFiles {
   #id: string | undefined;
   #lastNumber = 0;
   /**
-   * How many more readers may keep their part file open. They can take a third of `filesMax`, because a request worker
-   * does not need the descriptors with which the owner writes metadata.
+   * How many more readers may keep their part file open. Such readers may take a third of `filesMax`. Those descriptors
+   * are free, because `filesMax` includes a share for writing metadata, which a request worker never does.
    */
   #holdableCount: number;
 
@@ -90,7 +90,10 @@ export class WorkerFiles {
     return { [Symbol.asyncIterator]: () => walkBatches(this.#link, ++this.#lastNumber, volume, options) };
   }
 
-  /** @param openPart opened at once, so that it stays readable if the owner removes the directory */
+  /**
+   * @param openPart the number of a part whose file is opened at once, so that it stays readable if the owner removes
+   * the directory
+   */
   openData(volume: string, path: string, dataDir: string, openPart?: number): DataReader {
     const reader = ++this.#lastNumber;
     this.#link.notify('openData', [reader, volume, path, dataDir, openPart]);

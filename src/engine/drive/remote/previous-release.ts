@@ -1,4 +1,6 @@
-/** The drive calls that nodes of release 0.6 lack, made of calls that they have. */
+/**
+ * Fallbacks for the drive calls that nodes of release 0.6 do not support, built from calls that those nodes support.
+ */
 import { isStorageError } from '../../../shared/base/index.js';
 import { MULTIPART_FOLDER, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { Drive, FileContent, UploadFolders } from '../drive.js';

@@ -43,7 +43,10 @@ export type StatefulResponse = readonly [state: DriveState, value: unknown];
 /** Limit on shard data per message, which the receiver buffers in full. */
 export const SHARD_BYTES_MAX = 16 * 1024 * 1024;
 
-/** Identifies a part file being written. The position lets the drive's owner check that no earlier write is missing. */
+/**
+ * Identifies a part file being written. `position`, the number of bytes sent so far, lets the drive's owner check that
+ * no earlier write is missing.
+ */
 export type PartPayload = readonly [
   ...DriveAddress,
   writer: number,
@@ -60,7 +63,9 @@ export type ReaderPayload = readonly [
   directory: string,
   dataDir: string,
   onlyPart?: number | null,
-  /** The caller reads without waiting for the response. */
+  /**
+   * True if the caller starts reading without waiting for the response to `openData`, so that response may be deferred.
+   */
   isUnawaited?: boolean,
 ];
 export type ReadPayload = readonly [
@@ -76,5 +81,8 @@ export type ReadPayload = readonly [
   pieceLengths?: readonly number[],
 ];
 export type WalkPayload = readonly [...DriveAddress, volume: string, options: WalkRequest];
-/** Keys with their metadata, which is null for a prefix. A walk that measures also sends `Measured` items. */
+/**
+ * One batch of a walk (a listing of a drive): keys with their metadata, which is null for a prefix. A walk that also
+ * measures disk usage sends `Measured` items between these.
+ */
 export type WalkItem = readonly (readonly [key: string, meta: Uint8Array | null])[];

@@ -8,12 +8,17 @@ import type { DataReader, ShardWriter } from '../drive.js';
 import { FrameTargets } from '../frame.js';
 import { SHARD_BYTES_MAX } from './remote-calls.js';
 
-/** How a remote drive's streams make calls: the operation without `drive.`, and what follows the drive's address. */
+/**
+ * How the writer and the reader call the owner. `callOn` takes the operation's name without the prefix `drive.`, and
+ * its arguments without the drive's path and ID, which `callOn` adds.
+ */
 export interface RemoteCalls {
   /** Number of the current connection; undefined if there is none. */
   readonly connection: number | undefined;
   callOn(operation: string, args: readonly unknown[], options: CallOptions): Promise<unknown>;
-  /** Records the connection that carries a transaction's part files; the owner discards them if it closes. */
+  /**
+   * Records the connection that carries a transaction's part files; the owner discards them if that connection closes.
+   */
   wroteOn(transaction: string, connection: number): void;
 }
 
@@ -27,7 +32,7 @@ const CLOSE_DEFER_MS = 100;
 
 let lastNumber = 0;
 
-/** Shared memory is written in place; other buffers are copied now, so the caller can reuse them at once. */
+/** Returns a buffer in shared memory as it is. Copies any other buffer, so that the caller can reuse it at once. */
 export function sharedOrCopy(buffer: Uint8Array): Uint8Array {
   return buffer.buffer instanceof SharedArrayBuffer ? buffer : new Uint8Array(buffer);
 }
@@ -63,7 +68,8 @@ export class RemoteShardWriter implements ShardWriter {
       // Do not abort a closed file: the owner no longer knows its number, and would refuse the call.
       if (!this.#isClosed) await this.#send('abortPart', []);
     } catch {
-      // Ignore the failure: the transaction's whole directory is removed when it is settled, or by recovery.
+      // Ignore the failure: the file's whole directory is removed anyway, by the cleanup at the end of the write or by
+      // crash recovery.
     }
   }
 
@@ -159,8 +165,8 @@ export class RemoteDataReader implements DataReader {
   }
 
   /**
-   * Reads data without its bitrot hashes. The owner's drive thread verifies those, which spares this event loop. No
-   * second check is needed, because the connection detects changes in transit.
+   * Reads data without its bitrot hashes. The owner verifies the hashes in its drive's thread, which saves CPU time on
+   * this event loop. No second check is needed, because the connection detects changes in transit.
    */
   async readFrames(partNumber: number, offset: number, pieces: readonly Uint8Array[]): Promise<void> {
     if (this.#isClosed) throw closed();

@@ -1,6 +1,9 @@
 /**
- * A drive of another node, its owner. The calls run on the owner's LocalDrive; this side adds the expected drive ID and
- * tracks the state: offline while the node is unreachable, otherwise what the owner last reported.
+ * A drive of another node, which is called the drive's owner. The calls run on the owner's LocalDrive; this side adds
+ * the expected drive ID and tracks the state: offline while the node is unreachable, otherwise what the owner last
+ * reported.
+ *
+ * A write is a transaction that is staged (made durable, but invisible), committed, and settled (cleaned up).
  */
 import { isStorageError, StorageError, type DriveErrorCode } from '../../../shared/base/index.js';
 import { PeerError, type CallOptions, type Peer } from '../../../shared/net/index.js';
@@ -38,11 +41,14 @@ export interface RemoteDriveOptions {
   readonly peer: Peer;
   /** URL, as the operator entered it. */
   readonly endpoint: string;
-  /** On its node. */
+  /** The drive's directory on its node. */
   readonly path: string;
   /** Deadline of every call. Default: the owner's deadline plus a second, so that its response can arrive. */
   readonly deadlineMs?: number;
-  /** While it is true, the drive is not used, even if its owner does not know that yet. */
+  /**
+   * Returns true while the drive is taken offline. The drive is then not used, even if its owner has not learned of
+   * that yet.
+   */
   readonly isTakenOffline?: () => boolean;
 }
 

@@ -42,7 +42,7 @@ export interface ServedDrives {
 
 /** How often drive states are polled for subscribers. */
 const POLL_MS = 500;
-/** How long an unattached drive stays open for its caller's next call. */
+/** How long a drive from `openUnattached` stays open for its caller's next call. */
 const UNATTACHED_IDLE_MS = 5000;
 
 /** Registers the operations of drives. */
@@ -106,7 +106,7 @@ function add(transactions: Transactions, drive: Drive, transaction: string): voi
   else known.add(transaction);
 }
 
-/** What a connection has open; it ends with the connection. */
+/** The transactions and files that one connection has open. The session ends when the connection closes. */
 interface Session {
   /** Transactions with part files, until they are staged or settled; by drive. */
   readonly unstaged: Transactions;
@@ -157,8 +157,8 @@ class DriveHost {
     const drive = this.drives.find(path);
     if (drive === undefined)
       throw new StorageError('drive-not-found', `drive ${path} is not in use on this node`, { drive: path });
-    // The calling node has read a quorum of formats before this node did. Accept its ID; this node's own startup will
-    // confirm it or report the mismatch.
+    // If the drive has no ID yet, the calling node was faster than this node in reading a quorum of format.json files
+    // at startup. Accept the ID that it sent; this node's own startup will confirm the ID or report the mismatch.
     if (drive.id === undefined && id !== null) drive.attach(id);
     if (drive.id !== (id ?? undefined))
       throw new StorageError(
@@ -174,8 +174,9 @@ class DriveHost {
     if (id !== null && ENDS_WRITING.has(name)) return this.#afterWriting(name, this.owned([path, id]), args, caller);
     if (id !== null) return withState(this.owned([path, id]), (drive) => invoke(drive, name, args));
     const own = this.drives.find(path);
-    // The caller sent no ID. Use this node's own instance unless the disk may have been swapped. Use it for a faulty
-    // drive too: that drive may hang, and a newly opened instance would hang as well.
+    // The caller sent no ID. Use this node's own instance of the drive if it has no ID either, or is online. Use it for
+    // a faulty drive too: that drive may hang, and a newly opened instance would hang as well. In any other state the
+    // disk may have been swapped, so open the directory again.
     if (own?.id === undefined || own.state === 'online' || own.state === 'faulty')
       return withState(own ?? this.owned([path, id]), (drive) => invoke(drive, name, args));
     return this.#withUnattached(path, (drive) => withState(drive, () => invoke(drive, name, args)));

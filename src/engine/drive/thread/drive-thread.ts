@@ -22,7 +22,7 @@ const WAIT_MS_MAX = 1;
 assert(parentPort !== null, 'this module is the entry of a worker thread');
 const mailbox = new Mailbox<ResponseBatch>(parentPort);
 const drives = new Map<number, Responder>();
-/** Shared by the drives of this thread, which are on one disk. */
+/** Buffers for direct I/O, shared by the drives of this thread. Those drives are all on one disk. */
 const memory = new AlignedMemory();
 
 parentPort.on('message', (message: OpenMessage | BatchEnvelope<RequestBatch>) => {

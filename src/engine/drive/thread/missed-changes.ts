@@ -2,9 +2,10 @@
  * The heal journal: writes that other drives of the set missed. An entry is the symlink
  * `.minio.sys/mts/missed/<slot>/<hash of the name>`, whose target is an object's `volume/path` or a volume alone.
  * Creating a symlink is one ordered step in the file system's journal, so an entry survives a crash if any later change
- * does. A duplicate entry costs one call.
+ * does. Adding an entry that already exists costs only one system call, which fails with EEXIST.
  *
- * A slot that overflows gets a last entry named `all`: its whole drive must be checked.
+ * A slot that exceeds the limit on entries overflows: it gets a last entry named `all`, which means that the whole
+ * drive in that slot must be checked.
  *
  * `<slot>` is the position in the erasure set of the drive that missed the write.
  */

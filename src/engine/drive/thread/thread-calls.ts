@@ -68,7 +68,7 @@ function isWriting([, name, args]: Request): boolean {
   return name === 'handleOrphan' ? args[2].kind !== 'check' : WRITING.has(name);
 }
 
-/** A batch whose buffers are handed over, not copied. */
+/** Wraps a batch of listed keys so that its buffers are transferred to the calling thread instead of copied. */
 export class WalkResponse {
   constructor(readonly batch: WalkBatch) {}
 }
@@ -136,7 +136,10 @@ export class ThreadCalls {
     return this.#root.state;
   }
 
-  /** Carries out one call, after which `buffers` may be freed. Bytes in the result are valid until the next call. */
+  /**
+   * Carries out one call. `buffers` may be freed once the call has ended, which for a promise means once it has
+   * settled. Bytes in the result are valid until the next call.
+   */
   execute(request: Request, buffers: readonly ArrayBuffer[]): unknown {
     const [, name, args] = request;
     if (this.isReadOnly && isWriting(request) && !(this.writesParts && WRITING_PARTS.has(name)))
@@ -287,7 +290,10 @@ export class ThreadCalls {
     return listStaged(this.#root, this.#area, this.#removals, only);
   }
 
-  /** Checks that calls return, including a sync. Only an I/O error fails it: any other error is still a response. */
+  /**
+   * Checks that the drive does not hang: makes file calls, including a sync if the drive is writable. Only EIO fails
+   * the probe. Any other error, such as a full drive, still shows that the drive responds.
+   */
   async #probe(): Promise<void> {
     const file = `${this.#root.tmp}/probe`;
     try {

@@ -1,7 +1,7 @@
 /**
- * Tracks which keys have multipart uploads on the drive. The name of an uploads folder is a hash of bucket and key, so
- * the key can only be learned from the xl.meta files of the uploads in it. Each folder is read once, and again after it
- * has changed.
+ * Tracks which keys have multipart uploads on the drive. The uploads of one key share a folder in
+ * `.minio.sys/multipart`. The folder's name is a hash of bucket and key, so the key can only be learned from the
+ * xl.meta files of the uploads in it. Each folder is read once, and again after it has changed.
  */
 import { readdirSync, statSync } from 'node:fs';
 
@@ -26,19 +26,22 @@ import { DirectoryWatch, drainEvents } from './walk/directory-watch.js';
 import { identityOf } from './walk/large-directory.js';
 import { INDEX_PIECE_BYTES, indexLength } from './walk/walk.js';
 
-/** A call reads folders for this long; other calls wait no longer for it. */
+/** One `find` call reads folders for at most about this long, so that it does not delay the drive's other calls. */
 const SLICE_MS = 5;
 /** With fewer folders than this, each search lists them again, which costs less than an inotify watch. */
 const WATCHED_MIN = 256;
-/** The index is dropped once its changes outnumber its folders by this many, because nobody is searching. */
+/**
+ * The index is dropped once `#changed` has this many more entries than `#folders`. Only searches empty `#changed`, so
+ * it would otherwise grow without limit while nobody searches.
+ */
 const UNREAD_CHANGES_MAX = 10_000;
 
 interface Folder {
-  /** `bucket/key`, if a record has it. */
+  /** `bucket/key`, if the xl.meta of an upload in the folder records it. */
   readonly target?: string;
   /** The start time of the folder's newest upload that does not record its key. */
   readonly newestUnnamedMs?: number;
-  /** True if a record is unreadable, so that the folder may be of any key. */
+  /** True if the folder or an xl.meta in it could not be read, so that the folder may belong to any key. */
   readonly isDamaged?: boolean;
 }
 
@@ -66,7 +69,10 @@ export class UploadIndex {
     return this.#search(bucket, prefix);
   }
 
-  /** Call it when this drive has written or removed something at the path. A watch misses changes within a folder. */
+  /**
+   * Call it when this drive has written or removed something at the path. The inotify watch does not suffice, because
+   * it reports only added and removed folders, not changes within a folder.
+   */
   noteChange(volume: string, path: string): void {
     if (volume !== SYSTEM_VOLUME || this.#identity === undefined) return;
     const [top, name] = path.split('/', 2);
@@ -86,7 +92,7 @@ export class UploadIndex {
     if (this.#changed.add(name).size > this.#folders.size + UNREAD_CHANGES_MAX) this.clear();
   }
 
-  /** False if the time ran out first. */
+  /** Reads the changed folders. Returns false if `SLICE_MS` ran out before all were read. */
   #update(): boolean {
     const directory = this.root.resolve(SYSTEM_VOLUME, MULTIPART_FOLDER);
     const stats = statSync(directory, { bigint: true, throwIfNoEntry: false });

@@ -1,4 +1,7 @@
-/** Counts the file descriptors that a drive's thread may keep open for speed. Callers fall back to a slower method. */
+/**
+ * Counts the file descriptors that a drive's thread may keep open for speed. If none is free, callers fall back to a
+ * slower method.
+ */
 export class SpareDescriptors {
   #free: number;
 
@@ -18,7 +21,8 @@ export class SpareDescriptors {
 }
 
 /**
- * Divides a drive's file descriptors among their uses. Part files being written count against their uploads instead.
+ * Divides a drive's file descriptors among their uses. Part files being written are not included, because the server
+ * limits their number when it admits uploads.
  */
 export function divideDescriptors(filesMax: number): Record<'reads' | 'syncs' | 'spare', number> {
   const part = (share: number): number => Math.max(1, Math.floor(filesMax * share));

@@ -37,7 +37,8 @@ export async function createDurable(path: string, bytes: Uint8Array, syncs: Sync
 export async function syncAndClose(fd: number, syncs: Syncs): Promise<void> {
   const canWait = syncs.descriptors.tryTake();
   try {
-    // Without a spare descriptor, sync in this thread. That blocks further calls, which would open even more files.
+    // Without a spare descriptor, sync in this thread. Blocking the thread is intended: it keeps further calls from
+    // opening even more files.
     if (canWait) await syncs.data(fd);
     else fdatasyncSync(fd);
   } finally {

@@ -1,7 +1,8 @@
 /**
- * Transactions and the heal journal record short texts as symbolic links, which are never followed. Windows lets only
- * privileged users create those, and file systems such as exFAT have none, so there a record is a small file. Every
- * platform reads both kinds.
+ * Stores a short text as the target of a symbolic link, which is never followed. Write transactions and the heal
+ * journal (the list of writes that other drives missed) use this. Windows lets only privileged users create symbolic
+ * links, and file systems such as exFAT have none, so there the text is stored in a small file. Every platform reads
+ * both kinds.
  */
 import { lstatSync, readFileSync, readlinkSync, symlinkSync, writeFileSync } from 'node:fs';
 
@@ -29,7 +30,7 @@ export function createLink(content: string, path: string): void {
   }
 }
 
-/** Undefined if `path` is missing or something else. */
+/** The stored text; undefined if `path` is missing, or is neither a symbolic link nor a file from `createLink`. */
 export function readLink(path: string): string | undefined {
   const read = (): string | undefined => {
     const stats = lstatSync(path, { throwIfNoEntry: false });

@@ -77,7 +77,7 @@ function hasSubdirectories(root: DriveRoot, path: string): boolean {
   return stats !== undefined && (root.subdirectoryCount(stats) ?? 0) > 0;
 }
 
-/** `volume/path` as the content of a link in `.minio.sys/tmp`, and back. */
+/** The content of a link in `.minio.sys/tmp` that points to `volume/path`. */
 export function linkTo(volume: string, path: string): string {
   return `../../${volume}/${path}`;
 }

@@ -8,7 +8,7 @@ import { openSync } from 'node:fs';
 import type { DriveRoot } from './root.js';
 import type { Syncs } from './syncs.js';
 
-/** Beyond this, files are freed in the drive's thread. */
+/** The most files that are pinned at once. The blocks of further files are freed in the drive's thread. */
 const PINNED_MAX = 32;
 
 export class PinnedFiles {
@@ -20,8 +20,8 @@ export class PinnedFiles {
   ) {}
 
   /**
-   * Keeps `paths` open while `remove` runs. `remove` must unlink these files and empty directories before its first
-   * `await`. Resolves when it has ended and their space is free.
+   * Keeps `paths` open while `remove` runs. Each path is a file or an empty directory, and `remove` must delete them
+   * before its first `await`. Resolves when `remove` has ended and their space is free.
    */
   async during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
     const isNeeded = this.root.fileSystem.freesSynchronously === true;

@@ -6,7 +6,7 @@ import { rmdirSync, unlinkSync, type Dirent } from 'node:fs';
 import { isErrno } from '../../failures.js';
 import { entriesIn } from './entries.js';
 
-/** A slice ends after this; other calls wait no longer for it. */
+/** The length of a time slice, after which the drive's other calls can run. */
 const SLICE_MS = 2;
 
 const ENTRIES_PER_READ = 256;
@@ -21,7 +21,7 @@ interface OpenDirectory {
 }
 
 interface Job {
-  /** The file or directory to remove, until that has begun. */
+  /** Holds the path of the file or directory to remove; empty once its removal has begun. */
   readonly files: string[];
   /** Deepest last. */
   readonly directories: OpenDirectory[];

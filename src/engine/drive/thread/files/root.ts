@@ -70,7 +70,9 @@ export class DriveRoot {
     return this.#mounted().fileSystem;
   }
 
-  /** The file system of a directory on the drive. Nothing is assumed of a mount or subvolume below the root. */
+  /**
+   * The file system of a directory on the drive. A mount or subvolume below the root counts as an unknown file system.
+   */
   fileSystemOf({ dev }: { readonly dev: number | bigint }): FileSystem {
     const { device, fileSystem } = this.#mounted();
     return Number(dev) === device ? fileSystem : UNKNOWN_FILE_SYSTEM;
@@ -139,8 +141,9 @@ export class DriveRoot {
   }
 
   /**
-   * Throws unless the drive is the attached one. Checks every time, which takes microseconds: a replacement disk would
-   * otherwise receive this drive's shards, and of two swapped disks one would count twice in a quorum.
+   * Throws unless format.json has the ID given to `attach`; before `attach`, the root directory only has to exist.
+   * Checks the disk on every call, which takes microseconds: a replacement disk would otherwise receive this drive's
+   * shards, and of two swapped disks one would count twice in a quorum.
    */
   check(): void {
     this.#identity = this.#id === undefined ? this.#checkRoot() : this.#checkFormat(this.#id);
@@ -314,11 +317,12 @@ interface FoundIdentity {
    * that the file lists.
    */
   isBlankFor(id: string): boolean;
-  /** Its sets were created before 2021 and may hold xl.json objects. */
+  /** True if the pool's erasure sets were created before 2021 and may hold xl.json objects. */
   readonly isOld: boolean;
   /**
-   * The drive IDs of the pool's only set, if the pool is from the MinIO releases (2018 on) that stored `dir/` keys as
-   * empty directories. Undefined with several sets, where today's hash would look for such a key in another set.
+   * The drive IDs of the pool's only set, if the pool is from the old MinIO releases (2018 to 2020) that stored `dir/`
+   * keys as empty directories. Undefined with several sets, where today's hash would look for such a key in another
+   * set.
    */
   readonly oldSet: readonly unknown[] | undefined;
 }

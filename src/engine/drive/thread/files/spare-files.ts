@@ -1,6 +1,7 @@
 /**
  * Preallocated files that let a drive without free space or inodes still delete, and update the server's own state. An
- * object's next xl.meta is written into one of them, and removing the old xl.meta frees the space to create it again.
+ * object's next xl.meta is written into one of these spare files, and removing the old xl.meta frees the space for a
+ * new spare file.
  */
 import { closeSync, constants, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
 
@@ -19,7 +20,7 @@ const CONTENT = Buffer.alloc(16 * 1024, 'spare ');
 
 /**
  * How many spare files each kind of change must leave for more important kinds. Delete markers and new system objects
- * keep their space, so they must never take the files that removals need to free space.
+ * occupy their space permanently, so they must never take the last files, without which no removal could free space.
  */
 const KEPT_FILES = { removal: 0, 'system-update': 6, 'delete-marker': 12, 'system-creation': 20 } as const;
 
@@ -42,8 +43,9 @@ export function spareUseOf(volume: string, path: string, change: VersionChange, 
   }
   if (change.kind === 'remove') return 'removal';
   if (change.entry.header.type === 'delete-marker') return isNew ? undefined : 'delete-marker';
-  // A "superseded" mark says that another pool may have a newer version. Writing it lets an overwrite go to a pool that
-  // has space. Treat it like a delete marker, because it too makes the xl.meta only a little longer.
+  // A "superseded" mark says that another pool may have a newer version. An overwrite can go to a pool that has space
+  // only after this mark is written to the old version on the full pool. Treat the mark like a delete marker, because
+  // both make the xl.meta only a little longer.
   if (!isNew && hasSupersededMark(change.entry) && mayBeSuperseded(decodeVersion(change.entry))) return 'delete-marker';
   if (volume !== SYSTEM_VOLUME || change.inline === undefined) return undefined;
   if (!isNew) return 'system-update';
@@ -78,7 +80,7 @@ export class SpareFiles {
     }
   }
 
-  /** Replaces what was taken, as space allows. */
+  /** Creates the spare files again that were used up, as space allows. */
   refill(): void {
     if (this.#supply === 'short') this.fill();
   }
@@ -106,7 +108,7 @@ export class SpareFiles {
     return `${this.root.path}/${SYSTEM_VOLUME}/mts/spare`;
   }
 
-  /** In the order of use. */
+  /** The paths of the spare files that this kind of change may take, in the order in which it takes them. */
   #filesFor(use: SpareUse): string[] {
     return Array.from({ length: COUNT - KEPT_FILES[use] }, (_, index) => `${this.#directory}/${COUNT - 1 - index}`);
   }

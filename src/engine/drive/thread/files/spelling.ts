@@ -21,7 +21,11 @@ interface Listing {
 }
 
 export class Spelling {
-  /** Undefined until the drive has a system volume to test it with. macOS ignores normalization on all its volumes. */
+  /**
+   * True if the spelling of every path must be checked: on a file system that ignores letter case, and always on macOS,
+   * which ignores normalization on all its volumes. Undefined until `.minio.sys` exists, because the test for letter
+   * case looks that name up in upper case.
+   */
   #isAlwaysChecked: boolean | undefined = process.platform === 'darwin' ? true : undefined;
   readonly #listings = new Map<string, Listing>();
   #cachedBytes = 0;

@@ -1,6 +1,7 @@
 /**
- * The only asynchronous file calls: those that wait for the device. They run concurrently so that the file system can
- * commit many at once, but only in the drive's share of libuv's pool, which is all that a hung drive can occupy.
+ * The only asynchronous file calls of a drive's thread: those that wait for the device. They run concurrently so that
+ * the file system can commit many at once, but only in the drive's share of libuv's pool, which is all that a hung
+ * drive can occupy.
  */
 import { close, closeSync, fdatasync, fdatasyncSync, fsync, fsyncSync, openSync, writev, writevSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -12,8 +13,8 @@ import { divideDescriptors, SpareDescriptors } from './descriptors.js';
 import type { DriveRoot } from './root.js';
 
 /**
- * The most concurrent calls, even if the drive's share of libuv's pool is larger or a command opens it without a
- * server.
+ * The limit on concurrent calls, even if the drive's share of libuv's pool is larger. It is also the default share, as
+ * for a drive that a command opens without a server.
  */
 const RUNNING_MAX = 16;
 
@@ -89,7 +90,10 @@ export class Syncs {
     return this.root.fileSystem.keepsOrder === true ? this.folder(this.root.tmp) : this.withParents(directory);
   }
 
-  /** Syncs a directory that may be new, as may its parents below the volume. */
+  /**
+   * Syncs a directory that may be new and have new parents. On an unknown file system, the parents up to the volume's
+   * directory are synced too.
+   */
   async withParents(directory: string): Promise<void> {
     const { fileSystem, path: root } = this.root;
     const paths = [directory];

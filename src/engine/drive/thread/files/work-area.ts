@@ -1,6 +1,7 @@
 /**
- * The files of transactions: `.minio.sys/tmp/<transaction>.<member>`. A transaction has no directory of its own,
- * because creating and removing one costs more than its contents do.
+ * The work area is `.minio.sys/tmp`. It holds the temporary files of transactions (writes in progress), which are named
+ * `<transaction>.<member>`. A transaction has no directory of its own, because creating and removing one costs more
+ * than its contents do.
  */
 import { mkdirSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -22,7 +23,7 @@ export class WorkArea {
     private readonly spares: SpareFiles,
   ) {}
 
-  /** A transaction's file, or directory of part files. Throws file-name-invalid. */
+  /** The path of a transaction's file, or of its directory of part files (data dir). Throws file-name-invalid. */
   path(transaction: string, member: string): string {
     if (transaction.includes('.'))
       throw new StorageError(

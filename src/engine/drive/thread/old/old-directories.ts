@@ -1,6 +1,6 @@
 /**
- * On drives from 2018 to 2020, a key that ends in a slash is an empty directory. It is read as a synthetic xl.meta
- * (format/xl-meta/old-folder.ts), which is written to the drive on the key's first change.
+ * MinIO releases from 2018 to 2020 stored a key that ends in a slash as an empty directory. Such a key is read as a
+ * synthetic xl.meta (format/xl-meta/old-folder.ts), which is written to the drive on the key's first change.
  */
 import { statSync } from 'node:fs';
 
@@ -10,10 +10,16 @@ import { removeEmptyFolder } from '../files/object-folder.js';
 import type { DriveRoot } from '../files/root.js';
 import { DIRECTORY_SUFFIX } from '../walk/key-parts.js';
 
-/** An empty directory counts as a key only after this time, because writes, removals and crashes leave some briefly. */
+/**
+ * An empty directory counts as a key only if it has been unmodified for this long, because writes, removals and crashes
+ * also leave empty directories for a short time.
+ */
 const SETTLED_MS = 60 * 60_000;
 
-/** The xl.meta of the key stored as `dir__XLDIR__`, if only an empty `dir` exists; otherwise undefined. */
+/**
+ * The synthetic xl.meta of the key `dir/`, if its object directory `dir__XLDIR__` is missing and an empty directory
+ * `dir` exists instead; otherwise undefined.
+ */
 export function readOldDirectory(root: DriveRoot, objectDirectory: string): Uint8Array | undefined {
   if (root.oldDirectory === undefined || !objectDirectory.endsWith(DIRECTORY_SUFFIX)) return undefined;
   const directory = plainDirectoryOf(objectDirectory);
@@ -30,8 +36,9 @@ export function readOldDirectory(root: DriveRoot, objectDirectory: string): Uint
 }
 
 /**
- * Before a change, writes the key's synthetic xl.meta. A crash at any point leaves the old or the new form. Returns
- * undefined for any other key.
+ * Converts a key that is stored as an empty directory, before the key is changed: writes its synthetic xl.meta, then
+ * removes the empty directory. A crash at any point leaves the old or the new form. Returns undefined if the key is not
+ * stored that way.
  */
 export function adoptOldDirectory(
   root: DriveRoot,

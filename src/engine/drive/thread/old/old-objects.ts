@@ -1,7 +1,7 @@
 /**
- * Objects from 2016 to 2020: `xl.json`, with `part.N` beside it. The first change that keeps such an object converts it
- * to a legacy version in an xl.meta and moves its part files to `legacy/`. Some releases did not move them, so both
- * places are checked.
+ * Objects that MinIO wrote from 2016 to 2020: `xl.json`, with `part.N` beside it. The first change that neither
+ * replaces nor deletes such an object converts it to a legacy version in an xl.meta and moves its part files to the
+ * subdirectory `legacy/`. Some MinIO releases did not move them, so both places are checked.
  */
 import { lstatSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 
@@ -16,8 +16,8 @@ import { readOldDirectory } from './old-directories.js';
 const PART_FILE = /^part\.[1-9]\d*$/;
 
 /**
- * Reads an object's xl.meta or, on a drive that may hold old objects, its xl.json or synthetic xl.meta. Throws what the
- * file system throws.
+ * Reads an object's xl.meta or, on a drive that may hold old objects, its xl.json. For a key `dir/` that such a drive
+ * stores as an empty directory, returns a generated xl.meta. Throws what the file system throws.
  */
 export function readObjectMeta(
   root: DriveRoot,
@@ -39,13 +39,18 @@ export function readObjectMeta(
   }
 }
 
-/** True if the directory has object metadata. Throws ENOTDIR below a file, which `stat` hides since Node 22. */
+/**
+ * True if the directory has object metadata. Throws ENOTDIR if a component of the path is a file. It uses `lstat`,
+ * because `stat` hides that error since Node 22.
+ */
 export function hasObjectMeta(root: DriveRoot, directory: string): boolean {
   const isMeta = lstatSync(`${directory}/xl.meta`, { throwIfNoEntry: false }) !== undefined;
   return isMeta || (root.holdsOldObjects && pathExists(`${directory}/xl.json`));
 }
 
-/** Where a part file of a data dir is. */
+/**
+ * The path of a part file in a version's data directory. For `legacy/`, the file may instead be beside the metadata.
+ */
 export function partFileOf(dataDirectory: string, partNumber: number): string {
   const file = `${dataDirectory}/part.${partNumber}`;
   if (!isLegacyDirectory(dataDirectory) || pathExists(file)) return file;
@@ -53,12 +58,15 @@ export function partFileOf(dataDirectory: string, partNumber: number): string {
   return pathExists(beside) ? beside : file;
 }
 
-/** Moves an old object's part files to its legacy version. Calling it again resumes an interrupted move. */
+/** Moves an old object's part files into its `legacy/` directory. Calling it again resumes an interrupted move. */
 export function gatherLegacyParts(objectDirectory: string): void {
   moveLegacyParts(objectDirectory, `${objectDirectory}/${LEGACY_DATA_DIR}`);
 }
 
-/** Moves part files one by one: `legacy/` may hold keys as well, so it is never moved or replaced as a whole. */
+/**
+ * Moves part files one by one. `legacy/` is never moved or replaced as a whole, because it may also hold other objects,
+ * such as `<key>/legacy/a`.
+ */
 export function moveLegacyParts(from: string, to: string): void {
   const parts = partFilesIn(from);
   if (parts.length === 0) return;
@@ -66,7 +74,10 @@ export function moveLegacyParts(from: string, to: string): void {
   for (const name of parts) renameSync(`${from}/${name}`, `${to}/${name}`);
 }
 
-/** Removes an old object's part files from both places; anything else in `legacy/` belongs to a key. */
+/**
+ * Removes an old object's part files from `legacy/` and from beside the metadata. Anything else in `legacy/` belongs to
+ * another object and stays.
+ */
 export function removeLegacyParts(objectDirectory: string): void {
   const directory = `${objectDirectory}/${LEGACY_DATA_DIR}`;
   for (const name of partFilesIn(directory)) unlinkIfThere(`${directory}/${name}`);

@@ -1,15 +1,26 @@
-/** Page-aligned memory for direct I/O, in chunks that are used again. It is returned to the system when it is idle. */
+/**
+ * Page-aligned memory for direct I/O, in reusable chunks. Each part file being written collects its bytes in a chunk.
+ * The memory is returned to the system when it is idle.
+ */
 import { IdleRelease, ResizableBuffer } from '../../../../shared/base/index.js';
 
-/** Large enough for the full speed of a drive, small enough for many clients at once. */
+/**
+ * Large enough that writes of this size reach a drive's full speed, and small enough to give many uploads a chunk each.
+ */
 const CHUNK_BYTES = 512 * 1024;
-/** About as much data as clients send to a busy disk at once. */
+/** This many chunks hold about as much data as clients send to a busy disk at once. */
 const CHUNKS_MAX = 24;
 /** With this many chunks in use, a file that has a chunk gets no second one. */
 const SPARE_BELOW = 20;
-/** Idle memory is released after this time. It is short, because downloads cannot reuse these pages. */
+/**
+ * Idle memory is released after this time. The time is short, because only uploads use this memory: while it is kept,
+ * it is not available for downloads.
+ */
 const IDLE_MS = 3000;
-/** A file that has waited this long for its client loses its chunk to a new file, and uses the page cache. */
+/**
+ * If all chunks are in use, a file that has waited this long for more bytes from its client loses its chunk to a new
+ * file. The rest of the waiting file is written through the page cache.
+ */
 const PAUSED_MS = 250;
 
 export class AlignedMemory {
@@ -53,7 +64,10 @@ export class AlignedMemory {
     this.#free.push(chunk);
   }
 
-  /** Until `withdraw`, `giveBack` may be called to return a chunk whose file waits for more bytes. */
+  /**
+   * Offers the chunk of a file that waits for more bytes. Until `withdraw`, this class may call `giveBack`, which must
+   * return the chunk with `give`.
+   */
   offer(giveBack: () => void): void {
     this.#waiting.set(giveBack, performance.now());
   }

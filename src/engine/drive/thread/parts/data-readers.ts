@@ -24,7 +24,7 @@ interface Reader {
   readonly volume: string;
   folder: string;
   readonly files: Map<number, number>;
-  /** The size and time of the part files that were closed for lack of descriptors. */
+  /** By part number: the size and mtime of each part file that was closed for lack of descriptors. */
   closed?: Map<number, string>;
 }
 
@@ -33,7 +33,10 @@ export class DataReaders {
   readonly #openFolders = new Map<string, number>();
   readonly #atClose = new Map<string, (() => void)[]>();
 
-  /** The open files that can be opened again, by descriptor. The least recently read comes first. */
+  /**
+   * The open files that may be closed to free a descriptor, and reopened later; by descriptor. The least recently read
+   * comes first.
+   */
   readonly #closable = new Map<number, readonly [reader: Reader, partNumber: number]>();
 
   constructor(
@@ -41,14 +44,17 @@ export class DataReaders {
     private readonly filesMax = Infinity,
   ) {}
 
-  /** @param openPart opened now, so that it stays readable if another process removes the directory */
+  /**
+   * @param openPart the number of a part whose file is opened now and kept open, so that it stays readable if another
+   * process removes the directory
+   */
   open(id: number, volume: string, path: string, dataDir: string, openPart?: number): void {
     let folder: string;
     try {
       folder = `${this.root.resolve(volume, path)}/${checkName(dataDir)}`;
     } catch (error) {
       const failure = driveFailure(error, `open ${volume}/${path}`, this.root.path);
-      // Opening has no response: the first read reports the error.
+      // The thread sends no response to `open`, so keep the error for the first read to report.
       this.#readers.set(id, { failure, driveId: this.root.id, volume, folder: '', files: new Map() });
       return;
     }
@@ -62,14 +68,20 @@ export class DataReaders {
     }
   }
 
-  /** Fills `target` (shared memory), or returns that many bytes as a view of scratch memory. */
+  /**
+   * Fills `target` if it is a buffer (in shared memory). If it is a number, returns that many bytes in a buffer that
+   * the next read overwrites.
+   */
   read(id: number, partNumber: number, offset: number, target: Uint8Array | number): Uint8Array | undefined {
     const bytes = typeof target === 'number' ? this.root.scratch(target) : target;
     this.#read(id, partNumber, offset, [bytes]);
     return typeof target === 'number' ? bytes : undefined;
   }
 
-  /** Reads the data of the frames from `offset` on. Throws frame-corrupt if one does not match its hash. */
+  /**
+   * Reads consecutive frames (a bitrot hash and its data each) from `offset` on, and fills `pieces` with their data.
+   * Throws frame-corrupt if a frame does not match its hash.
+   */
   readFrames(id: number, partNumber: number, offset: number, pieces: readonly Uint8Array[]): void {
     const targets = new FrameTargets(pieces);
     this.#read(id, partNumber, offset, targets.all);
@@ -97,8 +109,8 @@ export class DataReaders {
   }
 
   /**
-   * Opens a part file and checks the drive's ID. A swapped disk has another shard under the same name, with valid
-   * hashes.
+   * Opens a part file and checks the drive's ID. If the disk was swapped with another of the set, the file would hold
+   * another shard under the same name, and its bitrot hashes would still be valid.
    */
   #openPart(reader: Reader, partNumber: number): number {
     const [oldest] = reader.files;
@@ -163,7 +175,7 @@ export class DataReaders {
     return true;
   }
 
-  /** True for a data dir that is there only until its last close. */
+  /** True for a data dir whose removal waits for its last reader to close it. */
   isLeaving(folder: string): boolean {
     return this.#atClose.has(folder);
   }
@@ -200,7 +212,7 @@ function identityOf(fd: number): string {
     const { size, mtimeMs } = fstatSync(fd);
     return `${size} ${mtimeMs}`;
   } catch {
-    // Do not throw: the caller is another reader, which only needs this file's descriptor.
+    // Do not throw: the file may be getting closed to free a descriptor for another reader, whose read must not fail.
     return 'unknown';
   }
 }

@@ -26,13 +26,16 @@ export class PartFile {
   #chunk: Uint8Array | undefined;
   #used = 0;
   #position = 0;
-  /** Descriptor for direct I/O: not opened yet, or refused by the file system, the settings or the open file limit. */
+  /**
+   * The file's second descriptor, for direct I/O. `refused`: direct I/O is not used, for example because the file
+   * system, the settings or the open file limit do not allow it.
+   */
   #direct: number | 'not-opened' | 'refused';
   #last: Promise<void> = Promise.resolve();
   #callCount = 0;
   #isClosed = false;
 
-  /** Creates the file, which must not be there. */
+  /** Creates the file, which must not exist yet. */
   constructor(
     readonly path: string,
     private readonly memory: AlignedMemory,
@@ -79,7 +82,7 @@ export class PartFile {
     this.#last = this.#last.then(work).finally(() => {
       if (--this.#callCount === 0 && this.#chunk !== undefined) this.memory.offer(this.#giveBack);
     });
-    // The caller receives the error, and so does the next queued call.
+    // Prevent an unhandled rejection. The caller still receives the error, and so does every later queued call.
     this.#last.catch(() => undefined);
     return this.#last;
   }
@@ -110,7 +113,9 @@ export class PartFile {
     }
   }
 
-  /** Returns the earlier chunks to the pool. */
+  /**
+   * Writes `earlier` and `last`. Returns the `earlier` chunks to `memory`; the file keeps `last` for its next bytes.
+   */
   async #writeChunks(earlier: readonly Uint8Array[], last: Uint8Array): Promise<void> {
     const chunks = [...earlier, last];
     try {

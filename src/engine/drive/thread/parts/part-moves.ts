@@ -21,7 +21,7 @@ interface PartTools extends MoveTools {
 
 interface NewPart {
   readonly transaction: string;
-  /** The directory of the part file in the work area. */
+  /** The part file's temporary directory in `.minio.sys/tmp`. */
   readonly from: string;
   readonly upload: string;
   /** The upload's data directory. */
@@ -84,9 +84,11 @@ export class PartMoves {
 
   /**
    * Adds a part with one sync less than `#addOrReplace`. It renames the part file and then creates `part.N.meta` in
-   * place; syncing that file also commits the earlier rename. A power failure can leave the metadata empty, which
-   * counts as a missing part. Returns false, with nothing changed, if the file system does not guarantee this, or if
-   * the part was uploaded before.
+   * place; syncing that file also makes the earlier rename durable. A power failure can leave the metadata empty, which
+   * counts as a missing part.
+   *
+   * Returns false, with nothing moved, if the file system does not persist changes in order, if the metadata is larger
+   * than a sector, if the part file is missing, or if the part was uploaded before.
    */
   async #addWithTwoSyncs({ transaction, from, upload, folder, name, partMeta }: NewPart): Promise<boolean> {
     const { root, syncs, writers } = this.tools;
@@ -108,7 +110,7 @@ export class PartMoves {
     return true;
   }
 
-  /** Both files are durable before either is renamed. */
+  /** The part file and its `part.N.meta` are both durable before either is renamed into the upload. */
   async #addOrReplace({ transaction, from, upload, folder, name, partMeta }: NewPart): Promise<void> {
     const { syncs, writers } = this.tools;
     await Promise.all([this.#writePartMeta(`${from}/${name}.meta`, partMeta), writers.sync(transaction)]);

@@ -1,4 +1,4 @@
-/** Part files being written, in the drive's thread. */
+/** Part files being written, in the drive's thread. Each belongs to a transaction: one write of an object or a part. */
 import { getOrInsert, StorageError } from '../../../../shared/base/index.js';
 import { driveFailure } from '../../failures.js';
 import type { PartName } from '../../messages.js';
@@ -21,7 +21,8 @@ export class PartWriters {
   readonly #unsynced = new Map<string, Set<PartFile>>();
 
   /**
-   * @param isReserved true in a request worker, where the node's main process creates and removes the data directories
+   * @param isReserved true in a request worker (an additional process that serves S3 requests), for which the node's
+   * main process creates and removes the data directories
    */
   constructor(
     private readonly root: DriveRoot,

@@ -47,7 +47,7 @@ export async function verifyPart(
   }
 }
 
-/** The offset of the first frame whose hash does not match. */
+/** The offset of the first frame (a bitrot hash followed by its data) whose hash does not match. */
 function firstBadFrame(bytes: Uint8Array, frameSize: number): number | undefined {
   for (let at = 0; at < bytes.length; at += frameSize) {
     const pieceStart = at + HIGHWAY_HASH_SIZE;

@@ -1,4 +1,7 @@
-/** Measures files by their allocated blocks. Trees are generators, so that their callers can pause after any file. */
+/**
+ * Measures files by their allocated blocks. A directory tree is measured by a generator (`Steps`), so that the caller
+ * can pause after any file.
+ */
 import { lstatSync, readdirSync, statSync, type Stats } from 'node:fs';
 
 import { addSpace, type SpaceKind, type SpaceTally } from '../../../../shared/space/index.js';
@@ -32,7 +35,7 @@ export class Allocation {
     return tally;
   }
 
-  /** Each hard link has an equal share of its file. */
+  /** Adds a file's space to the tally. A file with N hard links counts 1/N for each link. */
   add(kind: SpaceKind, stats: Stats): void {
     const share = stats.nlink > 1 && !stats.isDirectory() ? 1 / stats.nlink : 1;
     addSpace(this.#tally, kind, ((stats.blocks || 0) * STAT_BLOCK_BYTES + this.#inodeBytes) * share, share);
@@ -53,7 +56,7 @@ export class Allocation {
     }
   }
 
-  /** A large directory is streamed. */
+  /** Yields the names in a directory. A large directory is read entry by entry instead of all at once. */
   *names(directory: string, stats: Stats): Generator<string, void> {
     try {
       if (isLarge(stats)) for (const { name } of entriesIn(directory)) yield name;
@@ -70,7 +73,9 @@ export class Allocation {
     if (stats.isDirectory()) for (const name of this.names(path, stats)) yield* this.tree(kind, `${path}/${name}`);
   }
 
-  /** Counts a failed file call. A file that has vanished uses no space. */
+  /**
+   * Counts a failed file call as one `unreadable` file, unless the file has vanished. Rethrows any other kind of error.
+   */
   skip(error: unknown): void {
     if (!(error instanceof Error && 'errno' in error)) throw error;
     if (!isErrno(error, 'ENOENT', 'ENOTDIR')) addSpace(this.#tally, 'unreadable', 0, 1);
@@ -79,7 +84,10 @@ export class Allocation {
 
 const SLICE_MS = 5;
 
-/** Runs steps for a few milliseconds, after the thread's other calls have had their turn. True after the last one. */
+/**
+ * Runs steps for a few milliseconds, after the thread's other calls have had their turn. Returns true if the last step
+ * has run.
+ */
 export async function runSlice(root: DriveRoot, steps: Steps<unknown>): Promise<boolean> {
   await new Promise((resolve) => setImmediate(resolve));
   root.check();

@@ -1,6 +1,7 @@
 /**
  * A walk over a bucket's objects that also measures the disk space of the files that it passes. It reuses the walk's
- * file system calls, which are most of the cost.
+ * file system calls, which are most of the cost. The inner `Walk` calls `passQuickly` or `pass` for the directory
+ * entries that it visits. A data dir is the directory that holds a version's part files.
  */
 import type { Stats } from 'node:fs';
 import { basename, dirname } from 'node:path';
@@ -28,7 +29,7 @@ export class MeasuredWalk {
   readonly #volumeDirectory: string;
   readonly #files: Allocation;
   readonly #isMeasured: (key: string) => boolean;
-  /** The entry that is being measured. The walk's step for it is held back until then. */
+  /** The entry that is being measured. The walk's result for that entry waits in `#held` until the measurement ends. */
   #pending: { readonly key: string; readonly steps: Steps } | undefined;
   #held: Step;
   /** The sizes of the entries that were completely measured before the pending one. */
@@ -61,7 +62,9 @@ export class MeasuredWalk {
     return this.#held;
   }
 
-  /** Reports only complete entries, so that a walk can resume after `through` without counting a file twice. */
+  /**
+   * Reports only completely measured entries, so that a walk can resume after `through` without counting a file twice.
+   */
   report(isLast: boolean): Measured {
     if (this.#pending === undefined) addTally(this.#tally, this.#files.take());
     const measured = { tally: this.#tally, orphans: this.#orphans, through: this.#through, isLast };
@@ -83,9 +86,10 @@ export class MeasuredWalk {
   }
 
   /**
-   * Measures an ordinary object without reading any directory, which would cost more than all its other calls. The
-   * directory's link count proves that it has only the data dirs of its versions. Files other than `part.1` in those
-   * are not seen. Returns false if the object needs the full measurement.
+   * Measures an object whose versions have at most one part file each. It reads no directory, because that would cost
+   * more than all other file calls for the object. The link count of the object's directory proves that its only
+   * subdirectories are the data dirs of its versions. Files other than `part.1` in the data dirs are not counted.
+   * Returns false if the object needs the full measurement.
    */
   passQuickly({ key, path, stats }: PassedEntry, meta: Uint8Array): boolean {
     const files = this.#files;
@@ -132,7 +136,10 @@ export class MeasuredWalk {
     }
   }
 
-  /** Measures the entries of an object's directory that the walk will not pass. */
+  /**
+   * Measures the entries of an object's directory that the walk will not visit itself. `isChild` is true for those that
+   * it will visit.
+   */
   *#measureMembers(directory: string, stats: Stats, isChild: (name: string) => boolean): Steps {
     const mentioned = mentionedDataDirs(this.root, directory);
     this.#files.add('objects', stats);
@@ -163,7 +170,10 @@ export class MeasuredWalk {
   }
 }
 
-/** Each data dir once, although versions can share one. Throws metadata-corrupt. */
+/**
+ * The data dirs of the versions that have exactly one part file. A data dir that versions share is listed once. Throws
+ * metadata-corrupt.
+ */
 function singlePartDataDirs(meta: Uint8Array): string[] {
   const names: string[] = [];
   for (const entry of parseXlMetaIndex(meta).versions) {

@@ -23,7 +23,10 @@ import { Allocation, runSlice, type Steps } from './allocation.js';
 
 export const DATA_FILE = /^(?:part\.\d+(?:\.meta)?|xl\.meta\.bkp)$/;
 
-/** False for an empty directory, and for a key or prefix that is named like a data dir. */
+/**
+ * True if the directory holds only the files of a data dir. False if it is empty, or if it belongs to an object or a
+ * prefix whose name merely looks like that of a data dir (a UUID).
+ */
 export function holdsOnlyData(directory: string): boolean {
   let hasData = false;
   for (const entry of entriesIn(directory)) {
@@ -132,8 +135,8 @@ export class Orphans {
       });
       await syncAndClose(file, syncs);
       await syncs.withParents(entry);
-      // Check again: the caller's lock on the key does not stop writes of keys below it, which may have used the
-      // directory meanwhile. No other call runs between this check and the rename.
+      // Check again: the caller's lock on the key does not stop a write of a key such as `<key>/<dataDir>/x`, which may
+      // have put files into the data dir meanwhile. No other call runs between this check and the rename.
       root.check();
       const obstacle = this.#obstacle(directory, dataDir);
       if (obstacle !== undefined) return obstacle;

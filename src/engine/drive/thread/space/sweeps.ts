@@ -12,7 +12,7 @@ import type { DriveRoot } from '../files/root.js';
 import { Allocation, runSlice, type Steps } from './allocation.js';
 import { bytesOfFileSystem } from '../../../../shared/platform/index.js';
 
-/** By path in `.minio.sys`. The first match applies. */
+/** The kind of space that a file counts as, by its path in `.minio.sys`. The first match applies. */
 const KINDS: readonly (readonly [RegExp, SpaceKind])[] = [
   [/^(?:tmp-old|tmp\/\.trash)\//, 'leftovers'],
   [/^tmp\//, 'temporary'],
@@ -30,7 +30,10 @@ export class Sweeps {
 
   constructor(private readonly root: DriveRoot) {}
 
-  /** Begins the sweep with its first call. The caller closes it. */
+  /**
+   * Runs the sweep `id` for a few milliseconds. The first call begins the sweep, and the caller must end it with
+   * `close`.
+   */
   async next(id: number, options: SweepOptions): Promise<SweepStep> {
     const { root } = this;
     root.check();
@@ -123,7 +126,7 @@ class Sweep {
   }
 }
 
-/** False if a directory has got an entry meanwhile. */
+/** Returns false if the path is a directory in which an entry was created meanwhile. */
 function remove(path: string, stats: Stats): boolean {
   try {
     if (stats.isDirectory()) rmdirSync(path);
@@ -137,8 +140,8 @@ function remove(path: string, stats: Stats): boolean {
 
 function fileSystemUse(path: string): FileSystemUse {
   const usage = statfsSync(path);
-  // The ID uses the kernel's boot ID rather than the host name: containers on one machine have different host names,
-  // but the same device numbers.
+  // The file system's `id` uses the kernel's boot ID rather than the host name: containers on one machine have
+  // different host names, but the same device numbers.
   const kernel = unlessErrno(() => readFileSync('/proc/sys/kernel/random/boot_id', 'utf8'), 'ENOENT', 'EACCES');
   return {
     id: `${kernel?.trim() ?? hostname()}/${statSync(path).dev}`,

@@ -1,4 +1,7 @@
-/** Reads an object's metadata before a change, and the data dirs it uses. */
+/**
+ * Reads an object's metadata before a change, and finds the data dirs (directories of part files) that its versions
+ * use.
+ */
 import { hash } from 'node:crypto';
 import { rmdirSync } from 'node:fs';
 
@@ -11,7 +14,10 @@ import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import { hasObjectMeta, readObjectMeta } from '../old/old-objects.js';
 import { dataDirsOf } from './version-change.js';
 
-/** The object's xl.meta in scratch memory, undefined if there is none. `action` is for messages. */
+/**
+ * The object's xl.meta, in a buffer that the next read overwrites; undefined if there is none. `action` describes the
+ * change in error messages.
+ */
 export function readCurrent(
   root: DriveRoot,
   volume: string,

@@ -1,6 +1,7 @@
 /**
- * The limit of a key's history. Every change rewrites the key's xl.meta, and a heal reads it whole from every drive.
- * MinIO documents 10,000 versions, which take 170 MB with the largest inline shards.
+ * Limits a key's number of versions and the size of its xl.meta, because every change rewrites that file, and a heal
+ * reads it whole from every drive. The limits are above MinIO's documented maximum of 10,000 versions, which take 170
+ * MB with the largest inline shards.
  */
 import { StorageError, unlessStorageError } from '../../../../shared/base/index.js';
 import { excerptOf, parseExcerpt, versionCountOf } from '../../../../shared/format/index.js';

@@ -106,7 +106,10 @@ export class ObjectMoves {
     }
   }
 
-  /** Removes a deleted object's empty directories and its removal markers; returns the deepest remaining directory. */
+  /**
+   * Removes a deleted object's empty directories and the files in the work area that record its removal; returns the
+   * deepest remaining directory.
+   */
   removeEmptyDirectories(transaction: string, state: StagedState): string {
     const directory = pruneDirectories(this.tools.root, state.objectDirectory, this.tools.root.folderOf(state.volume));
     this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
@@ -137,8 +140,8 @@ export class ObjectMoves {
   }
 
   /**
-   * Removes a tree. Throws if the disk was swapped meanwhile, so that the caller does not go on to remove the files of
-   * the same transaction from the other disk.
+   * Removes a tree. Throws if another disk was mounted in the drive's place meanwhile. That disk may come from the same
+   * erasure set and hold files of the same transaction, which the caller must not go on to remove.
    */
   async removeTree(path: string): Promise<void> {
     const { removals, root } = this.tools;
@@ -147,7 +150,10 @@ export class ObjectMoves {
     root.checkIs(driveId);
   }
 
-  /** Undoes the half of a commit that failed between its two renames. */
+  /**
+   * Undoes a commit that failed after it had moved data dirs into the object's directory, but before it moved the
+   * xl.meta.
+   */
   async rollBack(transaction: string, state: StagedState): Promise<void> {
     if (state.removesObject) return;
     const { area, root } = this.tools;

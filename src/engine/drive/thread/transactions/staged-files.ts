@@ -1,6 +1,7 @@
 /**
  * Stages a change: writes it into the work area (`.minio.sys/tmp`), where it is durable but not yet visible. A crash
- * leaves either all of it or none. See transactions.ts for the files.
+ * leaves either all of it or none. The files of a transaction (one write) are named `<transaction>.<member>`;
+ * transactions.ts lists the members. A data dir is the directory that holds a version's part files.
  *
  * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
  */
@@ -19,13 +20,19 @@ import type { WorkArea } from '../files/work-area.js';
 import { BASE, REPLACED, namedMeta, namedRemoval, type StagedState } from './staged-state.js';
 import type { ChangePlan } from './version-change.js';
 
-/** In removal order: the members that mark a transaction as staged go first, so a crash leaves no partial one. */
+/**
+ * The main members of a staged transaction, in the order in which to remove them. `target` and `removal` mark it as
+ * staged and go first, so that a crash during the removal cannot leave an incomplete transaction that looks staged.
+ */
 export const STAGED = ['target', 'removal', 'xl.meta'];
 
 /** Extra links of a transaction that recovery reads: each link's content, by the suffix of its file name. */
 export type Notes = ReadonlyMap<string, string>;
 
-/** @param base set for a change of several versions, which recovery cannot check by comparing the versions */
+/**
+ * @param base a digest of the object's versions before the change, from which recovery can tell whether the object has
+ * changed since. Set only for a change of several versions.
+ */
 export function notesOf({ replaced }: ChangePlan, base: string | undefined): Notes {
   const notes = new Map(replaced.map((name, index) => [index === 0 ? REPLACED : `${REPLACED}-${index}`, name]));
   return base === undefined ? notes : notes.set(BASE, base);
@@ -39,8 +46,9 @@ export class StagedFiles {
   ) {}
 
   /**
-   * Writes the object's next xl.meta. On a full drive, a change with a `spareUse` takes a spare file: the replaced
-   * data dirs are then recorded only in memory, and a crash right after the commit orphans them.
+   * Writes the object's next xl.meta. On a full drive, a change with a `spareUse` takes a spare file. The data dirs
+   * that the change replaces are then recorded only in memory, so a crash right after the commit leaves them on the
+   * drive as orphans.
    */
   writeMeta(
     transaction: string,
@@ -67,7 +75,7 @@ export class StagedFiles {
     }
   }
 
-  /** Leaves no file behind if the spare files do not suffice. */
+  /** Writes the xl.meta into a spare file. Leaves no file behind if the spare files do not suffice. */
   #writeSpare(
     transaction: string,
     link: string,

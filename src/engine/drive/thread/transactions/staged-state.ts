@@ -1,6 +1,8 @@
 /**
- * Reads back the transactions that an earlier process left in `.minio.sys/tmp`. A transaction consists of files named
- * `<transaction>.<member>`; see transactions.ts.
+ * Reads back the transactions that an earlier process left in `.minio.sys/tmp`. That directory is called the work area.
+ * A transaction is one write, and consists of files named `<transaction>.<member>`; see transactions.ts. It is staged
+ * (made durable, but invisible), committed (made visible), and settled (cleaned up). A data dir is the directory that
+ * holds a version's part files.
  *
  * A spare file is a preallocated file that lets a full drive still delete; see files/spare-files.ts.
  */
@@ -25,7 +27,7 @@ import { dataDirsOf } from './version-change.js';
 const NAMED_META = 'put.';
 /** Name prefix of the hard link to the xl.meta of an object that is to be deleted. */
 const NAMED_REMOVAL = 'removal.';
-/** A file's name has 255 bytes, of which the transaction's UUID and a dot take 37. */
+/** A file's name has at most 255 bytes, of which the transaction's UUID and a dot take 37. */
 const NAME_LENGTH_MAX = 200;
 
 /**
@@ -64,12 +66,15 @@ export const BASE = 'base';
 
 const isNote = (member: string): boolean => member === BASE || member.startsWith(REPLACED);
 
-/** A staged change; `isVisible` and `isDurable` follow its commit. */
+/** A staged change. Its commit sets `isVisible` after the renames, and `isDurable` after the sync. */
 export interface StagedState {
   readonly volume: string;
   readonly path: string;
   readonly objectDirectory: string;
-  /** The transaction's member that is the staged xl.meta or the removal marker. */
+  /**
+   * The transaction's member that is the staged xl.meta or, if the object is to be deleted, the file that records the
+   * removal.
+   */
   readonly metaMember: string;
   /** Data dirs to move into the object's directory: name -> where they are until then. */
   readonly dataDirs: ReadonlyMap<string, string>;
@@ -78,13 +83,16 @@ export interface StagedState {
   readonly replaced: readonly string[];
   /** The links `base` and `replaced…`, which are removed with the transaction. */
   readonly notes: readonly string[];
-  /** Members that were in the object's directory under a data dir's name; removed on settle. */
+  /**
+   * Members that the commit moved out of the object's directory because they had the name of a new data dir. They are
+   * removed when the transaction is settled.
+   */
   readonly displaced: Set<string>;
   /** True if the transaction has the link `target`, which names the object's directory. */
   hasLink: boolean;
   /** Set if the change may take spare files. */
   readonly spareUse?: SpareUse | undefined;
-  /** The drive is too full for the transaction's other files. */
+  /** True if the staged xl.meta was written into a spare file. The drive was then too full for the links in `notes`. */
   readonly usesSpareFile?: boolean;
   /** The object did not exist, so its directory probably does not either. */
   readonly isNew: boolean;
@@ -98,7 +106,10 @@ export function membersOf(root: DriveRoot, transaction: string): string[] {
   return namesIn(root.tmp).flatMap((name) => (name.startsWith(start) ? [name.slice(start.length)] : []));
 }
 
-/** Data dirs that are links in the work area, not directories. */
+/**
+ * The data dirs for which the work area has only a link, because their part files are in a multipart upload's
+ * directory.
+ */
 export function linkedDataDirs(area: WorkArea, transaction: string, state: StagedState): string[] {
   return [...state.dataDirs].flatMap(([name, source]) => (source === area.path(transaction, name) ? [] : [name]));
 }
@@ -163,7 +174,10 @@ function linkOf(path: (member: string) => string, metaMember: string): string | 
   return readLink(path(metaMember === 'removal' ? 'removal' : 'target'));
 }
 
-/** Implements `Drive.listStaged`. Removes the work area's other files, including MinIO's, in the background. */
+/**
+ * Implements `Drive.listStaged`. In the background, removes the work area's files that belong neither to a listed
+ * transaction nor to a running one, including those that MinIO left.
+ */
 export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, only?: string): StagedTransaction[] {
   const staged: StagedTransaction[] = [];
   for (const [id, members] of root.inVolume(SYSTEM_VOLUME, 'list transactions', () =>

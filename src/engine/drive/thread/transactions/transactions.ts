@@ -1,19 +1,25 @@
 /**
- * Stages and commits object changes. A transaction T has these files in `.minio.sys/tmp`, which survive a crash:
+ * Carries out object changes. Each is a transaction that is staged (made durable, but invisible), committed (made
+ * visible), and settled (cleaned up). A data dir is the directory that holds a version's part files.
  *
- *   T.<dataDir>            directory of part files, until the commit renames it into the object's; a link if the part
- *                          files are in an upload's directory, to be renamed from there
- *   T.put.<object>         the object's next xl.meta, until the commit renames it, if nothing is left to do after that
- *   T.xl.meta              the same if work remains; the link T.target then identifies the object
+ * A transaction T has these files in the work area, `.minio.sys/tmp`, which survive a crash:
+ *
+ *   T.<dataDir>            directory of part files, until the commit renames it into the object's directory; a link if
+ *                          the part files are in an upload's directory, to be renamed from there
+ *   T.put.<object>         the object's next xl.meta, until the commit renames it; used if no cleanup follows
+ *   T.xl.meta              used instead of T.put.<object> if cleanup follows or that name would be too long; the link
+ *                          T.target then identifies the object
  *   T.replaced[-<n>]       links naming the data dirs that nothing uses after the commit
- *   T.base                 for a change of several versions: link with a digest of the object's versions before it
+ *   T.base                 for a change of several versions: link with a digest of the versions before the change
  *   T.target               link to the object's directory, written last: it marks the transaction as staged
  *   T.removal.<object>     hard link to the xl.meta of an object to be deleted
- *   T.removal              link to the object's directory instead, if that name is too long or hard links are not used
+ *   T.removal              link to the object's directory; used instead of T.removal.<object> if that name would be
+ *                          too long or hard links are not used
  *   T.removed              the xl.meta of a deleted object; its presence means that the removal is committed
- *   T.displaced-<dataDir>  what was in the object's directory under the data dir's name
+ *   T.displaced-<dataDir>  an existing directory that the commit moved away because it had the new data dir's name
  *
- * The one rename that makes a change visible also records that it did, so whatever a crash leaves is either staged or committed.
+ * The one rename that makes a change visible also records that it did, so whatever a crash leaves is either staged or
+ * committed.
  */
 
 import {
@@ -42,7 +48,6 @@ import { dataDirOf, notesOf, STAGED, StagedFiles } from './staged-files.js';
 import { linkedDataDirs, membersOf, readStagedState, stagedBefore, type StagedState } from './staged-state.js';
 import { planChange } from './version-change.js';
 
-/** What transactions work with, all of one drive's thread. */
 interface TransactionDependencies extends MoveTools {
   readonly readers: DataReaders;
   readonly writers: PartWriters;
@@ -186,7 +191,11 @@ export class Transactions {
     this.#states.delete(transaction);
   }
 
-  /** True if nothing is left to settle. */
+  /**
+   * Makes a staged change visible and durable. Returns true if it has also left nothing for `settle` to clean up. With
+   * `leavesTrace`, a file of the transaction stays until `settle`, so that recovery finds the object after a crash.
+   * That file is skipped if the drive was so full that the change took a spare file.
+   */
   async commit(transaction: string, leavesTrace: boolean): Promise<boolean> {
     const { root, syncs, area, spares } = this.tools;
     root.check();
@@ -207,7 +216,7 @@ export class Transactions {
       }
       state.isDurable = true;
     }).catch((error: unknown) => {
-      // From now on it is treated like a crash leftover: listStaged reports it.
+      // Treat the transaction like one that a crash left, so that `listStaged` reports it for recovery.
       area.forget(transaction);
       throw error;
     });
@@ -227,7 +236,7 @@ export class Transactions {
           await this.#drop(transaction, state);
         }
       } catch (error) {
-        // From now on its files are treated like those of an earlier process.
+        // Treat the transaction's files like those of an earlier process, which recovery or the next `stage` handles.
         this.#forget(transaction);
         this.#before = undefined;
         throw error;
@@ -235,7 +244,10 @@ export class Transactions {
     });
   }
 
-  /** Removes what a visible change replaced; if that is being read, after the last reader closes. */
+  /**
+   * Removes the data dirs that a committed change replaced, and the transaction's own files. If a replaced data dir is
+   * being read, returns at once and does this after its last reader closes.
+   */
   async #settleVisible(transaction: string, state: StagedState): Promise<void> {
     const { root, area, readers } = this.tools;
     const pathOf = (name: string): string => `${state.objectDirectory}/${checkName(name)}`;
@@ -250,7 +262,7 @@ export class Transactions {
         unused.flatMap((name) => (name === LEGACY_DATA_DIR ? [] : this.#moves.removeTree(pathOf(name)))),
       );
       for (const member of state.displaced) await this.#moves.removeTree(area.path(transaction, member));
-      // The transaction's marker files are removed last.
+      // Remove the transaction's links last, so that recovery can finish the cleanup after a crash.
       area.unlink(transaction, state.notes);
       if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);

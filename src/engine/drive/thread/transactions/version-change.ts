@@ -33,7 +33,7 @@ const NO_BYTES = new Uint8Array(0);
 /** The object's state before a change, and the plan for the change. */
 export interface PlannedChange {
   readonly isNew: boolean;
-  /** The newest version that was there. */
+  /** The header of the object's newest version before the change. */
   readonly newest: XlVersionEntry['header'] | undefined;
   /** undefined if a `remove` finds nothing to remove. */
   readonly plan: ChangePlan | undefined;
@@ -51,7 +51,10 @@ export function planChange(bytes: Uint8Array | undefined, change: VersionChange)
   };
 }
 
-/** The fast path for nearly all changes of one version; undefined if other versions must be parsed. */
+/**
+ * The fast path for nearly all changes of one version: edits the bytes of the xl.meta without parsing the other
+ * versions. Returns undefined if the change needs the full parse.
+ */
 function planSplice(bytes: Uint8Array, change: OneChange): PlannedChange | undefined {
   const meta = SpliceableMeta.open(bytes);
   const next = change.kind === 'put' ? change : undefined;
@@ -107,7 +110,10 @@ function planRewrite(current: XlMeta | undefined, change: VersionChange): Change
 const versionIdOf = (change: OneChange): string =>
   change.kind === 'put' ? change.entry.header.versionId : change.versionId;
 
-/** The data dirs that an xl.meta names: all that may have part files, whether or not its inline data was read. */
+/**
+ * The data dirs of all versions that may have part files. Inline data is ignored, so the result is the same whether or
+ * not `meta` was read with it.
+ */
 export function dataDirsOf(meta: XlMeta): Set<string> {
   const names = new Set<string>();
   for (const entry of meta.versions) {
@@ -118,8 +124,9 @@ export function dataDirsOf(meta: XlMeta): Set<string> {
 }
 
 /**
- * Returns the data dir of a version that has part files. Ignores the version's inline flag, because MinIO's copies of
- * small objects set it although they have part files.
+ * Returns the data dir of a version that has part files. `hasInline` says whether the xl.meta holds inline data for the
+ * version. The inline flag in the version's header is ignored, because MinIO sets it on copies of small objects
+ * although they have part files.
  */
 function partFilesOf(entry: XlVersionEntry, hasInline: boolean): string | undefined {
   if (entry.header.type === 'legacy') return LEGACY_DATA_DIR;
