@@ -1,6 +1,7 @@
 /**
- * Decides which node sends for a bucket, and passes messages to that node. It is the one that holds the bucket's
- * replication lock; a node that takes the lock lists the bucket, so nothing depends on the memory of the previous one.
+ * Decides which node of the cluster replicates ("sends for") a bucket, and passes messages to that node. The node that
+ * holds the bucket's replication lock runs the bucket's sender. A node that takes the lock lists the bucket to find the
+ * versions that await replication, so no work is lost with the in-memory state of the previous lock holder.
  */
 import { errorMessage, isStorageError, orUndefined, scheduleByTimers } from '../../shared/base/index.js';
 import { replicationRules } from '../../shared/bucket/index.js';
@@ -18,12 +19,12 @@ import type { TargetClients } from './target-clients.js';
 import { readTargets } from './targets.js';
 
 const ROUND_MS = 2000;
-/** How often all buckets' settings are read, to find changes whose announcement was lost. */
+/** How often the settings of all buckets are read, in case this node missed a `replication.configured` call. */
 const DISCOVERY_MS = 60_000;
 const RECHECKED_PER_ROUND = 20;
 const LOCK_WAIT_MS = 200;
 const CALL_MS = 5000;
-/** The deadline of a message whose response waits for a transfer. */
+/** The deadline for delivering a message that the sender answers only after a transfer to a target has ended. */
 export const TRANSFER_WAIT_MS = 110_000;
 
 export type Message = { readonly bucket: string } & (
@@ -33,7 +34,7 @@ export type Message = { readonly bucket: string } & (
   | { readonly kind: 'rescan' | 'failed-keys' }
 );
 
-/** Null from a node that does not send for the bucket. */
+/** A node's response to a `Message`. It is null if the node does not send for the bucket. */
 type Reply = { readonly value: unknown } | null;
 
 export interface Cluster {
@@ -52,7 +53,7 @@ export class Senders {
   readonly #own = new Map<string, BucketSender>();
   /** The buckets that have enabled rules, each with the peer that sends for it where that is known. */
   readonly #replicated = new Map<string, Peer | undefined>();
-  /** Buckets with a change that no sender has accepted. */
+  /** Buckets for which a `change` message reached no sender. Their senders are later asked to list them again. */
   readonly #missed = new Set<string>();
   readonly #refreshing = new Map<string, Promise<void>>();
   readonly #problems = new Map<string, string>();
@@ -74,7 +75,8 @@ export class Senders {
     for (const peer of cluster?.peers ?? []) {
       let wasConnected = peer.state.kind === 'connected';
       peer.onChange(({ kind }) => {
-        // A node that stops may have acknowledged changes without passing them on, so list the buckets again.
+        // The peer may have accepted writes from clients and stopped before it sent the `change` messages. So list this
+        // node's buckets again to find those writes.
         if (wasConnected && kind !== 'connected') this.#rescanAll();
         if (kind === 'connected') this.#discoveredMs = -Infinity;
         wasConnected = kind === 'connected';
@@ -95,7 +97,10 @@ export class Senders {
     );
   }
 
-  /** Undefined where no node sends for the bucket at the moment. Never rejects. */
+  /**
+   * Passes a message to the node that sends for its bucket, and returns that node's reply. Returns undefined if no such
+   * node answers. Never rejects.
+   */
   async deliver(message: Message, deadlineMs = CALL_MS): Promise<{ readonly value: unknown } | undefined> {
     const { bucket } = message;
     if (!this.#replicated.has(bucket)) await this.#refresh(bucket);
@@ -150,7 +155,8 @@ export class Senders {
     if (sender === undefined) return null;
     switch (message.kind) {
       case 'change': {
-        // A target that has no sender yet is skipped. Its sender will list the bucket when it starts.
+        // A bucket's sender has a separate sender for each target. Skip a target that has none yet: when the target's
+        // sender starts, it lists the bucket and finds this change.
         await Promise.all(
           message.targets.map(async (pending) => sender.targets.get(pending.arn)?.add(message.key, pending)),
         );
@@ -194,7 +200,8 @@ export class Senders {
   }
 
   /**
-   * The next few of this node's buckets to read again, in case they were removed or changed without an announcement.
+   * Of the buckets that this node sends for, the next few whose settings are read again. This detects a removed bucket
+   * or changed settings if this node missed the `replication.configured` call.
    */
   #nextToRecheck(): string[] {
     if (this.#recheckFrom >= this.#own.size) this.#recheckFrom = 0;

@@ -1,4 +1,7 @@
-/** The state of replication as the admin API reports it. Counters start with the node that sends for the bucket. */
+/**
+ * The state of replication as the admin API reports it. At any time, one node of the cluster replicates ("sends for") a
+ * bucket. That node keeps the counters of the bucket's targets in memory, and starts them at zero.
+ */
 
 export interface Amount {
   readonly count: number;
@@ -12,7 +15,7 @@ export interface Level {
 }
 
 export interface Load {
-  /** Keys that are being sent. */
+  /** The number of keys that are being sent. */
   readonly transfers: Level;
   readonly backlogCount: Level;
   readonly backlogBytes: Level;
@@ -34,14 +37,14 @@ export interface TargetStatus {
   readonly targetBucket: string;
   /** True for a peer in site replication. */
   readonly isSite: boolean;
-  /** The node that sends. */
+  /** The node that sends for the bucket. */
   readonly node: string;
   readonly online: boolean;
   /** The changes that the target has not received, including the failed ones. */
   readonly backlog: Amount & { readonly oldestAgeSeconds: number };
   /** The part of the backlog whose last attempt failed. */
   readonly failing: Amount;
-  /** The bucket is being listed, so the backlog may be larger than reported. */
+  /** True while the bucket is being listed to find unsent changes. The backlog may then be larger than reported. */
   readonly scanning: boolean;
   readonly lastError?: { readonly message: string; readonly time: string; readonly key?: string };
   readonly replicated: Amount;
@@ -50,13 +53,18 @@ export interface TargetStatus {
     readonly lastMinute: Amount;
     readonly lastHour: Amount;
     readonly totals: Amount;
-    /** The attempts that the target refused because of their credentials or permissions. */
+    /** The attempts that the target refused because of invalid credentials or missing permissions. */
     readonly deniedCount: number;
   };
-  /** By MinIO's name of a size range: the average duration of the uploads in the minute before the last one ended. */
+  /**
+   * The average upload duration for each range of object sizes, keyed by MinIO's name for the range, such as
+   * `LESS_THAN_1_MiB`. Each average covers the minute that ended with the most recent upload in that range.
+   */
   readonly uploadMs: Readonly<Record<string, number>>;
   readonly activeTransfers: number;
-  /** Bytes per second: the configured limit, 0 for none, and the rate over periods of ten seconds. */
+  /**
+   * The transfer rate in bytes per second, measured over ten seconds. `limit` is the configured limit, or 0 for none.
+   */
   readonly bandwidth: Level & { readonly limit: number };
   /** The latency of health checks. */
   readonly latencyMs: Level;
@@ -73,7 +81,7 @@ export interface BucketCounts {
   readonly bucket: string;
   /** Replicas that other servers wrote. */
   readonly received: Amount;
-  /** Requests that were passed to a target, by `ProxiedOperation`. */
+  /** Client requests that were proxied to a replication target, keyed by the name of the operation. */
   readonly proxied: Readonly<Record<string, { readonly total: number; readonly failed: number }>>;
 }
 

@@ -13,7 +13,8 @@ export interface SourceBucket {
 }
 
 /**
- * Throws ReplicationError unless the bucket is reachable, versioned, not the source, and can hold the source's locks.
+ * Throws ReplicationError unless the target bucket is reachable, has versioning enabled, is not the source bucket
+ * itself, and has object lock if the source bucket has it.
  */
 export async function checkTarget(s3: S3, target: RemoteTarget, source: SourceBucket): Promise<void> {
   const signal = AbortSignal.timeout(CHECK_MS);
@@ -54,7 +55,10 @@ export async function checkVersioning(s3: S3, target: RemoteTarget, signal: Abor
   );
 }
 
-/** True if the target answers the liveness probe, which mts and MinIO serve without queueing. Never rejects. */
+/**
+ * True if the target answers the liveness probe. mts and MinIO answer the probe at once, even while S3 requests have to
+ * wait in a queue. Never rejects.
+ */
 export async function isLive(s3: S3, target: RemoteTarget, signal: AbortSignal): Promise<boolean> {
   if (target.plainS3 === true) return false;
   try {
@@ -125,15 +129,18 @@ export async function checkPermissions(
     );
   };
   if (deletes && deletion === 'AccessDenied') refuse('s3:DeleteObject and s3:ReplicateDelete');
-  // The DELETE succeeded, so the target does not know permission checks. It would really store the test PUT.
+  // The DELETE succeeded, so the target executes permission checks like ordinary requests. Skip the test PUT, which
+  // would store an object there.
   if (deletion === '') return;
   if ((await permissionCheck(s3, target, 'PUT', signal, prefix)) === 'AccessDenied')
     refuse('s3:PutObject and s3:ReplicateObject');
 }
 
 /**
- * Sends a write that MinIO and mts authorize but do not execute, and returns its error code (empty for success). It
- * names a random version ID, so that a DELETE removes nothing on a server that does execute it.
+ * Sends a permission check: a write request for which MinIO and mts verify the permissions, but which they do not
+ * execute. They answer with the error `ReplicationPermissionCheck` if the write is allowed. Returns the error code, or
+ * an empty string if the request succeeded. The request names a random version ID, so that a DELETE removes nothing on
+ * a server that does execute it.
  */
 async function permissionCheck(
   s3: S3,

@@ -1,11 +1,17 @@
-/** S3 clients for remote targets, over one pool of connections. The client code is loaded with the first of them. */
+/**
+ * S3 clients for the remote targets of replication. They share one connection pool. The S3 client module is imported
+ * only when the first client is needed.
+ */
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
 import { isolatedError } from '../../shared/base/index.js';
 import type { S3, Transport } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { targetUrl, type RemoteTarget } from './targets.js';
 
-/** The instance ID is new with each start, so a server on a copy of the drives has another name. */
+/**
+ * The name by which this server identifies itself to its peers in site replication. The instance ID is new with each
+ * start, so a server that runs on a copy of the drives has a different name, although its deployment ID is the same.
+ */
 export const senderName = (ids: { readonly deploymentId: string; readonly instanceId: string }): string =>
   `${ids.deploymentId}/${ids.instanceId}`;
 

@@ -1,4 +1,7 @@
-/** Remote targets: the servers and buckets that rules name by ARN, in the JSON of MinIO's admin API and drives. */
+/**
+ * Remote targets: the servers and buckets that replication rules name by ARN. A target has the JSON form that MinIO
+ * uses both in its admin API and on its drives.
+ */
 import { StorageError } from '../../shared/base/index.js';
 import type { BucketSettings } from '../../shared/bucket/index.js';
 import { openBucketDocument, sealBucketDocument, type Kms } from '../../engine/content/index.js';
@@ -36,7 +39,10 @@ export interface RemoteTarget {
 
 const FILE = 'bucket-targets.json';
 
-/** Caches the parsed targets by their stored document, which is the same array until the bucket's settings change. */
+/**
+ * Caches the parsed targets, keyed by the bytes of the stored document. The settings of a bucket return the same
+ * Uint8Array until they change.
+ */
 const opened = new WeakMap<Uint8Array, readonly RemoteTarget[]>();
 
 /**
@@ -70,7 +76,7 @@ function decodeTargets(bucket: string, json: Uint8Array): readonly RemoteTarget[
   }
 }
 
-/** The documents that store these targets. */
+/** Encodes the targets as the entries of `BucketSettings.documents` that `readTargets` reads. */
 export async function targetDocuments(
   bucket: string,
   targets: readonly RemoteTarget[],
@@ -90,7 +96,7 @@ export function targetUrl({ secure, endpoint }: Pick<RemoteTarget, 'secure' | 'e
   return `${secure ? 'https' : 'http'}://${endpoint}`;
 }
 
-/** For messages. */
+/** The URL of the target bucket, for error and log messages. */
 export function targetName(target: Pick<RemoteTarget, 'secure' | 'endpoint' | 'targetbucket'>): string {
   return `${targetUrl(target)}/${target.targetbucket}`;
 }

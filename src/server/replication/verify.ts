@@ -1,4 +1,4 @@
-/** Compares a bucket with one of its targets, and queues the versions that sending again can repair. */
+/** Compares a bucket with one of its replication targets, and can queue versions to be sent again to repair them. */
 import { digestOf, type Clock } from '../../shared/base/index.js';
 import {
   changeTimeNs,
@@ -56,7 +56,7 @@ export interface VerifyContext {
   readonly queue: (change: RecordedChange) => Promise<unknown>;
 }
 
-/** Throws what the listings throw. */
+/** Errors from listing the local bucket or the target bucket are passed on to the caller. */
 export async function* verifyTarget(context: VerifyContext, options: VerifyOptions): AsyncGenerator<VerifyLine, void> {
   const { store, bucket, s3, target } = context;
   const { compareBuckets, s3Side } = await loadVerify();
@@ -77,7 +77,8 @@ function localSide(context: VerifyContext, settings: BucketSettings, { prefix, s
   const { store, kms, bucket, target } = context;
   const isCovered = (key: string, version: Version): boolean => {
     if (statusOf(version, target.arn) !== undefined) return true;
-    // The delete markers of lifecycle rules are not replicated.
+    // A delete marker that a lifecycle rule created is not replicated, unless it is older than the replication rules.
+    // `pendingSinceMs` takes that into account, and `isExistingFor` does not.
     return version.kind === 'delete-marker' && !isReplica(version)
       ? pendingSinceMs(settings, key, version, target.arn) !== undefined
       : isExistingFor(settings, key, version, target.arn);
@@ -124,7 +125,9 @@ function isRepairable({ plainS3 }: RemoteTarget, { difference, fields = [] }: Di
   return difference === 'missing' || isReplaced || fields.some((name) => REPAIRABLE.includes(name));
 }
 
-/** Nothing is ever deleted on the target. */
+/**
+ * Sets the version's status for the target to PENDING, and queues it to be sent again. Deletes nothing on the target.
+ */
 async function repair(context: VerifyContext, { key, versionId, fields = [] }: Difference): Promise<void> {
   const { store, clock, bucket, target, queue } = context;
   const { arn } = target;
@@ -132,7 +135,8 @@ async function repair(context: VerifyContext, { key, versionId, fields = [] }: D
   await store.records.update(bucket, key, versionId, (current) => {
     if (current === undefined || isPurged(current.metaSys)) return undefined;
     const nowNs = msToNs(clock.now());
-    // Date the differing properties now. The target keeps whichever change is later, and would otherwise keep its own.
+    // Set the change time of each differing property to the current time. The target keeps whichever change is later,
+    // and could otherwise keep its own value.
     let { metaSys } = current;
     for (const property of REPLICATED_PROPERTIES)
       if (fields.includes(property) && changeTimeNs(current, property) < nowNs)

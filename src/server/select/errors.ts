@@ -28,7 +28,7 @@ export class SelectError extends Error {
   }
 }
 
-/** The object's content is malformed or does not fit the expression. */
+/** Throws the error for an object whose content is malformed or does not fit the SQL expression. */
 export function invalidData(message: string): never {
   throw new SelectError('EvaluatorInvalidArguments', message);
 }

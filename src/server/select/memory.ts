@@ -1,9 +1,11 @@
 /**
- * Accounts for the memory of a query. The server grants each query an amount ("charges" it), and the query's thread
- * asks for more before it exceeds that.
+ * Accounts for the memory of an S3 Select query, which runs in a worker thread. The server reserves an amount of memory
+ * for each query, called its grant. Before an allocation, the thread calls `charge`, which asks the server for a larger
+ * grant if the allocation would exceed the present one.
  *
  * Node stops a thread that reaches its heap limit, but only if the last allocation is small: one of more than 16 MB
- * aborts the whole process. Code that may allocate that much at once checks first that there is room.
+ * aborts the whole process. Code that may allocate that much at once first calls `reserve`, which checks that the heap
+ * has enough free space.
  */
 import { getHeapStatistics } from 'node:v8';
 import { collectGarbage, formatSize } from '../../shared/base/index.js';
@@ -11,7 +13,7 @@ import { outOfMemory, SelectError } from './errors.js';
 import { TEXT_LENGTH_MAX } from './limits.js';
 
 const SMALL_BYTES = 8 * 1024 * 1024;
-/** The part of the heap limit that belongs to the young generation, and a margin. */
+/** The part of the heap limit that belongs to V8's young generation, plus a safety margin. */
 const HEADROOM_BYTES = 48 * 1024 * 1024;
 /** Two bytes for each character, and the copies that converting and escaping make. */
 const BYTES_PER_CHARACTER = 16;
@@ -20,15 +22,20 @@ const BYTES_PER_CHARACTER = 16;
 const THREAD_OVERHEAD_BYTES = 8 * 1024 * 1024;
 /** A query asks for more than it needs, so that it asks rarely. */
 const GROWTH_FACTOR = 1.25;
-/** Smaller allocations are not charged in advance. They are counted with the next batch of rows. */
+/**
+ * `reserve` calls `charge` only for allocations of at least this size. Smaller ones are counted afterwards, because
+ * `charge` also runs for each batch of rows and measures the thread's actual memory.
+ */
 const CHARGED_BYTES_MIN = 1024 * 1024;
 /**
- * Before an allocation of this size, garbage is collected instead of asking for more memory at once. That costs little
- * in comparison, and often frees enough, such as the previous row group of a Parquet file.
+ * If an allocation of at least this size exceeds the grant, garbage is collected before more memory is requested. The
+ * collection costs little compared with processing that much data, and it often frees enough, such as the previous row
+ * group of a Parquet file.
  */
 const COLLECTED_BYTES_MIN = 32 * 1024 * 1024;
 /**
- * A query that needs at most this share of the memory limit will fit once other requests end, so its client may retry.
+ * If the process lacks memory for a query that needs at most this fraction of `residentBytesMax`, the query should fit
+ * once other requests end. It then fails with SlowDown, so that its client retries.
  */
 const RETRYABLE_PART = 1 / 4;
 
@@ -51,7 +58,8 @@ function usedBytes(): number {
 }
 
 /**
- * Blocks until the query is charged for its present memory and `bytes` more. If the wait fails, the thread is stopped.
+ * Blocks until the grant covers the thread's present memory and `bytes` more. If the server cannot grant that much, it
+ * terminates this thread, and the call never returns.
  * @throws SelectError OverMaxQueryMemory or SlowDown if the machine or container lacks that memory
  */
 export function charge(bytes: number): void {
@@ -103,7 +111,10 @@ export function reserveText(length: number): void {
   reserve(length * BYTES_PER_CHARACTER);
 }
 
-/** Joins two strings and checks the size. V8 copies nothing until the result is read, so the check can come second. */
+/**
+ * Joins two strings and checks that the result fits in memory. V8 copies nothing until the result is read, so it is
+ * safe to check after joining.
+ */
 export function append(text: string, more: string): string {
   const joined = text + more;
   // Checking whenever the length passes a multiple of 64 Ki keeps many small appends cheap.

@@ -1,18 +1,21 @@
 /**
- * The processes of a node share its memory. A query that needs more than its process's share must first get the "turn",
- * which only one process holds at a time. Processes get it in the order in which they asked.
+ * A node (one server) can run several processes, which share its memory. An S3 Select query that needs more than its
+ * process's share must first get the "turn", which only one process holds at a time. The processes that want the turn
+ * wait in a queue, and the first in the queue holds it.
  */
 
-/** One process's place in that order. */
+/** One process's access to the queue for the turn. */
 export interface NodeTurn {
-  /** Joins the order, unless the process is in it. True if it is first, which it stays until `release`. */
+  /**
+   * Joins the queue, unless the process is in it. True if the process holds the turn, which it keeps until `release`.
+   */
   take(): Promise<boolean>;
   release(): void;
-  /** True if more than one process is in the order. */
+  /** True if more than one process is in the queue, counting the one that holds the turn. */
   isContended(): Promise<boolean>;
 }
 
-/** The order itself, in the main process. */
+/** The queue for the turn. It is kept in the node's main process. */
 export class TurnOrder {
   readonly #places = new Set<NodeTurn>();
 

@@ -49,7 +49,10 @@ function jsonFormatter(recordDelimiter: string): RowFormatter {
   };
 }
 
-/** JSON parsers keep one of two members with the same name, so a repeated name is replaced by its position. */
+/**
+ * JSON parsers keep only one of two members with the same name. So a repeated name is replaced by a name for its
+ * column's position, such as `_3`.
+ */
 function uniqueNames(names: readonly string[]): readonly string[] {
   reserve(names.length * 200);
   const taken = new Set(names);

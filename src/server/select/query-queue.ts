@@ -1,10 +1,14 @@
 /**
- * Limits the running and the waiting queries, and accounts for their memory. Each running query has a thread to itself.
+ * Limits the number of running and waiting S3 Select queries, and accounts for their memory. Each running query has a
+ * thread to itself. Queries and other kinds of request draw on one memory budget per process, `charges.buffers`.
  *
- * Queries ask for more memory while they hold some, so they could wait for each other forever. To prevent that, one
- * *large* query at a time may exceed the share that all others have together. Only a capped amount is counted for it,
- * which leaves room for other requests. If it needs more than this process's part of the node's memory, it also waits
- * until no other process of the node runs such a query (the node's "turn").
+ * Queries ask for more memory while they hold some, so they could wait for each other forever. To prevent that, the
+ * queries together normally stay within a share of the budget (SHARED_PART), and one query at a time, the *large*
+ * query, may go beyond it. However much the large query takes, at most CHARGED_PART of the budget is counted as used by
+ * queries, so that other requests can still run.
+ *
+ * A node (one server) can run several processes. If the queries of this process need more than its part of the node's
+ * memory, the large query also waits for the node's "turn", which only one process holds at a time.
  */
 import { charges, onRoom, startThread, StorageError, ThreadPool, type PooledThread } from '../../shared/base/index.js';
 import { SelectError } from './errors.js';
@@ -12,10 +16,7 @@ import { HEAP_MB, RUNNING_MAX, STALL_MS_MAX, THREAD_BYTES, WAITING_MAX } from '.
 import { TurnClaim, type NodeTurn } from './node-turn.js';
 
 const YOUNG_HEAP_MB = 24;
-/**
- * Fractions of the process's memory for buffers. All queries together are counted for at most CHARGED_PART. All except
- * the large query may together use SHARED_PART.
- */
+/** Fractions of the memory budget; the comment at the top of the file explains both. */
 const CHARGED_PART = 0.9;
 const SHARED_PART = 0.45;
 
@@ -29,7 +30,7 @@ export interface QueueLimits {
 /** A query, as the queue sees it. */
 export interface Member {
   start(thread: PooledThread): void;
-  /** The query may now use this much memory in all. */
+  /** Tells the query that it may use a total of `bytes` of memory. */
   granted(bytes: number): void;
   fail(error: unknown): void;
 }
@@ -38,14 +39,16 @@ export class QueryQueue {
   readonly #pool: ThreadPool<PooledThread>;
   /** The queries without a thread, in order of arrival. */
   readonly #waiting = new Set<Member>();
-  /** The memory that each running query has, and that some of them wait for. */
+  /** `#running` has the bytes granted to each running query, and `#growing` the larger total that a query waits for. */
   readonly #running = new Map<Member, number>();
   readonly #growing = new Map<Member, number>();
   #large: Member | undefined;
-  /** The claim of the large query. */
+  /** The large query's request for the node's turn, if it needs the turn. */
   #claim: TurnClaim | undefined;
   #chargedBytes = 0;
-  /** Ends the wait for memory that other kinds of request hold. */
+  /**
+   * Set while queries wait for memory that other kinds of request hold. Calling it cancels the wait and its timeout.
+   */
   #endShortage: (() => void) | undefined;
   readonly limits: QueueLimits;
   /** Undefined if the node has no other process. */
@@ -68,7 +71,8 @@ export class QueryQueue {
   }
 
   /**
-   * Starts the query as soon as it can have a thread, in the order of arrival. It must call `leave` in any case.
+   * Starts the query as soon as it can have a thread, in the order of arrival. Unless this method throws, the caller
+   * must call `leave` when the query ends, even if it never started.
    * @throws SelectError SlowDown
    */
   enter(query: Member): void {
@@ -93,7 +97,8 @@ export class QueryQueue {
   async leave(query: Member, thread: PooledThread | undefined, isFinished: boolean): Promise<void> {
     this.#waiting.delete(query);
     this.#growing.delete(query);
-    // Reuse the thread, unless it ran a large query: the memory of an idle thread is not accounted for.
+    // Reuse the thread of a finished query, unless that was the large query and it grew beyond its initial memory. The
+    // thread could keep that memory, and the memory of an idle thread is not accounted for.
     if (isFinished && (this.#large !== query || this.#running.get(query) === THREAD_BYTES)) {
       thread?.worker.unref();
       thread?.finishJob();
@@ -134,8 +139,9 @@ export class QueryQueue {
   }
 
   /**
-   * Tries to raise a query's memory. `behind-queries`: other queries hold it, and the wait is unlimited because they
-   * will end. `short`: other kinds of request hold it.
+   * Tries to raise a query's memory to `bytes`. Returns `behind-queries` if other queries hold the memory or the turn;
+   * that wait has no timeout, because those queries will end. Returns `short` if other kinds of request hold the
+   * memory; that wait times out.
    */
   #grant(query: Member, bytes: number): 'granted' | 'behind-queries' | 'short' {
     const { buffers } = charges;

@@ -3,7 +3,7 @@
 export interface CsvSyntax {
   readonly fieldDelimiter: string;
   readonly recordDelimiter: string;
-  /** Empty: fields are never quoted. */
+  /** The quote character. If it is empty, fields are never quoted. */
   readonly quote: string;
   readonly escape: string;
 }
@@ -12,7 +12,7 @@ export interface CsvInput extends CsvSyntax {
   readonly kind: 'csv';
   /** USE: the first record names the columns. IGNORE: it is skipped. NONE: it is data. */
   readonly header: 'USE' | 'IGNORE' | 'NONE';
-  /** Lines with this prefix are skipped. Empty: there are no comments. */
+  /** Lines that start with this prefix are skipped. If it is empty, no line is a comment. */
   readonly comments: string;
 }
 

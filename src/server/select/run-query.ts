@@ -11,7 +11,7 @@ import type { Column, Query } from './sql/expression.js';
 import { toCondition } from './sql/functions.js';
 import { parseQuery } from './sql/parse.js';
 
-/** Rows are collected up to this many characters. */
+/** A batch is full once its rows have this many characters. */
 const BATCH_LENGTH = 128 * 1024;
 
 export interface Batch {
@@ -19,7 +19,7 @@ export interface Batch {
   readonly text: string;
   /** The same for all batches of a query. `latin1` means a byte string: UTF-8 that was copied without decoding. */
   readonly encoding: 'utf8' | 'latin1';
-  /** The input read so far, after decompression. */
+  /** The bytes of input read so far, after decompression. */
   readonly processedBytes: number;
 }
 

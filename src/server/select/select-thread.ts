@@ -6,9 +6,9 @@ import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
 import type { Source } from './request.js';
 import { runQuery, type Batch } from './run-query.js';
 
-/** Chunks that are requested before they are needed, so that reading and scanning overlap. */
+/** The most chunks of the object that are requested before they are needed, so that reading and scanning overlap. */
 const READ_AHEAD_MAX = 4;
-/** Results are sent when they reach this many characters, or this age. */
+/** Rows are sent to the server once they have this many characters, or this long after the previous result was sent. */
 const RESULT_LENGTH = 256 * 1024;
 const RESULT_DELAY_MS = 1000;
 

@@ -9,7 +9,10 @@ import type { Job, ServerMessage, ThreadMessage } from './protocol.js';
 import { QueryQueue, type Member } from './query-queue.js';
 import type { SelectRequest, Source } from './request.js';
 
-/** Clients and proxies give up on a silent response. */
+/**
+ * How long a query may yield nothing before it yields a heartbeat, which is a progress report without rows. Clients and
+ * proxies close a response that stays silent.
+ */
 const HEARTBEAT_MS = 2000;
 
 export interface SelectProgress {
@@ -30,7 +33,10 @@ export interface SelectOptions {
 
 const sharedQueue = new QueryQueue();
 
-/** Makes the largest queries of this process take turns with those of the node's other processes. */
+/**
+ * Used if the node (this server) runs several processes, which share its memory. A query that needs more than this
+ * process's share of the memory then waits for `turn`, which only one of the processes holds at a time.
+ */
 export function shareQueryMemory(turn: NodeTurn): void {
   sharedQueue.turn = turn;
 }
@@ -94,8 +100,8 @@ class RunningQuery implements Member {
     private readonly queue: QueryQueue,
   ) {
     queue.enter(this);
-    // Count the SQL text against the server's memory for requests. The HTTP request itself is no longer counted
-    // there, and many queries with long texts can be waiting.
+    // Count the SQL text against the server's memory budget for requests. At this point the budget does not include the
+    // HTTP request that carried the text, and many queries with long texts can be waiting.
     charges.requests.add(2 * request.expression.length);
   }
 

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { SftpError } from './status.js';
 
-/** Its methods throw an SftpError. */
+/** Reads these data types from a buffer, in sequence. Its methods throw an SftpError for truncated or invalid data. */
 export class WireReader {
   offset = 0;
 
@@ -20,12 +20,12 @@ export class WireReader {
     return this.source.readUInt32BE(this.#advance(4));
   }
 
-  /** Rounded above 2^53, which no valid size or time reaches. */
+  /** A value above 2^53 loses precision, but no valid size or time is that large. */
   uint64(): number {
     return this.uint32() * 2 ** 32 + this.uint32();
   }
 
-  /** A view of the source. */
+  /** Reads a length-prefixed string of bytes. The result shares its memory with the source buffer. */
   bytes(): Buffer {
     return this.source.subarray(this.#advance(this.uint32()), this.offset);
   }

@@ -1,4 +1,4 @@
-/** The counters of the transfers to one target. */
+/** Counts the transfers from one bucket to one replication target. */
 import type { Clock } from '../../../shared/base/index.js';
 import type { LoadSample } from '../load-meter.js';
 import type { Amount, TargetStatus } from '../status.js';
@@ -26,7 +26,7 @@ export class TransferCounts {
   readonly #failedLastHour = new RecentSum(60 * MINUTE_MS);
   readonly #sentSmall = new RecentSum(RATE_PERIOD_MS);
   readonly #sentLarge = new RecentSum(RATE_PERIOD_MS);
-  /** By size range. */
+  /** For each name in `SIZE_RANGES`: the durations of recent uploads, and when the last upload ended. */
   readonly #uploads = new Map<string, { readonly durations: RecentSum; lastMs: number }>();
 
   constructor(private readonly clock: Clock) {}

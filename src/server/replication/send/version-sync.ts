@@ -1,7 +1,9 @@
 /**
- * Makes one version on a target match its state here, with the fewest requests that are safe.
+ * Makes one version on a replication target match its state on this server ("here"), with the fewest requests that are
+ * safe.
  *
- * A folder object is an empty object whose key ends in `/`.
+ * A folder object is an empty object whose key ends in `/`. A site is a member of site replication, in which every site
+ * is a target of every other site.
  */
 import {
   changeTimeNs,
@@ -37,11 +39,16 @@ import { syncProperties, type PropertyTask } from './property-sync.js';
 export interface VersionTask extends Omit<PropertyTask, 'object'> {
   readonly key: string;
   readonly version: Version;
-  /** Undefined for a delete marker and a deleted version. */
+  /**
+   * Undefined if `version` is a delete marker, or was permanently deleted here and only its deletion is left to send.
+   */
   readonly object: OutgoingObject | undefined;
-  /** No earlier attempt can have reached the target. */
+  /** True if no earlier attempt to send the version can have reached the target. */
   readonly isFirstAttempt: boolean;
-  /** Another site has received this deletion already, but this target may since have sent the version to that site. */
+  /**
+   * True if the version was permanently deleted, and a site other than this target has already received the deletion.
+   * If this target still has the version, it may have replicated the version to that site again since then.
+   */
   readonly isDeletedElsewhere: boolean;
 }
 
@@ -81,8 +88,8 @@ export async function syncReplica(task: VersionTask): Promise<SyncOutcome> {
     head === undefined
       ? found === 'sealed' && object.encryption === 'SSE-C' && !isNull
       : isSame(destination, head, object);
-  // A HEAD shows whole seconds only, so it misses a null version that was rewritten with the same content within a
-  // second. Compare exact times in that case.
+  // A null version can be overwritten, and a HEAD shows its time in whole seconds only. So `isThere` is true even if
+  // the same content was written again within a second. Compare exact times whenever the two null versions may differ.
   const mayDiffer = isNull && (!isThere || isPendingFor(version, task.arn) || key.endsWith('/'));
   const order = mayDiffer ? await compareNullVersion(task, found, timeMs) : undefined;
   if (order === 'later') {
@@ -119,7 +126,8 @@ async function syncDeletion(task: VersionTask): Promise<SyncOutcome> {
 }
 
 /**
- * Returns `unknown` if the credentials may only write. Sending is still safe: a target refuses a version that it has.
+ * Looks up the version on the target. Returns `unknown` if the credentials may write but not read. It is then still
+ * safe to send the version, because a target refuses a version that it already has.
  */
 async function inspectIfAllowed({ destination, key, version }: VersionTask): Promise<Lookup> {
   const found = await inspectVersion(destination, key, version.versionId).catch((error: unknown): Lookup => {

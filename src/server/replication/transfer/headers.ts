@@ -1,4 +1,4 @@
-/** The request headers for the internal metadata of a version, which clients cannot read. */
+/** The request headers that carry a version's internal metadata, which S3 clients cannot read, to another server. */
 import { changeTimeNs, lockOf, tagsOf, wasChanged, type ReplicatedProperty } from '../../../shared/bucket/index.js';
 import type { Headers } from '../../../shared/client/index.js';
 import { CHECKSUM_RECORD_KEY, findName, nsToRfc3339, type ObjectVersion } from '../../../shared/format/index.js';
@@ -9,7 +9,10 @@ export const TIME_HEADERS: Readonly<Record<ReplicatedProperty, string>> = {
   legalHold: 'x-minio-source-replication-legalhold-timestamp',
 };
 
-/** When tags, retention and legal hold last changed, for those that the version has or had. */
+/**
+ * Headers with the times at which the version's tags, retention and legal hold last changed. A header is left out if
+ * the version never had that property.
+ */
 export function timeHeaders(version: ObjectVersion): Headers {
   const values = { ...lockOf(version.metaUser), tags: tagsOf(version) };
   const headers: Headers = {};

@@ -1,4 +1,4 @@
-/** The transfer of one version to another server. It knows no rules and records no status. */
+/** Transfers one version to another server. The callers evaluate the replication rules and record the status. */
 export { checksumOf, describeStored, openOutgoing, type OutgoingObject } from './outgoing.js';
 export { sendObject } from './send-object.js';
 export { deleteVersion, sendDeleteMarker } from './send-deletion.js';

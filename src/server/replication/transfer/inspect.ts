@@ -1,4 +1,4 @@
-/** What a destination has under a version ID. */
+/** Finds out what a destination (the remote bucket that versions are sent to) stores under a key and version ID. */
 import { randomUUID } from 'node:crypto';
 import {
   INSPECTION_HEADERS,
@@ -11,25 +11,29 @@ import {
 } from '../../../shared/client/index.js';
 
 /**
- * `marker`: a delete marker, or a version whose deletion there awaits replication. `sealed`: an SSE-C object, which
- * shows nothing without its key.
+ * `marker`: a delete marker, or a version that was deleted on the destination, which has yet to replicate that
+ * deletion. `sealed`: an SSE-C object, whose metadata a HEAD does not return without the customer's key.
  */
 export type Found = ObjectHead | 'absent' | 'marker' | 'sealed';
 
 /** `unknown`: the credentials may not read the version. */
 export type Lookup = Found | 'unknown';
 
-/** A destination whose software is unknown gets the workarounds for MinIO, which mts accepts too. */
+/**
+ * True if the destination is known to run mts. If its software is unknown, callers treat it as MinIO. That is safe,
+ * because their workarounds for MinIO also work on mts.
+ */
 export const isMts = ({ s3 }: Destination): boolean => s3.product === 'mts';
 
 /** Throws S3Error, ConnectionError. */
 export async function inspectVersion(destination: Destination, key: string, versionId: string): Promise<Found> {
   const { found, error } = await head(destination, key, versionId);
   if (error === undefined || destination.protocol === 'plain') return found;
-  // The status suggests a delete marker or an SSE-C object, but a proxy or an expired token can cause it too. Trust it
-  // only if a random version ID is reported as absent.
+  // The error status suggests a delete marker (405) or an SSE-C object (400), but a proxy or an expired token can cause
+  // such a status too. Trust the status only if a HEAD for a random version ID reports that version as absent.
   if ((await head(destination, key, randomUUID())).found !== 'absent') throw error;
-  // Ask again: 400 is also the response to a request that was signed before the client knew the region.
+  // For `sealed`, repeat the HEAD, because 400 is also the response to a request that was signed before the client knew
+  // the region.
   return found === 'marker' ? found : (await head(destination, key, versionId)).found;
 }
 

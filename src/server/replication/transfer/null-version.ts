@@ -1,6 +1,7 @@
 /**
- * Replicates the null version, the one that unversioned writes create. Only this version can be overwritten, so an
- * equal ID or a status of 204 or 412 does not prove that the destination has the same object.
+ * Replicates the null version, which is the version that a write creates while versioning is not enabled. Unlike other
+ * versions it can be overwritten, so the destination may have a different object under the same version ID. For the
+ * same reason, status 412 for a PUT or 204 for a DELETE does not prove that the destination is up to date.
  */
 import { PLACEHOLDER_TIME_NS } from '../../../shared/bucket/index.js';
 import {
@@ -30,13 +31,16 @@ const seconds = (ms: number): number => Math.floor(ms / 1000);
 type Order = 'absent' | 'earlier' | 'same' | 'later' | 'unknown';
 
 /**
- * True if the destination's null version may be replaced whatever its time. Outside site replication, that holds for a
- * replica, which came from this server, and for a delete marker, which has no data.
+ * True if the destination's null version may be replaced even if it is the later one. Outside site replication, that
+ * holds if it is a replica, because it then came from this server, or a delete marker, because no data is lost.
  */
 const isReplaceable = ({ isSite }: NullVersion, found: Lookup): boolean =>
   !isSite && (typeof found === 'object' ? found.headers['x-amz-replication-status'] === 'REPLICA' : found === 'marker');
 
-/** How the destination's null version relates to a time. A `later` one must stay. */
+/**
+ * Whether the destination's null version is earlier or later than `thanMs`. Callers must not replace a `later` one. A
+ * later version that may be replaced (see `isReplaceable`) is reported as `earlier`.
+ */
 export async function compareNullVersion(subject: NullVersion, found: Lookup, thanMs: number): Promise<Order> {
   if (found === 'absent' || found === 'unknown') return found;
   if (found === 'marker' && !subject.isSite) return 'earlier';
@@ -70,7 +74,7 @@ export async function mayDeleteNullVersion(subject: NullVersion, found: Lookup, 
   );
 }
 
-/** Throws if the destination keeps its earlier null version. */
+/** Overwrites the destination's null version, whose HEAD response is `before`. Throws if the old version stays. */
 export async function replaceNullVersion(
   destination: Destination,
   object: OutgoingObject,
@@ -89,8 +93,10 @@ export async function replaceNullVersion(
 }
 
 /**
- * False if the destination has a later null version, which stays. Throws if it keeps an earlier one.
- * @param writtenNs the time of the deleted version
+ * Deletes the null version on the destination. Returns false if the destination has a later null version, which stays.
+ * Throws if the destination keeps an earlier one.
+ * @param atNs when the version was deleted on this server
+ * @param writtenNs when the deleted version was written
  */
 export async function deleteNullVersion(
   subject: NullVersion,
@@ -99,8 +105,9 @@ export async function deleteNullVersion(
   writtenNs?: bigint,
 ): Promise<boolean> {
   const { destination, key, isSite } = subject;
-  // A peer site compares its version with the time of the deletion. Any other target must keep a version of its own
-  // that is newer than the deleted one, because this server has no copy of it.
+  // Choose the time after which the destination's null version counts as later and stays. For a peer site, that is the
+  // time of the deletion. On any other target, a version that a client wrote there must stay if it is newer than the
+  // deleted version, because this server has no copy of that client's data.
   const deletedNs = isSite || writtenNs === undefined || isReplaceable(subject, found) ? atNs : writtenNs + 1_000_000n;
   if (!(await mayDeleteNullVersion(subject, found, nsToMs(deletedNs)))) return false;
   // Asked to delete a null delete marker, MinIO writes the marker again. So overwrite the marker with an empty object

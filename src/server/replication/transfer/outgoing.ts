@@ -1,5 +1,6 @@
 /**
- * An object version in the form in which it travels: decrypted and decompressed, except SSE-C, which stays ciphertext.
+ * An object version in the form in which it is sent to another server: decrypted and decompressed. An SSE-C object is
+ * the exception, and is sent as ciphertext.
  */
 import { isStorageError, PUT_SIZE_MAX } from '../../../shared/base/index.js';
 import {
@@ -48,7 +49,9 @@ export function describeStored({
   return { ...describeMetadata(metaUser), encryption: kind === 'SSE-C' ? undefined : kind && { kind, ...key } };
 }
 
-/** Reads no data. Throws TransferRefusal, and what `Content.open` throws. */
+/**
+ * Prepares a version for sending, without reading its data. Throws TransferRefusal and the errors of `Content.open`.
+ */
 export async function openOutgoing(
   source: VersionSource<ObjectVersion>,
   kms: Kms | undefined,

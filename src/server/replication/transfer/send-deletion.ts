@@ -24,7 +24,7 @@ export async function sendDeleteMarker(
     const headers = await exchange(destination, key, { method: 'DELETE', attempts: 1 });
     return { wasSent: true, versionId: headers['x-amz-version-id']?.toString() };
   }
-  // On MinIO the same request removes a marker that exists, so it is never sent without looking first.
+  // If MinIO already has the marker, the request that creates the marker deletes it instead. So look for it first.
   const { versionId } = marker;
   if ((await inspectVersion(destination, key, versionId)) === 'marker') return { wasSent: false, versionId };
   await confirm?.();
@@ -33,8 +33,9 @@ export async function sendDeleteMarker(
 }
 
 /**
- * Succeeds also where the destination lacks the version. Throws S3Error, ConnectionError.
- * @param deletedNs mts keeps a null version that was written after this time
+ * Permanently deletes a version on the destination. Also succeeds if the destination lacks the version. Throws S3Error,
+ * ConnectionError.
+ * @param deletedNs a destination that runs mts keeps its null version if that was written after this time
  */
 export async function deleteVersion(
   destination: Destination,

@@ -1,10 +1,11 @@
 /**
- * Changes the tags, retention and legal hold of a replica on MinIO. When an object is copied onto itself, MinIO clears
- * all three, and restores only those that the request dates later than MinIO's own record. So where possible, each
- * property is set with its own ordinary S3 request.
+ * Changes the tags, retention and legal hold of a replica on a target that runs MinIO. When an object is copied onto
+ * itself, MinIO clears all three, and restores only those whose timestamp in the request is later than the timestamp
+ * that MinIO has stored. So where possible, each property is set with its own ordinary S3 request.
  *
- * A property is one of these three. It is contested if the target's value may be later than the change here. A copy is
- * a CopyObject request of a version onto itself.
+ * A property is one of these three, and a lock is a retention or a legal hold. "Here" is this server. A property is
+ * contested if the target's value may be later than the change here. A copy is a CopyObject request of a version onto
+ * itself. A change is unsent until the server on which it was made has replicated it.
  */
 import { pause, type Clock } from '../../../shared/base/index.js';
 import {
@@ -26,8 +27,8 @@ import type { OutgoingObject } from './outgoing.js';
 import { copyOntoItself, differences, putProperties } from './send-metadata.js';
 
 /**
- * How long to wait for MinIO to send a change of its own. It notices within 5 seconds that its target is back, and then
- * sends a version as soon as that version is read.
+ * How long to wait for MinIO to replicate a change of its own to this server. MinIO notices within 5 seconds that this
+ * server is reachable again, and then sends a version as soon as that version is read on MinIO.
  */
 const CONFLICT_WAIT_MS = 15_000;
 const CONFLICT_POLL_MS = 500;
@@ -53,7 +54,7 @@ export interface MinioUpdate {
 export interface ReplacedTags {
   readonly key: string;
   readonly versionId: string;
-  /** What the target showed of the version before the change. */
+  /** The result of `shownTags` for the target's version before its tags were replaced. */
   readonly shown: string;
 }
 
@@ -62,8 +63,8 @@ const shownTags = ({ etag, headers }: ObjectHead): string =>
   JSON.stringify([etag, headers['last-modified'], [...new URLSearchParams(String(headers['x-amz-tagging']))].sort()]);
 
 /**
- * Schedules a later check if MinIO could revert the change of tags. It can only if the earlier tags were not empty, and
- * if it replicates the version to a target of its own.
+ * Schedules a later check if MinIO could revert the change of tags (see `repeatRevertedTags`). That can happen only if
+ * the earlier tags were not empty, and MinIO itself replicates the version to another server.
  */
 function noteReplacedTags({ object, isSite, onTagsReplaced }: MinioUpdate, before: ObjectHead): void {
   if (before.headers['x-amz-tagging'] && (isSite || isReplica(object.version)))
@@ -72,7 +73,8 @@ function noteReplacedTags({ object, isSite, onTagsReplaced }: MinioUpdate, befor
 
 /**
  * Repeats a change of tags that MinIO has reverted. When MinIO ends an attempt to replicate a version, it silently
- * stores the tags that it read before that attempt. Returns true if the version needs another check.
+ * stores the tags that it read before that attempt, which undoes a change made in between. Returns true if the version
+ * needs another check.
  * @param reload reads the version here again, including any change that MinIO has sent meanwhile
  */
 export async function repeatRevertedTags(
@@ -89,7 +91,7 @@ export async function repeatRevertedTags(
   return true;
 }
 
-/** Throws if the replica lacks a change afterwards. */
+/** Sends the changed properties to the replica, whose HEAD response is `found`. Throws if a change is not applied. */
 export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Promise<void> {
   const { destination, object, reload } = update;
   const { key } = object;
@@ -136,8 +138,9 @@ export async function updateOnMinio(update: MinioUpdate, found: ObjectHead): Pro
 }
 
 /**
- * True if the target's value may be later than the change here, so that MinIO must compare the times. That is possible
- * only for tags and for lifting a legal hold; a legal hold that was set here is always applied.
+ * True if the target's value may be later than the change here, so that MinIO must compare the times in a copy. Only
+ * tags and the lifting of a legal hold are compared in this way; a legal hold that was set here is always applied.
+ * Always false for an encrypted version, which cannot be copied onto itself.
  */
 function isContested(
   { object, isLate, isSite }: MinioUpdate,
@@ -155,7 +158,8 @@ function isContested(
 
 /**
  * True if the tags must wait until MinIO has sent its own change. An encrypted version cannot be copied onto itself, so
- * only that request of MinIO can show which side's tags are later.
+ * MinIO cannot be asked to compare the times. Only MinIO's replication request to this server, which carries the time
+ * of MinIO's change, shows which side's tags are later.
  */
 function awaitsTargetTags({ object, isLate, isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): boolean {
   const sendsBack = isSite || isReplica(version);
@@ -206,7 +210,8 @@ async function settleByTime(
 ): Promise<void> {
   const { destination, object, adopt, clock } = update;
   const { version, head, changed, contested } = conflict;
-  // MinIO compares no times for empty tags. To test a removal, send the target's own tags with the removal's time.
+  // MinIO compares no times for empty tags. To find out whether a removal of the tags here is the later change, send
+  // the target's own tags with the time of the removal, and see whether MinIO applies them.
   const isRemoval = contested.includes('tags') && tagsOf(version) === '';
   const sent = merged(
     version,
@@ -237,7 +242,10 @@ async function settleByTime(
 export const hasUnsent = ({ headers }: ObjectHead): boolean =>
   /^(PENDING|FAILED)$/.test(String(headers['x-amz-replication-status']));
 
-/** The properties to send: those that were changed here, and any lock that is stronger here than on the replica. */
+/**
+ * The properties to send. Of those that differ on the replica, these are the ones with an unsent change here, any lock
+ * that would not be weakened by sending it, and the tags in a resync.
+ */
 function outdated({ isSite, skipsTags }: MinioUpdate, version: ObjectVersion, head: ObjectHead): ReplicatedProperty[] {
   const unsent = unsentChanges(version);
   const hasEnded = (lockOf(version.metaUser).retention?.untilMs ?? Infinity) <= Date.now();
@@ -271,9 +279,10 @@ function merged(version: ObjectVersion, head: ObjectHead, changed: readonly Repl
 }
 
 /**
- * The time to send with each property in a copy. A contested lock gets the time of its change, and any other lock the
- * current time, so that MinIO keeps it; both are adjusted to the target's clock. Tags never get a later time than they
- * have here: if MinIO reverts them, it replicates the old tags with that time, and they would win.
+ * The time to send with each property in a copy. A contested lock gets the time of its change. Any other lock gets the
+ * current time, so that MinIO keeps it, and so do tags that exist only on the target and are to stay. These times are
+ * adjusted to the target's clock. This server's tags never get a later time than they have here: if MinIO reverted
+ * them, it would replicate the old tags with that later time, and the old tags would win.
  */
 function changeTimes(
   { version, head, changed, contested }: Conflict,

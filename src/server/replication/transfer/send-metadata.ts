@@ -34,7 +34,8 @@ export function differences(version: ObjectVersion, { headers }: ObjectHead): Re
   const seconds = (ms: number | undefined): number => Math.floor((ms ?? 0) / 1000);
   const { retention, legalHold = 'OFF' } = lockOf(version.metaUser);
   const differs: Record<ReplicatedProperty, boolean> = {
-    // Old releases and restricted credentials give only the number of tags.
+    // A HEAD response has only the number of tags if the destination runs an old release, or if the credentials may not
+    // read tags.
     tags:
       sorted(text('x-amz-tagging')) !== sorted(tagsOf(version)) ||
       (tagsOf(version) === '' && Number(text('x-amz-tagging-count')) > 0),
@@ -96,7 +97,8 @@ export async function putProperties(
   if (changed.includes('tags')) await put('tagging', taggingDocument([...new URLSearchParams(tagsOf(version))]));
   if (changed.includes('legalHold')) await put('legal-hold', legalHoldDocument(legalHold));
   if (!changed.includes('retention') || (retention !== undefined && retention.untilMs <= Date.now())) return;
-  // If the retention is shorter here, a client has bypassed governance mode, and the request must do so too.
+  // If this server's retention ends earlier than the destination's or was removed, a client has bypassed governance
+  // mode on this server. The request to the destination must then bypass it too.
   const found = head ?? (await inspectVersion(destination, key, versionId));
   const until = typeof found === 'object' ? found.headers['x-amz-object-lock-retain-until-date'] : undefined;
   const untilMs = retentionTime(until?.toString() ?? '') ?? 0;

@@ -4,7 +4,9 @@ import { nsToRfc3339 } from '../../../shared/format/index.js';
 import { sealedKeyHeaders, timeHeaders } from './headers.js';
 import { describeStored, type OutgoingObject } from './outgoing.js';
 
-/** Holds no lock. Throws S3Error, ConnectionError, TransferRefusal, and what reading the object throws. */
+/**
+ * Takes no lock on the object. Throws S3Error, ConnectionError, TransferRefusal, and any error of reading the object.
+ */
 export async function sendObject(destination: Destination, object: OutgoingObject): Promise<Outcome> {
   const { version } = object;
   const isSealed = object.encryption === 'SSE-C';

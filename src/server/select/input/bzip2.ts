@@ -169,7 +169,10 @@ function readBlock(reader: BitReader, block: Uint32Array): number {
   return corrupt('a block has no end');
 }
 
-/** The low byte of each entry is the data; the index of the following entry is added above it. */
+/**
+ * Each entry of `block` has a data byte in its low 8 bits. This function stores in the upper 24 bits the index of the
+ * entry that comes next in the original order, and then follows those links.
+ */
 function undoBurrowsWheeler(block: Uint32Array, origin: number): Uint8Array {
   const starts = new Uint32Array(257);
   for (const byte of block) starts[byte + 1] = (starts[byte + 1] as number) + 1;
@@ -188,7 +191,7 @@ function undoBurrowsWheeler(block: Uint32Array, origin: number): Uint8Array {
   return bytes;
 }
 
-/** After four equal bytes comes the number of further repeats. */
+/** Undoes bzip2's run-length encoding, in which four equal bytes are followed by the number of further repeats. */
 function* expandRuns(bytes: Uint8Array): Generator<Uint8Array, void> {
   for (let at = 0, previous = -1, run = 0; at < bytes.length;) {
     const output = new Uint8Array(Math.min(OUTPUT_BYTES, 4 * bytes.length) + 255);

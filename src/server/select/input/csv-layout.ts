@@ -1,4 +1,7 @@
-/** Recognizes from the first records of a file that it is not laid out as the request says, and explains how. */
+/**
+ * Detects from the first records of a CSV file that its layout differs from what the S3 Select request specifies, and
+ * builds error messages that explain the difference.
+ */
 import { closest, shortened } from '../../../shared/base/index.js';
 import { quoted } from '../errors.js';
 import type { CsvInput } from '../request.js';
@@ -14,13 +17,14 @@ const DELIMITERS = { ';': 'semicolons', '\t': 'tabs', '|': 'vertical bars' } as 
 const LISTED_COLUMNS_MAX = 50;
 
 /**
- * Adapts the request to what the file states unambiguously: Excel's `sep=;` line, and another kind of line ending.
+ * Overrides the request's delimiters where the file is unambiguous: if it starts with Excel's `sep=;` line, or uses a
+ * different line ending than the request specifies.
  * @returns the dialect, and whether the first line is a `sep=` line
  */
 export function detectDialect(input: CsvInput, sample: string, isWhole: boolean): readonly [CsvDialect, boolean] {
   let { fieldDelimiter, recordDelimiter } = input;
   const isLineBreak = ['\n', '\r\n', '\r'].includes(recordDelimiter);
-  // A line feed at the very end, or in a quoted value, does not make it the record delimiter.
+  // A line feed at the very end of the file, or in a quoted value, is no evidence that line feeds separate the records.
   const unquoted = (isWhole ? sample.replace(/\r?\n$/, '') : sample).replace(/"[^"]*(?:"|$)/g, '');
   if (isLineBreak && !unquoted.includes(recordDelimiter)) {
     if (unquoted.includes('\n')) recordDelimiter = '\n';
@@ -34,7 +38,10 @@ export function detectDialect(input: CsvInput, sample: string, isWhole: boolean)
 const filledCount = (fields: readonly string[]): number => fields.filter((field) => field.trim() !== '').length;
 const isNumber = (field: string | undefined): boolean => parseNumber(field ?? '') !== undefined;
 
-/** A header in which most names have spaces around them belongs to a file whose values are padded too. */
+/**
+ * True if every header name, with at most one exception, has spaces before or after it, as in `id, name, age`. The
+ * file's values are then assumed to be padded too.
+ */
 export function isPadded(names: readonly string[]): boolean {
   const paddedCount = names.filter((name) => name !== name.trim()).length;
   return names.length > 1 && paddedCount >= Math.max(1, names.length - 1);
@@ -57,8 +64,8 @@ export function wrongDelimiter(dialect: CsvDialect, sample: readonly SampleRecor
 }
 
 /**
- * An error message if the first record seems to be a title, because a later one has many more fields that look like
- * names.
+ * An error message if the first record seems to be a title and not the header, because a later record has more
+ * non-empty fields and none of them is a number.
  */
 export function misplacedHeader([first, ...rest]: readonly SampleRecord[]): string | undefined {
   if (first === undefined || first.fields[0]?.trim() === '') return undefined;
@@ -77,7 +84,7 @@ const titleMessage = (title: SampleRecord, header: SampleRecord): string =>
   `Line ${title.line} (${quoted(title.fields[0] ?? '')}) looks like a title, and the header seems to be on line ${header.line}; ` +
   'remove the lines above it, skip them with Comments, or set FileHeaderInfo to NONE and select columns by position';
 
-/** Lists the columns and names the likely cause. */
+/** The error message for a column name that is not in the header. It lists the columns and names the likely cause. */
 export function unknownColumn(
   name: string,
   names: readonly string[],

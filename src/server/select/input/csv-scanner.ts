@@ -26,9 +26,9 @@ export class CsvScanner {
   start = 0;
   /** The number of columns, once it is known. */
   width = 0;
-  /** Spaces around unquoted fields are padding. */
+  /** If true, spaces around unquoted fields are padding, and are trimmed. */
   isPadded = false;
-  /** The offset in the object after which no record starts. */
+  /** The end of the ScanRange, as an offset in the object. Records that start after it are not read. */
   lastOffset = Infinity;
   isPastRange = false;
 
@@ -44,7 +44,10 @@ export class CsvScanner {
   #count = 0;
   /** Where splitting continues; past `#end` when all fields have been found. */
   #splitAt = 0;
-  /** The first quote at or after the current record, so that the window is searched only once. */
+  /**
+   * The index of the first quote at or after the start of the current record. It is cached, so that the window is not
+   * searched again for each record.
+   */
   #nextQuote = -1;
 
   constructor(
@@ -128,7 +131,9 @@ export class CsvScanner {
     });
   }
 
-  /** The byte string of a record that has no padding, no escapes, and quotes only where they are needed. */
+  /**
+   * The current record as a byte string. Undefined if the record has padding, escapes, or quotes that are not needed.
+   */
   plainText(): string | undefined {
     if (this.isPadded || (this.#hasQuotes && !this.#isMinimallyQuoted())) return undefined;
     return this.window.validated(this.start, this.#end);
@@ -173,7 +178,10 @@ export class CsvScanner {
     return end;
   }
 
-  /** In a file with one column, a line of spaces is a value. Ctrl-Z is the end-of-file mark of DOS. */
+  /**
+   * True if the current record has only spaces, tabs and Ctrl-Z, the end-of-file character of DOS. In a file with one
+   * column, spaces and tabs are a value, so such a record is not blank.
+   */
   #isBlank(): boolean {
     const { bytes } = this.window;
     for (let at = this.start; at < this.#end; at++) {
@@ -264,7 +272,7 @@ export class CsvScanner {
     return at;
   }
 
-  /** Adds the field whose content starts at an index. Returns the index of its closing quote, or INCOMPLETE. */
+  /** Adds the quoted field whose content starts at `start`. Returns the index of its closing quote, or INCOMPLETE. */
   #addQuoted(start: number): number {
     const { text, isLast } = this.window;
     const quote = this.#quote;
@@ -302,7 +310,10 @@ function strayQuote(): never {
   );
 }
 
-/** Throws, because the query for the next ScanRange would take the rest of this quoted field for a record. */
+/**
+ * Throws for a ScanRange that ends inside a quoted field with a line break. A query for the following range would start
+ * after that line break, and mistake the rest of the field for a record.
+ */
 function splitByRange(): never {
   throw new SelectError(
     'UnsupportedScanRangeInput',

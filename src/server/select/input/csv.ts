@@ -35,7 +35,7 @@ export class CsvReader implements RecordReader {
   #headerProblem: string | undefined;
   #knowsLines = true;
 
-  /** @param window has been opened */
+  /** @param window the part of the object that is in memory; the caller must have called its `open` method */
   constructor(
     private readonly window: TextWindow,
     private readonly input: CsvInput,
@@ -50,7 +50,7 @@ export class CsvReader implements RecordReader {
     return this.#knowsLines ? `Line ${this.#scanner.line}` : `Byte ${this.window.offset + this.#scanner.start}`;
   }
 
-  /** Reads the header, which is at the start of the object whatever the range, and moves to the first record. */
+  /** Reads the header from the start of the object, even if `range` starts later, and moves to the first record. */
   async start(range: ScanRange | undefined): Promise<void> {
     const scanner = this.#scanner;
     if (this.#hasSeparatorLine) await this.#nextRecord();
@@ -78,7 +78,10 @@ export class CsvReader implements RecordReader {
     this.#knowsLines = false;
   }
 
-  /** @throws SelectError if the header is not where the request says, so that even a count would be wrong */
+  /**
+   * @throws SelectError if the first line seems to be a title and not the header. Even `COUNT(*)`, which uses no column
+   * names, would then give a wrong result.
+   */
   checkLayout(): void {
     if (this.#headerProblem !== undefined) invalidData(this.#headerProblem);
   }
@@ -145,7 +148,10 @@ export class CsvReader implements RecordReader {
     }
   }
 
-  /** Tries the name as written, then without padding, then in another letter case, then as a position. */
+  /**
+   * Finds the column for a name in the query. Tries the name as written, then without padding, then in any letter case
+   * unless the name is quoted, and finally as a position such as `_2`.
+   */
   #indexOf({ name, isQuoted }: NameStep): number {
     const names = this.#names ?? [];
     const similar = this.#columns.get(normalized(name).toLowerCase()) ?? [];
@@ -193,7 +199,10 @@ export class CsvReader implements RecordReader {
     return { line: this.#scanner.line, fields: this.#scanner.lossyFields() };
   }
 
-  /** Looks ahead without moving. A malformed record ends the sample; it is reported if the query gets that far. */
+  /**
+   * Returns the next few records without consuming them. Stops at a malformed record, whose error is thrown only if the
+   * query later reads that record.
+   */
   async #peekRecords(): Promise<readonly SampleRecord[]> {
     const scanner = this.#scanner;
     await scanner.refill(SAMPLE_BYTES - (this.window.text.length - scanner.at));

@@ -21,7 +21,7 @@ export const [QUOTE, COMMA, COLON, OPEN_LIST, CLOSE_LIST, OPEN_STRUCT, CLOSE_STR
 const [TAB, LF, CR, SPACE, PLUS, MINUS, POINT, ZERO, BACKSLASH, LOWER_E] = [
   9, 10, 13, 0x20, 0x2b, 0x2d, 0x2e, 0x30, 0x5c, 0x65,
 ];
-/** A fraction with more significant digits than a FLOAT can hold. */
+/** Matches a decimal fraction with more significant digits than a 64-bit float can hold. */
 const LONG_FRACTION = /^-?(?:0\.0*[1-9]\d{17,}|(?=[1-9][\d.]{18})\d+\.\d+)$/;
 const KEYWORDS = [
   ['true', true],
@@ -64,7 +64,7 @@ export class JsonParser {
     return this.take(closing) ? false : this.#fail(`"," or "${String.fromCharCode(closing)}"`);
   }
 
-  /** A member's name and the colon after it. */
+  /** Consumes a member's name and the colon after it. Returns the name, or an empty string if `isKept` is false. */
   name(isKept = true): string {
     if (this.peek() !== QUOTE) this.#fail('a name in double quotes');
     const name = this.#string(isKept);
@@ -72,7 +72,7 @@ export class JsonParser {
     return name;
   }
 
-  /** @param projection the members to build if the value is a struct */
+  /** @param projection if the value is a JSON object, decides which of its members are built; the rest are skipped */
   value(projection: Projection): Value {
     this.#valueCount = 0;
     return this.#value(0, true, projection);

@@ -1,6 +1,7 @@
 /**
- * Reads JSON documents and JSON Lines alike: a sequence of values, where the items of a top-level array count as
- * values. The FROM path is followed in the stream, so only one record is in memory at a time.
+ * Reads JSON documents and JSON Lines alike, as a sequence of values. The items of a top-level array count as separate
+ * values, unless the FROM path itself selects from that array. The FROM path (the steps after `S3Object` in the query's
+ * FROM clause) is followed while the input streams in, so only one record is in memory at a time.
  */
 import { SelectError } from '../errors.js';
 import { inMib, JSON_RECORD_BYTES_MAX } from '../limits.js';
@@ -25,7 +26,7 @@ export class JsonReader extends ValueRecords implements RecordReader {
   #recordOffset = 0;
   #isDone = false;
 
-  /** @param window has been opened */
+  /** @param window the part of the object that is in memory; the caller must have called its `open` method */
   constructor(
     private readonly window: TextWindow,
     query: Query,
@@ -69,7 +70,8 @@ export class JsonReader extends ValueRecords implements RecordReader {
     const takesLists = first?.kind === 'items' || first?.kind === 'index';
     for (let isFirst = true; ; isFirst = false) {
       const previousLine = parser.line;
-      // A range selects whole lines, whatever their indentation and however many values they hold.
+      // A ScanRange selects whole lines, whatever their indentation and however many values they hold. So the offset
+      // that is compared with the end of the range is that of the line, not that of the value.
       let lineOffset = this.window.offset + parser.at;
       let byte: number | undefined;
       while (byte === undefined) {
@@ -87,7 +89,9 @@ export class JsonReader extends ValueRecords implements RecordReader {
     }
   }
 
-  /** Yields the records in the next value, to which the steps of the FROM path from `depth` on apply. */
+  /**
+   * Applies the steps of the FROM path from index `depth` on to the next JSON value, and yields the resulting records.
+   */
   *#follow(depth: number): Walk {
     const step = this.#from[depth];
     const byte = this.#tryPeek() ?? (yield* this.#peek());
@@ -182,8 +186,9 @@ function checkSize(bytes: number): void {
 }
 
 /**
- * Matches a member name while streaming, which cannot look ahead for an exact match. The first match in any letter case
- * is used, and a better match after it is an error.
+ * Matches a step of the FROM path against the member names of one JSON object. An unquoted name matches in any letter
+ * case. A streaming reader cannot look ahead for an exact match, so the first match is used. If that match was not
+ * exact, any further match is an AmbiguousFieldName error.
  */
 function nameMatcher({ name, isQuoted }: NameStep): (key: string | number) => boolean {
   let match: string | undefined;

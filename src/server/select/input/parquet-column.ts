@@ -22,7 +22,7 @@ import { leafTypeOf, PARSERS, toValue } from './parquet-values.js';
 type Page = ReturnType<typeof readPage>;
 type LeafRows = Parameters<typeof assembleColumn>[1] extends Map<string, infer Rows> ? Rows : never;
 
-/** The estimated heap for each value while a page is decoded: in a dictionary-encoded page, and in any other. */
+/** The estimated bytes of heap that decoding takes per value: in a dictionary-encoded page, and in any other page. */
 const [INDEX_BYTES, VALUE_BYTES] = [32, 160];
 
 /** The uncompressed bytes of the pages that the columns of a row group currently hold. */
@@ -30,7 +30,10 @@ export interface PageBudget {
   usedBytes: number;
 }
 
-/** One leaf of the schema in one row group. */
+/**
+ * Reads one leaf column of the schema in one row group. An entry is one position in the column: a value or a null. A
+ * flat column has one entry per row, and a nested column has one or more.
+ */
 export class LeafColumn {
   readonly #reader: ByteReader;
   readonly #decoder: ColumnDecoder;
@@ -42,7 +45,10 @@ export class LeafColumn {
   #pageBytes = 0;
   /** The number of entries in the pages that have not been read. */
   #entriesLeft: number;
-  /** In the page: the number of entries, the next entry, and the next non-null value of a nested column. */
+  /**
+   * For the current page: the number of entries, the index of the next entry, and the index of the next non-null value
+   * (used only for a nested column).
+   */
   #length = 0;
   #entry = 0;
   #value = 0;
@@ -136,7 +142,9 @@ export class LeafColumn {
     }
   }
 
-  /** Replaces the current page in the budget. */
+  /**
+   * Counts `bytes` in the budget in place of the bytes counted for this column's current page. Throws over the limit.
+   */
   #hold(bytes: number): void {
     this.budget.usedBytes += bytes - this.#pageBytes;
     this.#pageBytes = bytes;

@@ -30,7 +30,7 @@ const THRIFT = {
   STRUCT: 12,
 };
 const THRIFT_DEPTH_MAX = 32;
-/** Heap for each decoded Thrift value. */
+/** The estimated bytes of heap for each decoded Thrift value. */
 const THRIFT_VALUE_BYTES = 100;
 /** How many values a page may hold beyond its declared count, because writers pad its last run. */
 const RUN_PADDING_MAX = 65_536;
@@ -81,7 +81,7 @@ export function checkThrift({ view, offset }: ByteReader): void {
   reserve(valueCount * THRIFT_VALUE_BYTES + 2 * (Math.min(reader.offset, view.byteLength) - offset));
 }
 
-/** The levels at the start of a version 2 page are never compressed. */
+/** Decompresses a page. The repetition and definition levels at the start of a version 2 page are never compressed. */
 export function decompressed(stored: Uint8Array, header: PageHeader, { codec }: ColumnDecoder): Uint8Array {
   const v2 = header.data_page_header_v2;
   if (codec === 'UNCOMPRESSED' || v2?.is_compressed === false) return stored;
@@ -92,7 +92,10 @@ export function decompressed(stored: Uint8Array, header: PageHeader, { codec }: 
   return levelBytes === 0 ? values : Buffer.concat([stored.subarray(0, levelBytes), values]);
 }
 
-/** Checks the run lengths of a decompressed data page. Returns the bytes that its values take beyond the page. */
+/**
+ * Checks the run lengths of a decompressed data page. Returns how many bytes its values need in addition to the page's
+ * own size once they are decoded. That is zero except for the DELTA_BYTE_ARRAY encoding.
+ */
 export function checkDataPage(page: Uint8Array, header: PageHeader, { schemaPath, type }: ColumnDecoder): number {
   const v2 = header.data_page_header_v2;
   const { num_values: count = 0, encoding } = (header.type === 'DATA_PAGE' ? header.data_page_header : v2) ?? {};

@@ -1,4 +1,4 @@
-/** Converts Parquet's physical and logical types to values. */
+/** Converts data of Parquet's physical and logical types to the SQL values of S3 Select. */
 import { isUtf8 } from 'node:buffer';
 import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet';
 import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js';
@@ -12,7 +12,7 @@ import { checkVariantMetadata, checkVariantValue } from './parquet-variant.js';
 
 const DECIMAL_BYTES_MAX = 256;
 const UUID_BYTES = 16;
-/** Heap for each byte of a geometry, and for each item of a list or struct that is converted. */
+/** The estimated bytes of heap for each byte of an encoded geometry, and for each item of a list that is converted. */
 const [GEOMETRY_BYTES, ITEM_BYTES] = [32, 64];
 const UNITS_PER_SECOND = { MILLIS: 1000n, MICROS: 1_000_000n, NANOS: 1_000_000_000n } as const;
 
@@ -50,11 +50,14 @@ function textOrBase64(bytes: Uint8Array): string {
 
 /** How a leaf column is decoded. */
 export interface LeafType {
-  /** The column schema passed to hyparquet, without the annotations that it would convert with a loss. */
+  /**
+   * The column schema that is passed to hyparquet. Annotations such as DECIMAL are removed from it if hyparquet would
+   * lose precision in converting them.
+   */
   readonly element: SchemaElement;
   /** Applied to each non-null value that hyparquet returns. */
   readonly convert?: (value: unknown) => unknown;
-  /** Byte arrays are not decoded as text. */
+  /** If true, hyparquet returns byte arrays as they are instead of decoding them as text. */
   readonly isBinary?: boolean;
 }
 
@@ -88,7 +91,7 @@ export function leafTypeOf(schemaPath: readonly SchemaTree[]): LeafType {
   return { element };
 }
 
-/** An integer, or its big-endian two's complement. */
+/** Reads an integer that is given as a number, a bigint, or bytes in big-endian two's complement. */
 function unscaled(value: unknown): bigint {
   if (!(value instanceof Uint8Array)) return BigInt(value as number | bigint);
   if (value.length > DECIMAL_BYTES_MAX) throw new Error(`a decimal is longer than ${DECIMAL_BYTES_MAX} bytes`);

@@ -5,7 +5,7 @@ import { reserve } from '../memory.js';
 
 const [PRIMITIVE, SHORT_STRING, OBJECT] = [0, 1, 2];
 const LONG_STRING = 16;
-/** Heap for each decoded value, apart from its text. */
+/** The estimated bytes of heap for each decoded value, apart from its text. */
 const VALUE_BYTES = 160;
 
 function ensure(condition: boolean): void {
@@ -22,7 +22,7 @@ function checkCount(count: number): void {
     throw new SelectError('OverMaxRecordSize', `A Parquet VARIANT has more than ${RECORD_VALUES_MAX} values`);
 }
 
-/** The dictionary of member names. */
+/** Checks the metadata of a VARIANT, which is the dictionary of its member names. */
 export function checkVariantMetadata(bytes: Buffer): void {
   const width = (unsigned(bytes, 0, 1) >> 6) + 1;
   const count = unsigned(bytes, 1, width);

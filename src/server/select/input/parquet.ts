@@ -15,12 +15,15 @@ import { checkThrift, readerOf } from './parquet-guards.js';
 import type { RecordReader } from './reader.js';
 import { projectionOf, projectionOfSteps, ValueRecords } from './value-records.js';
 
-/** The length of the footer, and the signature. */
+/** A Parquet file ends with the length of its footer (4 bytes) and the signature (4 bytes). */
 const TRAILER_BYTES = 8;
 const PAGE_HEADER_BYTES = 100;
-/** `next` pauses after this many rows, so that a large row group does not hold back results. */
+/**
+ * After this many rows, `next` returns false until `fill` is called. The caller can then send the results so far,
+ * instead of holding them back until the end of a large row group.
+ */
 const BATCH_ROWS = 8192;
-/** Heap for each character of the GeoParquet metadata, which hyparquet reads with JSON.parse. */
+/** The estimated bytes of heap for each character of the GeoParquet metadata, which hyparquet reads with JSON.parse. */
 const GEO_METADATA_BYTES = 64;
 const REASON_LENGTH_MAX = 500;
 /**
@@ -41,7 +44,10 @@ export class ParquetReader extends ValueRecords implements RecordReader {
   #row = 0;
   #batchEnd = 0;
   #groupEnd = 0;
-  /** The remaining records of the current row, last first, if the query has a FROM path. */
+  /**
+   * A path in the FROM clause, as in `S3Object[*].items[*]`, can turn one row into several records. These are the
+   * current row's records that have not been returned yet, in reverse order.
+   */
   #pending: Value[] = [];
 
   constructor(

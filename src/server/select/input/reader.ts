@@ -8,7 +8,10 @@ export interface Row {
   readonly values: readonly Value[];
 }
 
-/** A cursor over the records of an object. Input is buffered in batches, so that a record costs no promise. */
+/**
+ * A cursor over the records of an object. Input is buffered in batches, so that `next` can be synchronous and no
+ * promise is created per record.
+ */
 export interface RecordReader extends Fields {
   /** Moves to the next record. False if the buffered input is used up. */
   next(): boolean;

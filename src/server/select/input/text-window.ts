@@ -7,7 +7,7 @@ import { decompress } from './decompress.js';
 
 /** Enough of the beginning of an object to recognize its encoding and layout. */
 export const SAMPLE_BYTES = 64 * 1024;
-/** The most that one refill adds for a long record. */
+/** The limit on how many more bytes `refill` asks for by default when a record is too long for the window. */
 const GROWTH_BYTES_MAX = 32 * 1024 * 1024;
 
 const SIGNATURES: readonly (readonly [RegExp, string])[] = [
@@ -63,8 +63,9 @@ export class TextWindow {
   }
 
   /**
-   * Drops the bytes before `keepFrom` and reads more. By default a long incomplete record doubles the window, so that
-   * parsing it again each time costs linear time in total.
+   * Drops the bytes before `keepFrom`, and reads at least `wanted` more unless the object ends first. The kept bytes
+   * are an incomplete record, which the caller parses again from its start after each refill. By default about as many
+   * bytes are read as are kept, so that the window doubles and these repeated attempts take linear time in total.
    */
   async refill(keepFrom: number, wanted = Math.min(this.bytes.length - keepFrom + 1, GROWTH_BYTES_MAX)): Promise<void> {
     const parts: Uint8Array[] = [this.bytes.subarray(keepFrom)];
@@ -77,7 +78,7 @@ export class TextWindow {
       }
     }
     this.offset += keepFrom;
-    // The window is held as bytes and as text.
+    // Count the window twice against the query's memory, because it is held both as bytes and as text.
     charge(2 * parts.reduce((sum, { length }) => sum + length, 0));
     this.bytes = Buffer.concat(parts);
     this.text = this.bytes.toString('latin1');
@@ -117,7 +118,10 @@ export class TextWindow {
     return text;
   }
 
-  /** As `decode`, but the result stays a byte string. */
+  /**
+   * Checks the encoding as `decode` does, but returns the bytes undecoded, as a string with one character for each
+   * byte.
+   */
   validated(start: number, end: number): string {
     this.#isUtf8 ??= this.isAscii || isUtf8(this.bytes);
     if (!this.#isUtf8) this.decode(start, end);

@@ -1,11 +1,11 @@
-/** What JSON and Parquet have in common: a record is a value, usually a struct. */
+/** The code that the JSON and Parquet readers share. In both formats a record is one value, usually a struct. */
 import type { Path, Query } from '../sql/expression.js';
 import type { Evaluate } from '../sql/predicates.js';
 import { pathGetter, positionOf, type NameStep, type Step } from '../values/paths.js';
 import { isStruct, type Value } from '../values/value.js';
 import type { Row } from './reader.js';
 
-/** Decides whether a top-level field must be decoded. undefined: all must. */
+/** Decides whether a top-level field must be decoded. If the projection is undefined, all fields must be decoded. */
 export type Projection = ((name: string) => boolean) | undefined;
 
 export function projectionOfSteps(firstSteps: readonly (Step | undefined)[]): Projection {
@@ -29,8 +29,10 @@ export abstract class ValueRecords {
   bind({ steps, startsWithImplicitAlias }: Path): Evaluate {
     const get = pathGetter(steps);
     const { name } = (steps[0] ?? { name: '' }) as NameStep;
-    // `_1`, or the last name of a FROM path without an alias, can stand for the record itself. `_1` does so if the
-    // record is not a struct, and the FROM name unless the record has a field of that name.
+    // The first name in a path can stand for the record itself instead of one of its fields, in two cases:
+    // 1. The name is `_1`, and the record is not a struct.
+    // 2. The name is the implicit alias, and the record has no field of that name. If FROM gives no alias, the implicit
+    // alias is the last name of the FROM path, such as `items` in `FROM S3Object[*].items[*]`.
     if (!startsWithImplicitAlias && name !== '_1') return () => get(this.current);
     const getBelowAlias = pathGetter(steps.slice(1));
     return () => {

@@ -1,4 +1,7 @@
-/** COUNT, SUM, AVG, MIN and MAX. They skip NULL and MISSING; all but COUNT also skip empty fields. */
+/**
+ * The aggregate functions COUNT, SUM, AVG, MIN and MAX. All skip NULL and MISSING; all but COUNT also skip empty
+ * fields.
+ */
 import { invalidData, quoted } from '../errors.js';
 import { compare, compareUntyped, inferType } from '../values/compare.js';
 import { Decimal } from '../values/decimal.js';
@@ -11,7 +14,7 @@ export interface Aggregate {
   result(): Value;
 }
 
-/** @param isField the operand is a field, whose text may stand for a number or a timestamp */
+/** @param isField true if the operand is a field of the record, whose text may stand for a number or a timestamp */
 export function createAggregate(name: AggregateName, isField: boolean): Aggregate {
   if (name === 'COUNT') return new Count();
   return name === 'SUM' || name === 'AVG' ? new Sum(name === 'AVG') : new Extreme(name, isField);
@@ -39,7 +42,7 @@ class Sum implements Aggregate {
     const number = toNumeric(value);
     if (number === null) return;
     this.#count++;
-    // The average of integers is a FLOAT, so their sum cannot overflow.
+    // The average of integers is a FLOAT, so add them as FLOATs. A sum of 64-bit integers could overflow.
     const term = this.isAverage && !(number instanceof Decimal) ? float(toDouble(number)) : number;
     this.#sum = calculate('+', this.#sum, term);
   }

@@ -1,4 +1,7 @@
-/** Compiles expressions to closures that read the current record. Each node is compiled and evaluated once. */
+/**
+ * Compiles SQL expressions to closures that read the current record. Each node of the syntax tree is compiled once, and
+ * evaluated at most once per record.
+ */
 import { calculate, isNumeric, toNumeric, type ArithmeticOperator } from '../values/numbers.js';
 import { isAbsent, type Value } from '../values/value.js';
 import { createAggregate } from './aggregates.js';
@@ -105,7 +108,8 @@ function compileOperation(operation: Operation, operands: readonly Operand[]): E
       };
     case 'nullif': {
       const comparison = comparisonOf(first, second);
-      // As in the S3 Select reference, NULLIF(1, '1') is 1. Only the text of a field can stand for a number.
+      // As in the S3 Select reference, NULLIF(1, '1') is 1: if both operands are constants, a string never equals a
+      // number. The text of a field, in contrast, can stand for a number.
       const isStrict = first.isConstant && second.isConstant;
       return () => {
         const value = first.evaluate() ?? null;

@@ -13,7 +13,7 @@ export class TokenCursor {
     return this.#tokens[Math.min(this.#index + ahead, this.#tokens.length - 1)] as Token;
   }
 
-  /** The keyword or symbol at a position; empty for other tokens. */
+  /** The token `ahead` positions from the current one: a word in upper case, or a symbol. Empty for other tokens. */
   spelling(ahead = 0): string {
     const { kind, text } = this.peek(ahead);
     return kind === 'word' ? text.toUpperCase() : kind === 'symbol' ? text : '';

@@ -12,11 +12,15 @@ export interface Path {
   readonly kind: 'path';
   /** Relative to the record: the table alias is removed. */
   steps: readonly Step[];
-  /** The table alias, if the path is nothing else. A CSV column of that name takes precedence. */
+  /**
+   * Set to the table alias if the path consists only of that alias, as in `SELECT s FROM S3Object s`. The path then
+   * means the whole record, unless a CSV column has that name.
+   */
   bareAlias?: string;
   /**
-   * The first step is the name that an unaliased FROM path gives its records: `id` in `S3Object[*].rules[*].id`, or
-   * `_1` after a wildcard. It means the record itself unless the record has a field of that name.
+   * True if the first step is the implicit alias. If FROM has a path but no alias, its records are named after the last
+   * step: `id` in `S3Object[*].rules[*].id`, or `_1` if the last step is not a name. The implicit alias means the
+   * record itself, unless the record has a field of that name.
    */
   startsWithImplicitAlias?: boolean;
 }
@@ -25,9 +29,9 @@ export interface Path {
 type Operation = { readonly operands: readonly Expression[] } & (
   | { readonly kind: 'and' | 'or' | 'between' | 'in' | 'like' | 'coalesce' | 'nullif' }
   | { readonly kind: 'compare'; readonly operator: ComparisonOperator }
-  /** A chain that is evaluated from left to right: one operator fewer than operands. */
+  /** A chain such as `a + b - c`, evaluated from left to right. There is one operator between each two operands. */
   | { readonly kind: 'arithmetic'; readonly operators: readonly ArithmeticOperator[] }
-  /** The subject if there is one, pairs of WHEN and THEN, and ELSE. */
+  /** The operands are the subject (`x` in `CASE x WHEN ...`) if there is one, each WHEN and its THEN, and ELSE. */
   | { readonly kind: 'case'; readonly hasSubject: boolean }
   | { readonly kind: 'call'; readonly name: FunctionName }
   /** COUNT(*) has no operand. */

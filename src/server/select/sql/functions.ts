@@ -19,7 +19,7 @@ import { isAbsent, toText, type Value } from '../values/value.js';
 
 interface SqlFunction {
   readonly arity: readonly [least: number, most: number];
-  /** The array is reused for the next call. */
+  /** Must not keep or return `values`, because the caller reuses that array for the next call. */
   readonly apply: (values: readonly Value[]) => Value;
 }
 
@@ -29,7 +29,7 @@ const strict = (least: number, most: number, apply: SqlFunction['apply']): SqlFu
   apply: (values) => (values.some(isAbsent) ? null : apply(values)),
 });
 
-/** A date function also treats an empty field as NULL. */
+/** Like `strict`, for date functions: the result is also NULL if an argument is an empty or blank string. */
 const onDates = (count: number, apply: SqlFunction['apply']): SqlFunction =>
   strict(count, count, (values) => (values.some(isBlank) ? null : apply(values)));
 
@@ -68,7 +68,7 @@ export const FUNCTIONS = {
     substring(toText(text), wholeNumber(position), count === undefined ? Infinity : wholeNumber(count)),
   ),
   TRIM: strict(3, 3, ([side, characters, text]) => trim(toText(text), toText(characters), side as TrimSide)),
-  // It has no arguments, so it is evaluated once for each query like any other constant.
+  // UTCNOW has no arguments, so the compiler treats it as a constant and evaluates it only once per query.
   UTCNOW: { arity: [0, 0], apply: () => Timestamp.fromEpoch(BigInt(Date.now()), 1000n) },
   TO_TIMESTAMP: onDates(1, (values) => toTimestamp(values[0])),
   TO_STRING: onDates(2, ([time, pattern]) => formatTimestamp(toTimestamp(time), toText(pattern))),

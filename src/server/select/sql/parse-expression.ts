@@ -23,7 +23,7 @@ const literal = (value: Value): Expression => ({ kind: 'literal', value });
 const call = (name: FunctionName, ...operands: readonly Expression[]): Expression => ({ kind: 'call', name, operands });
 
 export class ExpressionParser {
-  /** All paths so far. They still include the table alias, which is not known until FROM has been parsed. */
+  /** All paths parsed so far. They still include the table alias, which is not known until FROM has been parsed. */
   readonly paths: Path[] = [];
   #depth = 0;
 
@@ -41,7 +41,7 @@ export class ExpressionParser {
     });
   }
 
-  /** `.name`, `['name']`, `[3]`, `[*]` and `.*` */
+  /** Parses any number of path steps: `.name`, `['name']`, `[3]`, `[*]` and `.*`. */
   steps(): Step[] {
     const { tokens } = this;
     const steps: Step[] = [];
@@ -94,7 +94,10 @@ export class ExpressionParser {
     return isNegated ? call('not', test) : test;
   }
 
-  /** `IS TRUE` and MinIO's `IS ''` are equality tests that are never unknown. */
+  /**
+   * Parses what follows IS. With a literal, as in `IS TRUE` or MinIO's `IS ''`, it is an equality test that gives false
+   * where `=` would give NULL.
+   */
   #is(left: Expression): Expression {
     if (this.tokens.take('NULL')) return call('isNull', left);
     if (this.tokens.take('MISSING')) return call('isMissing', left);
@@ -132,7 +135,9 @@ export class ExpressionParser {
     return operands.length === 1 ? (operands[0] as Expression) : { kind: 'call', name: 'concatenate', operands };
   }
 
-  /** A sum of products, or one product. */
+  /**
+   * Parses operands joined by `symbols`: a sum of products for `+` and `-`, or a single product for `*`, `/` and `%`.
+   */
   #chain(symbols: readonly ArithmeticOperator[]): Expression {
     const operands: Expression[] = [];
     const operators: ArithmeticOperator[] = [];
@@ -178,7 +183,7 @@ export class ExpressionParser {
     return literal(parseNumber(sign + token.text) ?? this.tokens.fail('the number is out of range', token));
   }
 
-  /** `case` is a column name unless a value or WHEN follows it. */
+  /** Whether the word `case` starts a CASE expression. It does if a value or WHEN follows; otherwise it is a column. */
   #startsCase(): boolean {
     const next = this.tokens.spelling(1);
     const { kind } = this.tokens.peek(1);
@@ -234,7 +239,10 @@ export class ExpressionParser {
     return this.tokens.fail(`wrong number of arguments for ${name.text.toUpperCase()}: expected ${count}`, name);
   }
 
-  /** The arguments of the functions that have keywords among them. A keyword becomes a string literal. */
+  /**
+   * Parses the arguments of a function whose syntax has keywords, such as `CAST(x AS INT)`. A keyword that selects a
+   * type, a date part or a side to trim becomes a string literal. Returns undefined for any other function.
+   */
   #keywordArguments(name: string): readonly Expression[] | undefined {
     const { tokens } = this;
     switch (name) {
@@ -266,7 +274,7 @@ export class ExpressionParser {
     }
   }
 
-  /** `day` or `'day'` */
+  /** Parses a date part, which may be a keyword (`day`) or a string (`'day'`). */
   #datePart(): string {
     const { kind, text } = this.tokens.peek();
     const isString = kind === 'string' && DATE_PARTS.some((part) => part === text.toUpperCase());

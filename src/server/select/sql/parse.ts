@@ -81,7 +81,7 @@ function removeAlias(path: Path, alias: NameStep | undefined, from: readonly Ste
   }
 }
 
-/** `s.*` */
+/** True for a column such as `s.*` or `s[*]`, which selects all fields. The table alias must have been removed. */
 function isStar({ expression }: Column): boolean {
   if (expression.kind !== 'path' || expression.steps.length !== 1) return false;
   return expression.steps.every(({ kind }) => kind === 'members' || kind === 'items');

@@ -11,18 +11,21 @@ export type Evaluate = () => Value;
 /** A compiled expression. */
 export interface Operand {
   readonly evaluate: Evaluate;
-  /** It has the same value for every record. */
+  /** True if the expression has the same value for every record. */
   readonly isConstant: boolean;
-  /** It is a CSV field, whose type depends on what it is compared with. */
+  /** True if the expression is a CSV field, whose type depends on what it is compared with. */
   readonly isUntyped: boolean;
-  /** It is a field of any format, whose text may stand for a number or a date. */
+  /** True if the expression is a field of a record in any input format. Its text may stand for a number or a date. */
   readonly isField?: boolean;
   /** The value, if the expression is a literal. */
   readonly literal?: Value;
 }
 
 const ISO_DATE = /^\d{4}-\d\d-\d\d/;
-/** `31/01/2026`, `31.1.26`, `2026/01/31`, `31 Jan 2026`, `Jan 31, 2026`, `20260131`, or a spreadsheet's `46053` */
+/**
+ * Matches dates that are not in the form `2026-01-31`: `31/01/2026`, `31.1.26`, `2026/01/31`, `31 Jan 2026`, `Jan 31,
+ * 2026`, `20260131`, or a spreadsheet's day number such as `46053`.
+ */
 const LOCAL_DATE =
   /^(?:\d\d?[-/.]\d\d?[-/.]\d\d|\d{4}[/.]\d\d?[/.]\d|\d\d?[- ][a-z]{3,9}[- ]\d\d|[a-z]{3,9} \d\d?, \d{4}|\d{5})/i;
 
@@ -32,8 +35,8 @@ const isIsoDate = ({ literal }: Operand): boolean => typeof literal === 'string'
 export function comparisonOf(left: Operand, right: Operand): Comparison {
   if (left.isUntyped && right.isUntyped) return compareUntyped;
   if (!(left.isField && isIsoDate(right)) && !(right.isField && isIsoDate(left))) return compare;
-  // A field is compared with an ISO date literal as text. Throw for a field with a date in a local format, for which
-  // that would give a wrong result without an error.
+  // A field and a string literal such as '2026-01-31' are compared as text. If the field has a date in another format,
+  // such as `31/01/2026`, the result would be silently wrong, so throw instead.
   return (a, b, isOrdering) => {
     const field = left.isField ? a : b;
     if (typeof field === 'string' && LOCAL_DATE.test(field)) notATimestamp(field);
@@ -72,7 +75,10 @@ export function compileBetween(subject: Operand, low: Operand, high: Operand): E
 export function compileIn(subject: Operand, items: readonly Operand[]): Evaluate {
   const strings = new Set<string>();
   const numbers = new Set<Value>();
-  /** One item of each set. Comparing with it gives the outcome for a value that is in neither set. */
+  /**
+   * One item from each of the two sets. A value that is in neither set is still compared with these items, because the
+   * comparison may give unknown or throw instead of giving false, as it does for a blank field and a number.
+   */
   const samples = new Map<Set<Value>, Operand>();
   const others: Operand[] = [];
   for (const item of items) {
@@ -99,14 +105,17 @@ export function compileIn(subject: Operand, items: readonly Operand[]): Evaluate
   };
 }
 
-/** Equal numbers have the same key. undefined for other values and for the rare numbers that have no such key. */
+/**
+ * A key for a Set that is the same for equal numbers, such as the INT 1 and the FLOAT 1.0. Undefined for a value that
+ * is no number, for a DECIMAL, and for a whole FLOAT beyond the safe integers.
+ */
 function numberKey(value: Value): number | bigint | undefined {
   if (typeof value === 'number' || typeof value === 'bigint') return value;
   if (!(value instanceof WholeFloat)) return undefined;
   return Number.isSafeInteger(value.value) ? value.value : undefined;
 }
 
-/** @param searchesList the only item may be a list to search, as in `'a' IN s.tags` */
+/** @param searchesList true if IN has only one item. If that item is a list, as in `'a' IN s.tags`, it is searched. */
 function anyEqual(
   subject: Operand,
   items: readonly Operand[],

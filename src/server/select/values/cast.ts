@@ -37,7 +37,7 @@ function castToBool(value: Value): boolean {
 const castToFloat = (value: Value): Numeric => float(toDouble(numberIn(value, 'FLOAT')));
 const castToDecimal = (value: Value): Decimal => decimalIn(value, 'DECIMAL');
 
-/** By type name. The value is neither NULL nor MISSING. */
+/** The conversions of CAST, by the name of the target type. Callers never pass NULL or MISSING. */
 export const CASTS = {
   BOOL: castToBool,
   BOOLEAN: castToBool,

@@ -30,7 +30,7 @@ export const compare: Comparison = (a, b, isOrdering) => {
   return isStruct(b) && a.size === b.size && [...a].every(([name, item]) => isSame(item, b.get(name))) ? 0 : NaN;
 };
 
-/** For two CSV fields, which have no type: as numbers or timestamps if they look like it, otherwise as text. */
+/** Compares two CSV fields, which have no type: as numbers or timestamps if they parse as such, otherwise as text. */
 export const compareUntyped: Comparison = (a, b, isOrdering) => {
   if (typeof a !== 'string' || typeof b !== 'string') return compare(a, b, isOrdering);
   const [x, y] = [inferType(a), inferType(b)];
@@ -38,7 +38,8 @@ export const compareUntyped: Comparison = (a, b, isOrdering) => {
     if (isOrdering && FORMATTED_NUMBER.test(a) && FORMATTED_NUMBER.test(b)) notANumber(a);
     return compare(a, b, isOrdering);
   }
-  // Identifiers such as "17" and "A17", or "007" and an empty field, are simply unequal.
+  // If only one field is a number or a timestamp, as with "17" and "A17", or "007" and an empty field, a test for
+  // equality gives "unequal" instead of an error or an unknown result.
   if (!isOrdering && (typeof x === 'string' || typeof y === 'string')) return NaN;
   return compare(x, y, isOrdering);
 };

@@ -43,7 +43,9 @@ export function dateAdd(part: DatePart, count: number, time: Timestamp): Timesta
   return year >= 1 && year <= 9999 ? result : invalidData('The result of DATE_ADD is outside the years 1 to 9999');
 }
 
-/** A day that the target month lacks becomes its last day. */
+/**
+ * Returns epoch seconds. If the resulting month is too short for the day, its last day is used: Jan 31 + 1 is Feb 28.
+ */
 function addMonths(time: Timestamp, count: number): number {
   const fields = time.fields();
   const months = fields.year * 12 + fields.month - 1 + count;
@@ -53,7 +55,9 @@ function addMonths(time: Timestamp, count: number): number {
   return secondsOf({ ...fields, year, month, day }) - time.offsetMinutes * 60;
 }
 
-/** Counts complete units. Years and months are counted between the two calendar dates. */
+/**
+ * The number of complete units from `from` to `to`. For years and months, only the dates count, not the times of day.
+ */
 export function dateDiff(part: DatePart, from: Timestamp, to: Timestamp): number {
   if (to.compare(from) < 0) return 0 - dateDiff(part, to, from);
   if (part === 'YEAR' || part === 'MONTH') {

@@ -67,7 +67,7 @@ export class Decimal {
     return Number(`${this.coefficient}e${this.exponent}`);
   }
 
-  /** Without an exponent or trailing zeros in the fraction. */
+  /** Formats the number without an exponent, and without trailing zeros in the fraction. */
   toString(): string {
     if (this.exponent >= 0) return String(this.truncated());
     const digits = String(abs(this.coefficient)).padStart(1 - this.exponent, '0');
@@ -84,7 +84,7 @@ export class Decimal {
   }
 }
 
-/** Rounds half away from zero. */
+/** Rounds to PRECISION significant digits. A half is rounded away from zero. */
 function rounded(coefficient: bigint, exponent: number): Decimal {
   if (coefficient === 0n) return new Decimal(0n, 0);
   if (abs(coefficient) < PRECISION_LIMIT) return new Decimal(coefficient, exponent);

@@ -5,7 +5,10 @@ import { isAbsent, toText, WholeFloat, type Numeric, type Value } from './value.
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';
 
-/** Any number with this many digits is exact as a double, so one division gives the correctly rounded value. */
+/**
+ * An integer of up to this many digits is exact as a double. So `parseNumber` can read `12.34` as 1234 / 100, and that
+ * one division gives the correctly rounded value.
+ */
 const EXACT_DIGITS = 15;
 const POWERS_OF_TEN = Array.from({ length: EXACT_DIGITS + 1 }, (_, power) => Number(`1e${power}`));
 const SAFE_MAX = BigInt(Number.MAX_SAFE_INTEGER);
@@ -80,7 +83,9 @@ export function toDouble(value: Numeric): number {
   return value instanceof WholeFloat ? value.value : value.toNumber();
 }
 
-/** A FLOAT becomes the shortest decimal that identifies it. undefined for NaN and infinity. */
+/**
+ * A FLOAT becomes the shortest decimal that converts back to the same FLOAT. Returns undefined for NaN and infinity.
+ */
 export const toDecimal = (value: Numeric): Decimal | undefined =>
   value instanceof Decimal ? value : Decimal.parse(value.toString());
 
@@ -95,7 +100,10 @@ export function compareNumbers(a: Numeric, b: Numeric): number {
   return x < y ? -1 : x > y ? 1 : x >= y ? 0 : NaN;
 }
 
-/** Two INTs give an INT, with division truncating toward zero. Otherwise DECIMAL takes precedence over FLOAT. */
+/**
+ * Two INTs give an INT, and their division truncates toward zero. Otherwise the result is a DECIMAL if either operand
+ * is one, and else a FLOAT.
+ */
 export function calculate(operator: ArithmeticOperator, a: Numeric, b: Numeric): Numeric {
   if ((operator === '/' || operator === '%') && (b instanceof Decimal ? b.isZero : toDouble(b) === 0))
     invalidData('Division by zero');

@@ -1,4 +1,4 @@
-/** Paths into lists and structs. */
+/** Evaluates SQL paths such as `a.b[3]` on lists and structs, which are the arrays and objects of JSON. */
 import { quoted, SelectError } from '../errors.js';
 import { isList, isStruct, type Struct, type Value } from './value.js';
 
@@ -27,7 +27,10 @@ export function ambiguousName(name: string, candidates: readonly string[]): neve
   );
 }
 
-/** Tries the exact name first. Otherwise a name such as `_1` is a position, and an unquoted one matches in any case. */
+/**
+ * Tries the exact name first. If no member has it, a name such as `_1` selects a member by position, and any other
+ * unquoted name matches in any letter case.
+ */
 function memberGetter({ name, isQuoted }: NameStep): (struct: Struct) => Value {
   const lowerName = name.toLowerCase();
   const position = positionOf(name);
@@ -46,7 +49,10 @@ function memberGetter({ name, isQuoted }: NameStep): (struct: Struct) => Value {
   };
 }
 
-/** A path in an expression. A wildcard on a list gives the list of the results; on other values it has no effect. */
+/**
+ * Compiles a path in an expression. A wildcard on a list applies the rest of the path to each item, and gives the list
+ * of the results. On any other value, a wildcard has no effect.
+ */
 export function pathGetter(steps: readonly Step[]): (value: Value) => Value {
   return steps.reduceRight<(value: Value) => Value>(
     (rest, step) => {
@@ -59,7 +65,10 @@ export function pathGetter(steps: readonly Step[]): (value: Value) => Value {
   );
 }
 
-/** A path in the FROM clause. Each match of a wildcard is a record, and a path without a match gives MISSING. */
+/**
+ * Compiles a path in the FROM clause. Each match of a wildcard is a record, and a path without a match gives one record
+ * that is MISSING (undefined).
+ */
 export function recordsGetter(steps: readonly Step[]): (value: Value) => readonly Value[] {
   return steps.reduceRight<(value: Value) => readonly Value[]>(
     (rest, step) => {

@@ -21,7 +21,7 @@ export function characterCount(text: string): number {
   return count;
 }
 
-/** @param position counts from 1; positions before the text use up part of the length */
+/** @param position counts from 1. Positions below 1 count toward the length: `substring('abc', 0, 2)` is `a`. */
 export function substring(text: string, position: number, length: number): string {
   const start = advance(text, 0, position - 1);
   return text.slice(start, advance(text, start, length + Math.min(0, position - 1)));
@@ -43,7 +43,10 @@ export function trim(text: string, characters: string, side: TrimSide): string {
   return text.slice(start, end);
 }
 
-/** `%` matches any text and `_` one character. The worst case is the product of the two lengths. */
+/**
+ * Compiles a LIKE pattern, in which `%` matches any text and `_` one character. In the worst case, a match takes time
+ * proportional to the length of the text times the length of the pattern.
+ */
 export function likeMatcher(pattern: string, escape: string): (text: string) => boolean {
   if (characterCount(escape) > 1) invalidData(`ESCAPE must be one character, not ${quoted(escape)}`);
   if (pattern.length > PATTERN_LENGTH_MAX)
@@ -84,7 +87,7 @@ export function likeMatcher(pattern: string, escape: string): (text: string) => 
   };
 }
 
-/** On a mismatch, only the most recent `%` takes one more character. */
+/** On a mismatch, backtracks only to the most recent `%`, which then matches one more character. */
 function matchesTokens(text: string, tokens: readonly number[]): boolean {
   let [at, next, wildcard, retry] = [0, 0, -1, 0];
   while (at < text.length) {

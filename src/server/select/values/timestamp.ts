@@ -50,7 +50,7 @@ export class Timestamp {
     return new Timestamp(epochSeconds, match[7]?.slice(0, 9) ?? '', offsetMinutes, precisionOf(match));
   }
 
-  /** In UTC. The fraction has 0, 3, 6 or 9 digits, whichever the value needs. */
+  /** The UTC timestamp that is `count` units after 1970. Its fraction has 0, 3, 6 or 9 digits, as few as are exact. */
   static fromEpoch(count: bigint, unitsPerSecond: bigint): Timestamp {
     const units = ((count % unitsPerSecond) + unitsPerSecond) % unitsPerSecond;
     const nanoseconds = String((units * 1_000_000_000n) / unitsPerSecond).padStart(9, '0');
@@ -80,7 +80,7 @@ export class Timestamp {
     return this.epochSeconds - other.epochSeconds || this.nanoseconds - other.nanoseconds;
   }
 
-  /** `+07:00` with a colon as the separator. */
+  /** The UTC offset as text: `+07:00` if `separator` is a colon, and `+0700` if it is empty. */
   offsetText(separator: string): string {
     const minutes = Math.abs(this.offsetMinutes);
     return `${this.offsetMinutes < 0 ? '-' : '+'}${padded(Math.floor(minutes / 60))}${separator}${padded(minutes % 60)}`;

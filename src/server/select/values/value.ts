@@ -3,7 +3,10 @@ import { append, reserveText } from '../memory.js';
 import type { Decimal } from './decimal.js';
 import { Timestamp } from './timestamp.js';
 
-/** A FLOAT without a fraction. It is boxed so that `7.0 / 2` is not an integer division. */
+/**
+ * A FLOAT whose value is a whole number. As a plain `number` it would count as an INT, and `7.0 / 2` would be an
+ * integer division.
+ */
 export class WholeFloat {
   constructor(readonly value: number) {}
 

@@ -1,6 +1,6 @@
 /**
- * Buckets and folders as directories. A folder exists if it has a marker (the empty object `FOLDER/`), if other keys
- * begin with its name and a slash, or if the user's policies name it.
+ * Presents buckets and folders (key prefixes) as SFTP directories. A folder exists if it has a marker (the empty object
+ * `FOLDER/`), if other keys begin with its name and a slash, or if the user's policies name it in a resource.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { matchesWildcard } from '../../../shared/base/index.js';
@@ -28,7 +28,10 @@ interface Page {
 }
 
 const DIRECTORY: Attributes = { isDirectory: true, size: 0, modifiedMs: 0 };
-/** With the longest names, a response still fits in the 34,000 bytes that every client accepts. */
+/**
+ * Even with the longest names, an SFTP response of this many entries fits in the 34,000 bytes that every client
+ * accepts.
+ */
 const ENTRIES_PER_RESPONSE = 50;
 
 export const fileAttributes = (headers: IncomingHttpHeaders): Attributes => ({
@@ -85,14 +88,16 @@ function isInPolicy(s3: S3Calls, path: Path): boolean {
 const isDirectory = async (s3: S3Calls, path: Path): Promise<boolean> => isInPolicy(s3, path) || hasObjects(s3, path);
 
 /**
- * Stores a marker (the empty object `DIRECTORY/`) if the directory is in `state`. Without a marker, a directory
- * vanishes with its last file, and `put FILE DIRECTORY` then stores each file under the directory's name. Never
+ * Stores a marker (the empty object `DIRECTORY/`) so that the directory continues to exist. Without a marker, a
+ * directory vanishes with its last file, and a later `put FILE DIRECTORY` would create a file named DIRECTORY. Never
  * rejects, because the client's request itself has succeeded.
+ * @param state the marker is stored only if the directory is in this state. `absent`, used after a removal or rename:
+ * no key has the directory's prefix. `prefix`, used after an upload: there are such keys, but no marker.
  */
 export async function keepDirectory(s3: S3Calls, path: Path, state: 'absent' | 'prefix'): Promise<void> {
   try {
-    // A directory that the user's policy names always exists for that user, so an upload needs no marker. Emptying the
-    // directory still does, because other users may share it.
+    // A directory that the user's policy names always exists for that user, so it needs no marker after an upload. It
+    // does need one after it was emptied, because other users may share it.
     if (path.key === '' || (state === 'prefix' && isInPolicy(s3, path))) return;
     if ((await s3.storedFolder(path)) !== state) return;
     await s3.call('PUT', { bucket: path.bucket, key: prefixOf(path) });
@@ -139,7 +144,7 @@ export async function refuseFile(s3: S3Calls, path: Path): Promise<void> {
     throw new SftpError('failure', `${path.text} is a file, not a directory.`);
 }
 
-/** As with MinIO, it succeeds for a prefix that exists. */
+/** Creates a bucket, or a folder's marker. As with MinIO, creating a folder that already exists succeeds. */
 export async function makeDirectory(s3: S3Calls, path: Path): Promise<void> {
   if (path.bucket === '') throw new SftpError('failure', 'The root directory already exists.');
   if (path.key !== '') await refuseFile(s3, path);
@@ -147,8 +152,8 @@ export async function makeDirectory(s3: S3Calls, path: Path): Promise<void> {
 }
 
 /**
- * Deletes the directory's marker. A directory without a marker vanishes with its last file, so a missing one counts as
- * removed.
+ * Deletes an empty bucket, or the marker of an empty folder. Succeeds if the folder does not exist: a folder without a
+ * marker vanishes with its last file, before the client that emptied it asks to remove it.
  */
 export async function removeDirectory(s3: S3Calls, path: Path): Promise<void> {
   const { bucket, text } = path;
@@ -177,7 +182,7 @@ export class Listing {
     private readonly s3: S3Calls,
     private readonly path: Path,
     private page: Page,
-    /** Directories that the user's policies name, and that no page has had so far. */
+    /** The subdirectories that the user's policies name and that have not been listed yet. They are listed last. */
     private readonly named: Set<string>,
   ) {}
 
@@ -193,7 +198,7 @@ export class Listing {
     return new Listing(s3, path, page ?? { entries: [], token: '' }, named);
   }
 
-  /** Empty at the end. */
+  /** Returns the next batch of entries, or an empty array at the end of the listing. */
   async next(): Promise<readonly Entry[]> {
     for (;;) {
       const { entries, token } = this.page;

@@ -6,11 +6,14 @@ import { fileAttributes, type Attributes } from './directories.js';
 import { requireFileName, type Path } from './path.js';
 import { responseTo, type S3Calls } from './s3-calls.js';
 
-/** How far a read may be behind or ahead of the stream. Concurrent clients have 64 reads of 32 KiB in flight. */
+/**
+ * How far a read may be behind or ahead of the GetObject stream without starting a new stream. Clients that read
+ * concurrently have 64 reads of 32 KiB in flight, which is this much.
+ */
 const WINDOW_BYTES = 2 * 1024 * 1024;
-/** An unused stream gives up its memory. The next read starts another. */
+/** A stream that is not read for this long is closed to free its memory. The next read starts another. */
 const IDLE_MS = 60_000;
-/** If the client pauses for longer, its permission is checked again before it gets the bytes that were read ahead. */
+/** If the client pauses for longer than this, its permission is checked again before it gets any buffered bytes. */
 const PAUSE_MS = 1000;
 
 export class Download {
@@ -118,7 +121,8 @@ export class Download {
 
   #closeStream(): void {
     const { response, source } = this.#stream ?? {};
-    // Read a complete response to its end instead of destroying it, which could record the request as canceled.
+    // If the whole response has arrived and been consumed, read its end instead of destroying it. Destroying it could
+    // make the server record the GetObject as canceled.
     if (response?.complete === true && this.#end === this.attributes.size) void source?.next().catch(() => undefined);
     else response?.destroy();
     this.#stream = undefined;

@@ -68,14 +68,20 @@ async function renameDirectory(tools: RenameTools, from: Path, to: Path): Promis
   await forEachParallel(names, OBJECTS_AT_ONCE, (name) => move(tools, inside(from, name), inside(to, name), false));
 }
 
-/** Checks the permission to delete the source before anything is copied, with a DELETE whose condition always fails. */
+/**
+ * Checks the permission to delete the source before anything is copied. It sends a DELETE whose If-Match condition
+ * always fails, so nothing is deleted.
+ */
 async function requireMovable(s3: S3Calls, source: ObjectName): Promise<void> {
   await s3.call('DELETE', source, { 'if-match': '"sftp-rename-check"' }).catch((error: unknown) => {
     if (!hasS3Code(error, 'PreconditionFailed')) throw error;
   });
 }
 
-/** Without these locks, two renames in opposite directions could each delete the other's copy. */
+/**
+ * `move` locks its source and its destination under these names. Otherwise, concurrent renames of A to B and of B to A
+ * could each delete the other's copy.
+ */
 const lockName = ({ bucket, key }: ObjectName): string =>
   `.minio.sys/sftp-rename/${createHash('sha256').update(`${bucket}/${key}`).digest('hex')}`;
 
@@ -100,7 +106,11 @@ function move({ s3, locker }: RenameTools, from: ObjectName, to: ObjectName, rep
   });
 }
 
-/** A file that was uploaded as `page.html.part` gets the content type of its final name. */
+/**
+ * The metadata headers for the CopyObject. If the source's content type is the one that its name implies, and it has no
+ * other metadata that REPLACE would drop, the copy gets the content type of the new name. So a file that is uploaded as
+ * `page.html.part` and renamed to `page.html` becomes `text/html`.
+ */
 function metadataOfCopy(source: IncomingHttpHeaders, from: ObjectName, to: ObjectName): OutgoingHttpHeaders {
   const names = Object.keys(source);
   const headers = Object.fromEntries(names.filter((name) => NOT_COPIED.test(name)).map((name) => [name, source[name]]));

@@ -1,4 +1,7 @@
-/** The S3 requests of one session, over in-memory connections. They have the user's credentials and address. */
+/**
+ * Sends the S3 requests of one SFTP session to this server's own S3 API, over in-memory connections. The requests carry
+ * the SFTP user's credentials and the client's IP address.
+ */
 import {
   createServer,
   request,
@@ -50,7 +53,7 @@ const maxHeaderSize = 64 * 1024;
 export class S3Calls {
   readonly #server: Server;
   readonly #running = new Set<ClientRequest>();
-  /** The transfers in progress, by the server's end of their in-memory connection. */
+  /** The uploads in progress, keyed by the server's end of their in-memory connection. */
   readonly #transfers = new WeakMap<object, FileTransfer>();
   #isAborted = false;
 
@@ -72,17 +75,20 @@ export class S3Calls {
     return this.tools.clock.now();
   }
 
-  /** Differs after any change of users or their policies. */
+  /** A number that changes whenever any user or policy changes. */
   get identityRevision(): number {
     return this.tools.authority.revision;
   }
 
-  /** The `BUCKET/KEY` patterns that the user's own policies name. They grant nothing. */
+  /** The `BUCKET/KEY` patterns that the user's own policies name. They do not prove that a given request is allowed. */
   grantedPaths(): readonly string[] {
     return this.#permission().grantedPaths();
   }
 
-  /** Whether the folder exists on the drives; undefined unless the user may upload to it. */
+  /**
+   * How a folder is stored: `marker` if the empty object `FOLDER/` exists, `prefix` if only other keys begin with
+   * `FOLDER/`, and otherwise `absent`. Needs no permission to list, but is undefined unless the user may upload there.
+   */
   storedFolder({ bucket, key }: ObjectName): ReturnType<typeof storedFolder> {
     return storedFolder(this.tools.store, this.#permission(), bucket, `${key}/`);
   }
@@ -94,7 +100,7 @@ export class S3Calls {
     return new Access(authority, store, clock).of(requestOfClient(this.client, HEADERS), undefined, who);
   }
 
-  /** The caller ends or destroys the request. */
+  /** Starts an S3 request. The caller must end or destroy it. */
   start(
     method: Method,
     { bucket, key }: ObjectName,
@@ -128,7 +134,7 @@ export class S3Calls {
     return (await responseTo(this.start(method, name, headers).end())).resume().headers;
   }
 
-  /** Lists a bucket, or the buckets. Throws an SftpError. */
+  /** Lists the objects of a bucket, or all buckets if `bucket` is empty. Throws an SftpError. */
   async list(bucket: string, parameters: Readonly<Record<string, string>> = {}): Promise<XmlElement> {
     const query = Object.entries(parameters).map(([name, value]) => `${name}=${encodeStrict(value)}`);
     const response = await responseTo(this.start('GET', { bucket, key: '' }, {}, `?${query.join('&')}`).end());

@@ -20,7 +20,7 @@ export class StreamedPut {
     });
   }
 
-  /** Resolves when the S3 API has admitted the upload and waits for its body. */
+  /** Resolves when the S3 API has accepted the request's headers and waits for its body (100 Continue). */
   static async start(s3: S3Calls, name: ObjectName, mustBeNew: boolean): Promise<StreamedPut> {
     const headers = {
       expect: '100-continue',
@@ -36,14 +36,14 @@ export class StreamedPut {
   }
 
   /**
-   * Throws if an object of this size cannot be stored, for example because of a quota. A refused transfer fails its PUT
-   * when the body ends, so `end` stores nothing then, and rejects with the reason.
+   * Throws if an object of this size cannot be stored, for example because of a quota. The S3 API reports the reason
+   * only after the body has ended. So this method then calls `end`, which stores nothing and rejects with that reason.
    */
   async admit(size: number): Promise<void> {
     if (!(await this.transfer.admits(size))) await this.end();
   }
 
-  /** The data must have been admitted. Resolves when the buffer can be used again. */
+  /** The caller must first call `admit` with a size that includes this data. Resolves when `data` can be reused. */
   write(data: Buffer): Promise<void> {
     return this.#until((done) => this.request.write(data, done));
   }

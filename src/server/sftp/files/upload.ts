@@ -1,7 +1,8 @@
 /**
- * A file that is open for writing. Its writes are put in order and streamed into one PutObject. After any failure it
- * can no longer be committed, because clients close a file even if a write has failed. Many clients ignore the status
- * of the close, so each problem is reported by the earliest request that can detect it.
+ * A file that is open for writing over SFTP. Its writes are put in order and streamed into one PutObject. After any
+ * failure the upload cannot be committed: clients close a file even if a write has failed, and that close must not
+ * store an incomplete object. Many clients ignore the status of the close, so each problem is reported by the earliest
+ * request that can detect it.
  */
 import { LIMITS, type NodeUsage } from '../limits.js';
 import { hasS3Code, SftpError, unlessStatus } from '../status.js';
@@ -17,7 +18,7 @@ export interface WriteMode {
   readonly isExclusive: boolean;
 }
 
-/** The memory of a waiting write, beyond its data. */
+/** The estimated memory that an entry of `#waiting` takes in addition to its data. */
 const ENTRY_BYTES = 512;
 
 const partialWrite = (): SftpError =>
@@ -32,7 +33,7 @@ export class Upload {
   #waitingBytes = 0;
   /** The number of bytes sent to the PutObject. */
   #written = 0;
-  /** The bytes of all writes, and the end of the farthest one. */
+  /** `#received` is the total size of all writes, and `#end` the highest offset at which a write has ended. */
   #received = 0;
   #end = 0;
   /** The size that the client has set. */
@@ -46,8 +47,8 @@ export class Upload {
   );
 
   /**
-   * @param keptSize the size of an existing file that was not truncated and must be overwritten fully; Infinity if
-   * unknown
+   * @param keptSize if an existing file was opened without truncation, its size, or Infinity if that is unknown;
+   * otherwise 0. The upload is committed only if it overwrites at least this many bytes.
    */
   private constructor(
     readonly path: Path,
@@ -85,7 +86,7 @@ export class Upload {
     return Math.max(this.#end, this.#declaredSize);
   }
 
-  /** `data` is not used after the call. */
+  /** The caller may reuse `data` once the returned promise has settled. */
   write(offset: number, data: Buffer): Promise<void> {
     return this.#change(async () => {
       if (data.length === 0) return;
@@ -110,7 +111,7 @@ export class Upload {
     });
   }
 
-  /** As in POSIX, the parts that were never written are zeros. */
+  /** Stores the object. As in POSIX, the parts that were never written are filled with zeros. */
   async commit(): Promise<void> {
     if (this.#failure !== undefined) throw this.#failure;
     if (this.#written < this.keptSize) {
@@ -153,7 +154,7 @@ export class Upload {
       throw new SftpError('unsupported', `The holes of a sparse file must not exceed ${LIMITS.holeBytes} bytes.`);
   }
 
-  /** The position of a write among those that wait. */
+  /** The index in `#waiting` at which a write belongs. Throws if the write overlaps an earlier one. */
   #placeOf(offset: number, length: number): number {
     const index = this.#waiting.findLastIndex((other) => other.offset <= offset) + 1;
     const [before, after] = [this.#waiting[index - 1], this.#waiting[index]];
