@@ -68,10 +68,13 @@ export interface OpenServer {
   readonly consolePort: number | undefined;
   readonly frontEnds: FrontEndAddresses;
   drives(): DriveStatus[];
-  /** A notice for the operator about what is served; undefined if nothing is unusual. */
+  /** A notice for the operator about an unusual mode of operation, such as running on Windows; undefined if none. */
   readonly notice: string | undefined;
   readonly setCertificate: (certificate: Certificate) => void;
-  /** Logs unsupported features that are configured on the drives, naming a few buckets or all. Never rejects. */
+  /**
+   * Logs the unsupported features that are configured on the drives. With `isWhole`, it names all affected buckets,
+   * otherwise only a few. Never rejects.
+   */
   logUnsupportedRules(options: { readonly isWhole: boolean }): Promise<void>;
   /** Waits up to `limitMs` for requests in flight, then closes the drives. Call it again to shorten the wait. */
   close(limitMs: number): Promise<void>;
@@ -81,7 +84,7 @@ export interface OpenServer {
 interface Services extends Pick<OpenServer, 'asked'> {
   readonly store: Store;
   readonly pools: NodePools;
-  /** MTS_LIFECYCLE_DAY. */
+  /** The length of a day in lifecycle rules, from MTS_LIFECYCLE_DAY, for tests; undefined for a real day. */
   readonly dayMs: number | undefined;
   readonly documents: Documents;
   readonly caches: CacheSync;
@@ -96,7 +99,10 @@ interface ProvisionedConfig extends ServerConfig {
   readonly provisioning: Provisioning | undefined;
 }
 
-/** Opens a server. If it cannot start, throws a UsageError with nothing written and nothing left open. */
+/**
+ * Opens a server. If it cannot start, closes whatever it has opened and throws: a UsageError if the configuration is at
+ * fault.
+ */
 export async function openServer(config: ServerConfig): Promise<OpenServer> {
   const front = new RequestRouter({ provisions: config.apply !== undefined });
   const services = new Closing();
@@ -204,7 +210,7 @@ async function openServices(
     isReadOnly || (opened.emptiedPools ?? []).length === 0
       ? undefined
       : (await import('./node/old-drives.js')).retireOldDrives({ args: config.drives, layout, opened, log });
-  // A failing old disk must not prevent the start.
+  // Limit the wait, because a failing drive of a decommissioned pool must not prevent the start.
   if (ownOldDrives !== undefined) await withLimit(ownOldDrives, OLD_DRIVES_MS);
   if (isFirst(layout)) await store.rememberPools();
   const documents = new Documents(store, keysOf(s3, kms));
@@ -258,7 +264,7 @@ async function openServices(
   const records = sendLogs({ ...delivery, served, deploymentId, node: self, tracer });
   services.defer(() => records.close());
   const endpoint = `${node.scheme}://${self}`;
-  // `serve` lets the workers handle their waiting requests, so the event and audit targets must be open by now.
+  // After `serve`, worker processes can handle S3 requests, so the event and audit targets must already be open.
   await workers?.serve(
     { layout, standardClass, reducedClass, allowRootDrive, endpoint, storedSettings: served.atStart.stored },
     { opened, drives, locker, store, announceBucket, targets, replication, identities, history, admission },

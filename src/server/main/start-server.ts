@@ -11,7 +11,10 @@ import { WINDOWS_NOTICE } from '../../engine/drive/index.js';
 import { IS_WINDOWS } from '../../shared/platform/index.js';
 
 export interface StartServerOptions {
-  /** Drive arguments as for `mts server`, which are kept after closing; or a number of temporary drives. Default 1. */
+  /**
+   * Drive arguments as for `mts server`, or a number of temporary drives. Only temporary drives are removed on close.
+   * Default 1.
+   */
   readonly drives?: readonly string[] | number;
   /** Default 0: a free port. */
   readonly port?: number;
@@ -19,7 +22,7 @@ export interface StartServerOptions {
   readonly address?: string;
   /** At least 3 characters. Default `minioadmin`. */
   readonly accessKey?: string;
-  /** At least 8 characters. Default `minioadmin`, which then works only through localhost. */
+  /** At least 8 characters. If omitted, it is `minioadmin`, and the credentials work only through localhost. */
   readonly secretKey?: string;
   /** Required in signatures and reported as the bucket location. Default: any region is accepted. */
   readonly region?: string;

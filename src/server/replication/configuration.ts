@@ -1,4 +1,7 @@
-/** Changes of a bucket's remote targets and rules. Each is checked against the target before it is stored. */
+/**
+ * Changes a bucket's remote targets and replication rules. A change that adds a target, changes how one is reached, or
+ * enables a rule is checked by contacting the target before it is stored.
+ */
 import { shortened, type Random } from '../../shared/base/index.js';
 import {
   checkReplication,
@@ -29,13 +32,13 @@ export interface ConfigurationOptions {
 
 export interface BucketReplication {
   readonly rules: readonly ReplicationRule[];
-  /** With their secrets. */
+  /** The remote targets, including their secret keys. */
   readonly targets: readonly RemoteTarget[];
 }
 
 export type NewTarget = Omit<RemoteTarget, 'arn' | 'sourcebucket'>;
 
-/** The methods throw ReplicationError, and what the store throws. */
+/** The methods throw ReplicationError, and pass on the errors of the store. */
 export class ReplicationConfiguration {
   constructor(private readonly options: ConfigurationOptions) {}
 
@@ -43,7 +46,7 @@ export class ReplicationConfiguration {
     return this.#of(bucket, await this.options.store.bucketSettings(bucket));
   }
 
-  /** The targets of enabled rules, or the one of them with this ARN. Throws if there is none. */
+  /** The targets of enabled rules, or only the one with `arn` if that is given. Throws if there is none. */
   async usedTargets(bucket: string, arn: string | undefined): Promise<readonly RemoteTarget[]> {
     const { rules, targets } = await this.read(bucket);
     const used = targets.filter((target) => rules.some((rule) => rule.isEnabled && rule.arn === target.arn));
@@ -62,7 +65,7 @@ export class ReplicationConfiguration {
           targetName(target) === targetName(added) && target.credentials.accessKey === added.credentials.accessKey,
       );
       if (same === undefined) return { targets: [...targets, added] };
-      // The settings of a target that rules use are changed only by an update.
+      // If a rule uses the existing target, take only the new credentials. `updateTarget` changes its other settings.
       const isUsed = rules.some((rule) => rule.arn === same.arn);
       added = isUsed ? { ...same, credentials: added.credentials } : { ...added, arn: same.arn };
       return { targets: targets.map((target) => (target === same ? added : target)) };
@@ -110,7 +113,10 @@ export class ReplicationConfiguration {
     });
   }
 
-  /** As in MinIO, the targets are removed with the rules. It works without the KMS key that encrypts them. */
+  /**
+   * Removes all rules and, as in MinIO, all targets too. This works without the KMS key that encrypts the stored
+   * targets.
+   */
   async removeAll(bucket: string): Promise<void> {
     await this.#exclusively(bucket, (lock) => this.#store(bucket, { rules: [], targets: [] }, lock));
   }
@@ -136,7 +142,10 @@ export class ReplicationConfiguration {
     return this.editUnder(unshared('the change depends only on the configuration that it reads'), bucket, change);
   }
 
-  /** As `edit`, for a change that was decided under another lock. */
+  /**
+   * Like `edit`, for a change that the caller decided while holding the lock `outer`. The write checks that this lock
+   * is still held.
+   */
   editUnder(
     outer: Guard,
     bucket: string,

@@ -1,5 +1,5 @@
 /**
- * Refusals of replication settings, with MinIO's codes. The S3 and admin APIs take the status from their error table.
+ * Errors for rejected replication settings, with MinIO's codes. The S3 and admin APIs map each code to an HTTP status.
  */
 
 export type ReplicationErrorCode =

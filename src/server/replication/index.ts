@@ -13,6 +13,6 @@ export { TRANSFER_WAIT_MS } from './senders.js';
 export { senderName, TargetClients } from './target-clients.js';
 export type * from './status.js';
 export { targetName, type RemoteTarget } from './targets.js';
-/** The transfer of one version to another server. */
+/** Loads the code that transfers one version to another server. */
 export const loadTransfer = () => import('./transfer/index.js');
 export type { OutgoingObject } from './transfer/index.js';

@@ -43,7 +43,7 @@ export interface LoadSample extends Amount {
 export class LoadMeter {
   readonly #levels: Readonly<Record<keyof Load, LevelMeter>>;
 
-  /** @param total also counts this meter's transfers */
+  /** @param total the meter of the wider scope (the bucket or the node), which also counts this meter's transfers */
   constructor(
     clock: Clock,
     private readonly total?: LoadMeter,

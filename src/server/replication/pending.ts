@@ -11,7 +11,8 @@ export interface PendingVersion {
 }
 
 /**
- * The versions that the target `arn` lacks, oldest first. A text search skips replicated ones without decoding them.
+ * The versions that the target `arn` lacks, oldest first. A byte search for the status in each version's encoded
+ * metadata skips replicated versions without decoding them.
  */
 export function pendingVersions(
   settings: BucketSettings,
@@ -43,7 +44,7 @@ export function completedVersions(versions: readonly XlVersionEntry[], arn: stri
     .reverse();
 }
 
-/** The bytes that sending the version takes. */
+/** The bytes of object data to send for the version: 0 for a delete marker or a deleted version. */
 export function sizeOf(version: Version): number {
   return version.kind === 'object' && !isPurged(version.metaSys) ? version.size : 0;
 }
@@ -58,7 +59,10 @@ export function totalOf(versions: readonly PendingVersion[]): { count: number; b
 
 type KeyPage = Awaited<ReturnType<Store['records']['list']>>['keys'];
 
-/** The keys of a bucket with all their records. Throws read-quorum, and the signal's reason. */
+/**
+ * Lists the keys of a bucket in pages, each key with the metadata of all its versions. Throws the StorageError
+ * `read-quorum`, and the signal's reason if it is aborted.
+ */
 export async function* keyPages(
   { records }: Pick<Store, 'records'>,
   bucket: string,

@@ -21,7 +21,10 @@ const SKIP_MS = 5000;
 /** The statuses of a failed condition or range, which show that the target has the object. */
 const CONDITION_STATUSES = [304, 412, 416];
 
-/** A response, the status of a refusal, or undefined for a target that is offline. */
+/**
+ * A successful response, the HTTP status (below 500) of an unsuccessful one, `overloaded` if the request failed because
+ * of overload, or undefined if the target is offline, failed or may not be asked.
+ */
 type TargetResponse = S3ClientResponse | number | 'overloaded' | undefined;
 
 const hasObject = (response: TargetResponse): boolean =>
@@ -47,7 +50,10 @@ export interface ProxyOptions {
   readonly kms: Kms | undefined;
   readonly clock: Clock;
   readonly onProxied: (bucket: string, operation: string, isFailed: boolean) => void;
-  /** False while this site may not send to the given site, as after a removal from the replication. Never rejects. */
+  /**
+   * False while this site may not send requests to the given peer site, for example after this site was removed from
+   * site replication. Never rejects.
+   */
   readonly mayAskSite: (deploymentId: string) => Promise<boolean>;
 }
 
@@ -63,8 +69,9 @@ export class TargetProxy {
   constructor(private readonly options: ProxyOptions) {}
 
   /**
-   * The response of the first target that has the object, the status of a failed condition, or `overloaded` if a target
-   * may have it. Like the other methods, it rejects only for a lack of descriptors or memory.
+   * The response of the first target that has the object, or the status with which it reports a failed condition or
+   * range. If no target has the object: `overloaded` if one could not answer because of overload and so may have it,
+   * otherwise undefined. Like the other methods, it rejects only if this process lacks file descriptors or memory.
    */
   async read(settings: BucketSettings, request: ProxiedRequest): Promise<TargetResponse> {
     const targets = await this.#targetsFor(settings, request);
@@ -95,7 +102,10 @@ export class TargetProxy {
     return applied[0] ?? responses.find((response) => response === 'overloaded');
   }
 
-  /** The version, or the key's current object, on each target to which its deletion would replicate. */
+  /**
+   * Looks up the version, or the key's current version if `versionId` is absent, on each target to which a deletion of
+   * it would be replicated. Returns one item for each target that has it or may have it.
+   */
   async copiesOf(
     settings: BucketSettings,
     { bucket, key, versionId }: Pick<ProxiedRequest, 'bucket' | 'key'> & Pick<TargetCopy, 'versionId'>,
@@ -105,7 +115,7 @@ export class TargetProxy {
     const copyOn = async (target: RemoteTarget): Promise<TargetCopy[]> => {
       const response = await this.#ask(settings, target, request);
       if (response === 404) return [];
-      // 400: an SSE-C object. 405: a delete marker.
+      // A HEAD gets 400 for an SSE-C object and 405 for a delete marker. Both exist, but the target gives no details.
       if (response === 400 || response === 405) return [{}];
       if (typeof response !== 'object') return siteArns(settings).includes(target.arn) ? [{}] : [];
       const { headers } = response;
@@ -207,7 +217,8 @@ export class TargetProxy {
     } catch (error) {
       if (isOverload(error)) return 'overloaded';
       if (isS3Error(error) && error.status < 500) return error.status;
-      // The target may be unable to serve only this object, so it is skipped only if a health check fails too.
+      // The failure may concern only this object, so the target is skipped for SKIP_MS only if a health check fails
+      // too.
       const { checkVersioning } = await import('./target-checks.js');
       await clients
         .of(target)

@@ -24,7 +24,10 @@ export interface ReplicationOptions
   readonly deploymentId: string;
   readonly instanceId: string;
   readonly authorities: readonly string[];
-  /** Frees a request's concurrency slot while it waits for a target, because the target's own requests may need it. */
+  /**
+   * Frees a client request's concurrency slot while the request waits for a target. The target may send requests of its
+   * own to this server before it responds, and those need slots too.
+   */
   readonly withoutPlace?: (wait: Promise<unknown>) => Promise<void>;
 }
 
@@ -48,7 +51,9 @@ export interface SiteHooks {
   recorded(change: RecordedChange): void;
   /**
    * Throws while this site may not send to the peer site `deploymentId`, for example until it has received that site's
-   * deletions. A change that this process accepted (`isNew`) need not wait for them.
+   * deletions.
+   * @param isNew the change was accepted by this process, so it need not wait for the peer's deletions
+   * @param hasOldTags a change of tags from before this process started is still to be sent
    */
   requireCurrent(deploymentId: string, isNew: boolean, hasOldTags: boolean): Promise<void>;
   /** Whether a client's request for an object that this site lacks may be passed to the peer site. Never rejects. */
@@ -99,7 +104,7 @@ export class Replication {
     );
   }
 
-  /** Starts sending. Not for a read-only server. */
+  /** Starts sending. It must not be called on a read-only server. */
   start(): void {
     const { store, log } = this.options;
     store.addScanHook(replicationScanHook(store, this.#senders));
@@ -126,7 +131,7 @@ export class Replication {
     await (this.options.withoutPlace?.(wait) ?? wait);
   }
 
-  /** Queues a version for all targets, whatever its status says. */
+  /** Queues a version for all targets, regardless of its replication status. */
   async sendAsNew(bucket: string, key: string, versionId: string): Promise<void> {
     const { store, clock } = this.options;
     const settings = await store.bucketSettings(bucket);
@@ -158,7 +163,10 @@ export class Replication {
     if (isFailed) counts.failed++;
   }
 
-  /** Applies settings that were stored without `configuration`, or the removal of a bucket. Never rejects. */
+  /**
+   * Makes replication pick up a bucket's current rules and targets. Call it after they were stored other than through
+   * `this.configuration`, or after the bucket was deleted. Never rejects.
+   */
   configured(bucket: string): Promise<void> {
     return this.#senders.configured(bucket);
   }
@@ -222,7 +230,7 @@ export class Replication {
       }
   }
 
-  /** Compares the bucket with a target, version by version. Throws what listing either side throws. */
+  /** Compares the bucket with a target, version by version. Throws if either side cannot be listed. */
   async *verify(bucket: string, target: RemoteTarget, options: VerifyOptions): AsyncGenerator<VerifyLine, void> {
     const { verifyTarget } = await import('./verify.js');
     const queue = (change: RecordedChange): Promise<unknown> => this.#senders.deliver({ ...change, kind: 'change' });
@@ -241,7 +249,7 @@ export class Replication {
       const all = await readTargets(bucket, await store.bucketSettings(bucket), kms);
       return all.some(({ arn, replicationSync }) => replicationSync === true && targets.some((one) => one.arn === arn));
     } catch {
-      // The bucket's sender will also fail to read the targets, and reports the error.
+      // The background task that replicates the bucket will also fail to read the targets, and reports the error.
       return false;
     }
   }

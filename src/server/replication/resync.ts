@@ -1,6 +1,7 @@
 /**
  * Resync: a job that compares every version with a target and sends what the target lacks. Its start and end are also
- * recorded in MinIO's `resync.bin`, so that either server continues a resync of the other.
+ * recorded in MinIO's `resync.bin`, so that after a switch between MinIO and mts on the same drives, an unfinished
+ * resync is continued.
  */
 import { createHash } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
@@ -60,7 +61,10 @@ interface Params {
   readonly arn: string;
   readonly id: string;
   readonly beforeMs: number;
-  /** True if no age was given. Versions after `beforeMs` are then included too: a fast clock may have dated them. */
+  /**
+   * True if the request had no `olderThanMs`. Versions dated after `beforeMs` are then included too, because an
+   * existing version can have such a date if it was written by a server whose clock was ahead.
+   */
   readonly isWhole?: boolean | undefined;
 }
 
@@ -135,7 +139,10 @@ export class Resync {
     return statuses;
   }
 
-  /** Sends what the target lacks of one key. Undefined while the target is offline. Throws aborted. */
+  /**
+   * Sends the versions of one key that the target lacks. Resolves to undefined while the target is offline. Throws the
+   * StorageError `aborted` if `signal` is aborted.
+   */
   async sendKey(
     { bucket, arn, beforeMs = Number.MAX_SAFE_INTEGER }: { bucket: string; arn: string; beforeMs?: number | undefined },
     key: string,
@@ -145,7 +152,7 @@ export class Resync {
     return ((await untilAborted(delivery, signal))?.value ?? undefined) as KeyResult | undefined;
   }
 
-  /** Harmless where none is running. */
+  /** Cancels the resync to the target. Does nothing if none is running. */
   async cancel(bucket: string, arn: string): Promise<void> {
     await this.options.store.jobs.cancel(jobId({ bucket, arn })).catch((error: unknown) => {
       if (!(error instanceof JobError)) throw error;

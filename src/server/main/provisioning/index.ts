@@ -1,4 +1,8 @@
-/** Applies the file of MTS_APPLY_FILE before the server reports ready. Only a server with such a file loads this. */
+/**
+ * Applies the provisioning file that MTS_APPLY_FILE names, before the server reports ready. The file declares buckets,
+ * users, policies and so on. Afterwards, the server is compared with the file regularly, and the differences are
+ * reported. Only a server with such a file loads this module.
+ */
 import type { Held } from '../../../engine/cluster/index.js';
 import type { Documents, Store } from '../../../engine/store/index.js';
 import {
@@ -26,13 +30,16 @@ const LOCK = 'mts/provisioning.json.lock';
 const LOCK_WAIT_MS = 5000;
 const RETRY_MS = 1000;
 /**
- * How long the start waits for a quorum or the KMS. After that, a deployment with data serves what it can, and applies
- * the file later.
+ * How long the server's start waits for a quorum or the KMS in order to apply the file. After that, a deployment that
+ * already has data starts serving, and keeps retrying in the background.
  */
 const WAIT_MS = 30_000;
 /** How long a metrics scrape waits for a comparison of the server with the file. */
 const SCRAPE_WAIT_MS = 2000;
-/** Scrapes start a comparison only after this many times the duration of the last one, which limits their cost. */
+/**
+ * After a comparison has started, scrapes start no other one for this many times its duration. That limits the share of
+ * time spent on comparisons.
+ */
 const PAUSE_FACTOR = 10;
 /** The server is also compared at this interval, so that the log shows a manual change even without scrapes. */
 const COMPARE_MS = 10 * 60_000;
@@ -52,7 +59,8 @@ interface Tools {
 type Reporter = NonNullable<AdminContext['provisioning']>;
 
 /**
- * True if the error is worth a retry. An internal error or a full drive is not, so the file's entry is skipped instead.
+ * True if the error is worth a retry. An internal error or a full drive is not: the entry of the file that ran into it
+ * is skipped instead.
  */
 function isTemporary(error: unknown): boolean {
   if (error instanceof StoppedError) return true;
@@ -71,7 +79,7 @@ export class Provisioning implements Reporter {
   readonly #closing = new AbortController();
   #tools: Tools | undefined;
   #running: Promise<unknown> = Promise.resolve();
-  /** Why the server rejected requests of this start, by entry. */
+  /** Why the server rejected changes while the file was applied, by entry of the file, such as `user app`. */
   #failures: ReadonlyMap<string, string> = new Map();
   /**
    * The explanation that is reported with each difference from the file: why it exists, or what the next start does.
@@ -90,7 +98,10 @@ export class Provisioning implements Reporter {
     void stopped?.then(() => this.#closing.abort());
   }
 
-  /** Resolves when the server may serve. Throws StoppedError, and UsageError if empty drives cannot take the file. */
+  /**
+   * Resolves when the server may start serving. Throws StoppedError if the server is stopped first, and UsageError if
+   * the deployment has no data yet and the file cannot be applied.
+   */
   async apply(tools: Tools): Promise<void> {
     this.#tools = tools;
     const watch = async (serve: () => void): Promise<void> => {
@@ -120,7 +131,10 @@ export class Provisioning implements Reporter {
     await Promise.allSettled([this.#running, this.#comparing]);
   }
 
-  /** @param stopWaiting lets the server start while this continues */
+  /**
+   * Applies the file, and retries after temporary errors.
+   * @param stopWaiting lets the server start serving while the retries continue
+   */
   async #run(tools: Tools, stopWaiting: () => void): Promise<void> {
     const { name } = this.file;
     const { log, isReadOnly } = tools.node;
@@ -166,11 +180,11 @@ export class Provisioning implements Reporter {
       return log.info(`${file.name} is not applied: ${this.#outlook}`);
     }
     try {
-      // Do not plan while this site may be behind the primary site, because the plan could undo a revocation made
-      // there.
+      // With site replication, do not plan changes while this site may lack changes of the primary site, because the
+      // plan could undo a revocation made there.
       if (!isCurrent) throw new StorageError('primary-unavailable', 'the primary site is unavailable');
-      // On empty drives, a file that cannot be applied in full stops the start. No client loses access to data that
-      // way, and the operator sees the problem at once.
+      // On a deployment without data, a file that cannot be applied in full stops the server's start: `makePlan` throws
+      // for such a file. No client loses access to data that way, and the operator sees the problem at once.
       if (!this.#hasData) await provision.makePlan(target, file);
       this.#hasData = true;
       const { steps, warnings } = (await provision.planStart(start)).plan;
@@ -197,7 +211,7 @@ export class Provisioning implements Reporter {
     });
   }
 
-  /** Logs the differences that the previous comparison did not have. */
+  /** Compares the server with the file, and logs the differences that the previous comparison did not find. */
   #compare(): Promise<void> {
     const [tools, { name }, startedMs] = [this.#tools, this.file, performance.now()];
     if (tools === undefined) return Promise.resolve();

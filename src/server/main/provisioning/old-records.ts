@@ -1,6 +1,8 @@
 /**
- * Releases 0.5 and 0.6 recorded the last file that they applied, and left changes by hand alone while it stayed the
- * same. An upgrade must not undo those changes, so the file is applied only once such a record is deleted.
+ * Releases 0.5 and 0.6 each stored a record of the last provisioning file that they applied at startup. While that file
+ * stayed the same, they did not apply it again, so an operator's manual changes survived restarts. The current release
+ * applies the file at every start. So that an upgrade does not undo those manual changes, it does not apply the file
+ * while such a record exists, and deletes the record once the file is edited or matches the server.
  */
 import { createHmac, hash } from 'node:crypto';
 import type { Documents } from '../../../engine/store/index.js';
@@ -13,23 +15,30 @@ import { IDENTITIES_LOCK } from '../node/identities.js';
 
 const [PATH_05, PATH_06] = ['mts/provisioning.json', 'mts/startup-file.json'];
 /**
- * Keeps the digests of used secret keys from both records. They can only be checked against a file, so they cannot be
- * converted to the current format.
+ * When the records are deleted, their digests of applied secret keys are kept here. A digest can only be checked
+ * against a key that a provisioning file supplies, so the digests cannot be converted to the format of
+ * `RetiredSecrets`.
  */
 const SECRETS_PATH = 'mts/retired-secrets/earlier-releases.json';
 
 type Fields = Readonly<Record<string, readonly string[]>>;
 type Stored = Readonly<{
-  /** From 0.5: the digests of whole files, oldest first, and of the last values, by `SECTION/NAME` and field. */
+  /**
+   * From 0.5: `files` has the digests of all applied files, oldest first. `entries` has the digests of the last applied
+   * values, by `SECTION/NAME` and field.
+   */
   files?: string[] | undefined;
   entries?: unknown;
-  /** From 0.6: the slow digest of the file, and an HMAC of each account with each of its secret keys. */
+  /**
+   * From 0.6: `digest` is the scrypt digest of the last applied file. `secrets` has an HMAC for each pair of an account
+   * name and a secret key that was applied to it.
+   */
   digest?: string | undefined;
   secrets?: string[] | undefined;
   salt?: string | undefined;
   /**
-   * From 0.6: the last file in the record of 0.5 at that time. If that has changed since, the record of 0.5 is the
-   * newer one.
+   * From 0.6: the last item of `files` in the record of 0.5, at the time when 0.6 wrote its own record. If that item
+   * has changed since, the record of 0.5 is the newer one.
    */
   oldFile?: string | undefined;
 }>;
@@ -68,9 +77,10 @@ const entryDigests = (declared: Declared): (readonly [id: string, fields: Fields
   );
 
 /**
- * The entries of the file whose secret key release 0.5 has applied at some time. Its record has the digests of the last
- * values, but an earlier key is only part of the digest of a whole earlier file. To find such a key, this builds the
- * likely earlier files from the current one and compares their digests.
+ * The IDs (`SECTION/NAME`) of the file's entries whose secret key release 0.5 has applied at some time. The record of
+ * 0.5 has a digest of each entry's last key, but an earlier key survives only within the digest of a whole earlier
+ * file. To find such a key, this builds likely earlier files from the current file and the recorded values, and looks
+ * their digests up in `files`.
  */
 function appliedEntries({ files = [], entries = {} }: Stored, declared: Declared): Set<string> {
   const [all, last] = [entryDigests(declared), entries as Readonly<Record<string, Fields>>];
@@ -96,16 +106,17 @@ interface Options {
 }
 
 /**
- * Marks the file's secret keys as retired if an earlier release has applied them and the server now has other ones. The
- * file can then set them again only with a confirmation, so that it does not undo a key rotation.
+ * Records a secret key of the file as retired if an earlier release has applied it and the account no longer has it. A
+ * retired key is set again only after an operator confirms that in `mts apply`, so a start cannot undo a key rotation.
  */
 async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, accounts, rootSecret }: Options) {
   const [applied, hmacs] = [appliedEntries(used, file.declared), new Set(used.secrets)];
   const key = await slowDigest(rootSecret, used.salt ?? '');
   const hasHmac = (...pair: string[]): boolean =>
     hmacs.has(createHmac('sha256', key).update(JSON.stringify(pair)).digest('base64url').slice(0, 22));
-  // The HMAC of two empty texts is a check value. If it is missing, the root password has changed and no HMAC can be
-  // verified, so the keys count as used only if the file is the same.
+  // The HMACs are keyed with the root password, and the record includes the HMAC of two empty strings as a check value.
+  // If that is not found, the root password has changed and no HMAC can be verified. All keys of the file then count as
+  // applied if it is the same file as the recorded one.
   const areAllUsed = isSameFile && !hasHmac('', '');
   for (const section of ['users', 'accessKeys'] as const)
     for (const [name, { secretKey }] of file.declared[section]) {
@@ -114,13 +125,17 @@ async function retireUsed(used: Stored, isSameFile: boolean, { documents, file, 
       const added = documents.locked(IDENTITIES_LOCK, (lock) =>
         new RetiredSecrets(documents).add(name, secretKey, lock),
       );
-      // Ignore a damaged list of retired secrets. While it is damaged, every secret key of its accounts needs a
-      // confirmation.
+      // Ignore a damaged list of retired secrets. That is safe: while a list is damaged, setting any secret key for the
+      // accounts that it covers needs a confirmation.
       await orUndefined(added, 'state-unreadable');
     }
 }
 
-/** Resolves to false while the start must only report its differences. Throws store errors. */
+/**
+ * Retires the secret keys that the old records show as replaced, and deletes the records when they are no longer
+ * needed. Resolves to true if the file may be applied, and to false if the server must only report how it differs from
+ * the file. Throws store errors.
+ */
 export async function adoptRecords(options: Options): Promise<boolean> {
   const { documents, file, log, matches } = options;
   let isDamaged = false;
@@ -130,7 +145,8 @@ export async function adoptRecords(options: Options): Promise<boolean> {
       log.error(`${error.message}; run "mts apply", and restart once the server matches the file`);
       return void (isDamaged = true);
     });
-  // Read the secrets last: another node writes them before it deletes the records, so none is missed.
+  // Read SECRETS_PATH last. Another node writes it before it deletes the two records, so the digests are found in at
+  // least one of the places.
   const [of05, of06, kept] = [await load(PATH_05), await load(PATH_06), await load(SECRETS_PATH)];
   const hasRecord = isDamaged || (of05 ?? of06) !== undefined;
   if (!hasRecord && kept === undefined) return true;

@@ -32,8 +32,9 @@ export async function findServers(paths: readonly string[]): Promise<DriveUse[]>
 }
 
 /**
- * Throws a UsageError if a MinIO serves one of the directories, because MinIO ignores the claims with which mts servers
- * keep each other off a drive. It refuses only if that is certain, because a wrong refusal is an outage.
+ * Throws a UsageError if a MinIO serves one of the directories. The check is needed because MinIO ignores the per-drive
+ * locks that keep two mts servers off the same drive. It throws only if MinIO's use of the directory is certain,
+ * because wrongly refusing to start would cause an outage.
  */
 export async function refuseRunningMinio(
   paths: readonly string[],
@@ -57,7 +58,7 @@ export async function refuseRunningMinio(
   );
 }
 
-/** Empty if the process is no server, or has invalid arguments. */
+/** Which of `paths` the process uses as drives. Empty if the process is not a server, or has invalid arguments. */
 async function usesBy(pid: string, paths: readonly string[], mayGuess: boolean): Promise<DriveUse[]> {
   const server = await serverProcess(pid);
   if (server === undefined) return [];
@@ -77,7 +78,7 @@ async function usesBy(pid: string, paths: readonly string[], mayGuess: boolean):
       if (own !== undefined) shared.set(its, own);
     }
     if (shared.size > 0 && typed.some(isUrl)) {
-      // Without the process's address, it is unknown which of the drive URLs are its own.
+      // Without the process's listen address, it is unknown which of the drive URLs refer to that process's own drives.
       if (!isKnown && !hasFlag(words, 'address')) return [];
       const options = { listen: parseListenAddress(address), hosts: await hostsOf(pid), setDriveCount };
       const all = (await parseDriveArguments(drives, options)).pools.flatMap((pool) => pool.drives);

@@ -11,12 +11,15 @@ interface Mount {
   readonly id: string;
   readonly parent: string;
   readonly device: string;
-  /** The directory of the file system that is mounted. */
+  /** The directory within the file system that appears at the mount point: `/`, except for a bind mount. */
   readonly root: string;
   readonly point: string;
 }
 
-/** Returns a function that finds which of `own` is the directory that the process reaches by a path. */
+/**
+ * Returns a function that takes a path as the process `pid` sees it, and finds the path in `own` that is the same
+ * directory. `own` holds paths as this process sees them.
+ */
 export async function directoryFinder(
   pid: string,
   own: readonly string[],
@@ -53,7 +56,7 @@ function locationOf(path: string, mounts: readonly Mount[]): string | undefined 
   if (!posix.isAbsolute(path)) return undefined;
   const whole = posix.join(path, '/');
   const above = mounts.filter(({ point }) => whole.startsWith(posix.join(point, '/')));
-  // Of two mounts with one parent, that with the shorter path hides the other.
+  // If two of these mounts have the same parent mount, the one with the shorter mount point hides the other.
   above.sort((one, other) => one.point.length - other.point.length);
   let found = above.find(({ id, parent }) => id === parent || !above.some((other) => other.id === parent));
   for (

@@ -1,4 +1,4 @@
-/** The server processes in Linux's /proc. Other systems show none. */
+/** Finds and inspects MinIO and mts server processes through Linux's /proc. On other systems, none are found. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { readFile, readlink, stat } from 'node:fs/promises';
 import { isAbsolute } from 'node:path';
@@ -58,13 +58,14 @@ export function otherProcesses(): string[] {
 }
 
 /**
- * True for a real MinIO. The name is not enough, because mts and shell scripts can have it too, and another user's
- * executable is unreadable. But only Go's runtime handles the highest real-time signals, which /proc shows to everyone.
+ * True for a real MinIO, or its fork Silo. The process name is not enough, because mts and shell scripts can be named
+ * `minio` too, and another user's executable cannot be read. So this also checks for a Go program: only Go's runtime
+ * catches the highest real-time signals, and /proc shows the caught signals (SigCgt) to every user.
  */
 export const isMinio = (pid: string): boolean =>
   MINIO_NAME.test(readAtOnce(`/proc/${pid}/comm`)) && /^SigCgt:\s+[7f]f/m.test(readAtOnce(`/proc/${pid}/status`));
 
-/** Undefined for another program, and for a zombie, whose command line is empty. */
+/** Undefined if the process is not a MinIO or mts server, or is a zombie, whose command line is empty. */
 export async function serverProcess(pid: string): Promise<ServerProcess | undefined> {
   const words = (await readOfProcess(pid, 'cmdline')).split('\0').filter((word) => word !== '');
   const at = words.indexOf('server');
@@ -96,7 +97,10 @@ export async function variablesOf(
   }
 }
 
-/** A process in another network namespace has addresses of its own, and so is another node of the layout. */
+/**
+ * Host name resolution, and the test for local addresses, as seen by the process. A process in another network
+ * namespace has its own addresses, so it is another node of a cluster: different drive URLs are local to it.
+ */
 export async function hostsOf(pid: string): Promise<typeof systemHosts> {
   const [own, its] = await Promise.all(['self', pid].map((each) => readlink(`/proc/${each}/ns/net`).catch(() => each)));
   if (its === own) return systemHosts;

@@ -1,4 +1,4 @@
-/** The drives and the address of a server that is started with given words and variables. */
+/** Works out a server's drives and listen address from its command line and environment variables. */
 import type { PlanOptions } from '../../../engine/cluster/index.js';
 import { driveArguments, serverCommand, type Environment, type ServerCommand } from '../../../shared/service/index.js';
 import { driveOptions } from '../settings/root-drive.js';
@@ -9,7 +9,7 @@ export interface ServerSetup extends ServerCommand {
 }
 
 /**
- * Throws a UsageError where the server would.
+ * Throws a UsageError if `mts server` would reject the arguments or variables.
  *
  * @param words the command line after `server`
  */

@@ -11,7 +11,10 @@ export function publicUrls(environment: Environment): PublicUrls {
   };
 }
 
-/** True if a proxy may serve the console and objects on one origin, even though they have different ports here. */
+/**
+ * True if the public URLs suggest that a reverse proxy serves the console and the S3 API on one origin, even if this
+ * server has a separate port for each: the console's URL has a path, or the same origin as the S3 API's URL.
+ */
 export function sharesPublicOrigin(environment: Environment): boolean {
   const { consoleUrl, serverUrl } = publicUrls(environment);
   return consoleUrl !== undefined && (consoleUrl.pathname !== '/' || consoleUrl.origin === serverUrl?.origin);

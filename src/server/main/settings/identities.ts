@@ -3,8 +3,8 @@ import type { Environment } from '../../../shared/service/index.js';
 import { isSwitchedOn } from './validate.js';
 
 /**
- * The CAs for verifying client certificates; undefined if none is requested. With an empty list, clients send any
- * certificate; otherwise only one from a listed CA.
+ * The CAs for verifying TLS client certificates; undefined if the server does not ask clients for a certificate. An
+ * empty list means that clients may send any certificate; otherwise it must be issued by a listed CA.
  */
 export function clientCaCertificates(
   environment: Environment,

@@ -38,9 +38,9 @@ export interface RootKeys {
 export const SET_ROOT_CREDENTIALS = 'set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD (at least 3 and 8 characters)';
 
 /**
- * The root credentials, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, or MINIO_ACCESS_KEY and MINIO_SECRET_KEY (as in
- * 2017), or the files named for them. Throws a UsageError if one of a pair is missing or too short, if the password is
- * a published example, or if a file that should contain them does not exist.
+ * The root credentials, from MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, from their older names MINIO_ACCESS_KEY and
+ * MINIO_SECRET_KEY, or from the files that the matching *_FILE variables name. Throws a UsageError if one of a pair is
+ * missing or too short, if the password is a published example, or if a file that should contain them does not exist.
  */
 export async function rootKeys(given: Environment): Promise<RootKeys> {
   const environment = await withFiles(given);
@@ -54,7 +54,8 @@ export async function rootKeys(given: Environment): Promise<RootKeys> {
           'the server would use the default credentials',
         `set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD, create the file, or unset ${missing}`,
       );
-    // The container image sets this: the default credentials would not work through a published port.
+    // The container image sets this variable. The default credentials work only from localhost, so they would be
+    // useless through a container's published port.
     if (isSwitchedOn(environment['MTS_REQUIRE_CREDENTIALS'] ?? ''))
       throw new UsageError('no root credentials are set', SET_ROOT_CREDENTIALS);
     return { accessKey: DEFAULT_ACCESS_KEY, secretKey: DEFAULT_SECRET_KEY, areDefaults: true, isRootLocalOnly: true };
@@ -100,7 +101,10 @@ export function formerRoot(environment: Environment): RootUser | undefined {
   );
 }
 
-/** Throws a UsageError if a key is too short or the access key is invalid in a signature. `names`: their origins. */
+/**
+ * Throws a UsageError if a key is too short, or if the access key has a character that is reserved in signatures.
+ * @param names where each key came from, such as a variable's name, for the error message
+ */
 export function checkKeys(
   accessKey: string,
   secretKey: string,
@@ -155,8 +159,8 @@ const listed = (text = ''): string[] =>
     .filter((name) => name !== '');
 
 /**
- * Whether all new objects are encrypted, from MINIO_KMS_AUTO_ENCRYPTION or its older name. Throws a UsageError if no
- * KMS is configured.
+ * Whether all new objects are encrypted, from MINIO_KMS_AUTO_ENCRYPTION or its older name. Throws a UsageError if the
+ * variable is on but no KMS is configured.
  */
 export function encryptsAll(environment: Environment): boolean {
   const setting = keyFrom(environment, ['MINIO_KMS_AUTO_ENCRYPTION', 'MINIO_SSE_AUTO_ENCRYPTION']);
@@ -188,8 +192,8 @@ function durationMs(environment: Environment, name: string, otherwise: number): 
 }
 
 /**
- * How many processes serve requests, from MTS_REQUEST_WORKERS. 1 means the server's only process; more run beside the
- * main process. Throws a UsageError.
+ * How many processes serve requests, from MTS_REQUEST_WORKERS. With 1, the server is a single process. A higher number
+ * is the number of worker processes that run in addition to the main process. Throws a UsageError.
  */
 export function requestWorkers(environment: Environment): number | 'auto' {
   const text = environment['MTS_REQUEST_WORKERS'] ?? '';
@@ -204,8 +208,8 @@ export function requestWorkers(environment: Environment): number | 'auto' {
 }
 
 /**
- * The length of a day in lifecycle rules, from MTS_LIFECYCLE_DAY; undefined for a real day. Logs a warning because of
- * its effect on objects. Throws a UsageError.
+ * The length of a day in lifecycle rules, from MTS_LIFECYCLE_DAY; undefined for a real day. Logs a warning if it is
+ * set, because a shorter day makes objects expire early. Throws a UsageError.
  */
 export function lifecycleDayMs(environment: Environment, log: Log): number | undefined {
   const ms = durationMs(environment, 'MTS_LIFECYCLE_DAY', 0);
@@ -226,5 +230,5 @@ export function hasConsole({ MINIO_BROWSER: text = '' }: Environment): boolean {
   return isOn;
 }
 
-/** Empty if the console shares the server's address. */
+/** The console's own listen address; empty if the console shares the server's address. */
 export const consoleAddress = ({ MINIO_CONSOLE_ADDRESS: text = '' }: Environment): string => text.trim();

@@ -1,6 +1,7 @@
 /**
- * How mts treats each of MinIO's environment variables. Variables for stored settings come from the settings table, and
- * the rest are listed here. docs/reference/settings.md shows both. The first row that matches a name applies.
+ * How mts treats each of MinIO's environment variables. Variables that override a stored setting (`mc admin config`)
+ * are derived from SUBSYSTEMS, and the rest are listed here. docs/reference/settings.md shows both kinds. The first row
+ * of KNOWN_SETTINGS that matches a name applies.
  */
 import { SUBSYSTEMS, variablesOf, type Subsystem } from '../../../shared/config/index.js';
 
@@ -18,11 +19,11 @@ export interface KnownSetting {
   readonly treatment: Treatment;
   /** The description of a supported variable, or the consequence of not applying it. */
   readonly meaning: string;
-  /** The fix for a rejected variable. */
+  /** For a `refused` variable: the fix that the error message suggests. */
   readonly remedy?: string;
-  /** The value that matches what mts does anyway. */
+  /** The value that asks for what mts does anyway. With that value, the variable is neither refused nor logged. */
   readonly fulfilledBy?: 'on' | 'off';
-  /** Rejected only if the server can write to the drives. */
+  /** The variable is refused only if the server can write to the drives, not with --read-only. */
   readonly isAboutChanges?: true;
 }
 
@@ -172,7 +173,7 @@ export const OWN_SETTINGS: readonly KnownSetting[] = [
   ),
 ];
 
-/** Each applied setting has its own row. The other settings of a subsystem share one. */
+/** Each setting that mts applies has its own rows. The other settings of a subsystem share one wildcard row. */
 const ofTable = (SUBSYSTEMS as readonly Subsystem[]).flatMap((subsystem): KnownSetting[] => {
   const star = subsystem.hasTargets === true ? '*' : '';
   const honoured = subsystem.settings

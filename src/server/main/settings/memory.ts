@@ -1,4 +1,4 @@
-/** MTS_MEMORY_BUDGET: the memory of a node for the object data of its transfers. */
+/** MTS_MEMORY_BUDGET: how much memory a node may use for the object data of uploads and downloads in progress. */
 import { formatSize, MEMORY_BUDGET_BYTES_MIN, parseSize, UsageError } from '../../../shared/base/index.js';
 
 const NAME = 'MTS_MEMORY_BUDGET';
@@ -6,9 +6,9 @@ const NAME = 'MTS_MEMORY_BUDGET';
 const DEFAULT_SHARE = 1 / 6;
 
 /**
- * The budget of each process of the node. Throws a UsageError.
+ * The budget of each process of the node: an equal share of the node's budget. Throws a UsageError.
  * @param availableBytes the memory of the machine, or the limit of the container
- * @param workerCount 1 for a single process; otherwise the main process gets a share too
+ * @param workerCount 1 for a single process; otherwise the number of worker processes besides the main process
  */
 export function processBudget(
   environment: Readonly<Record<string, string | undefined>>,

@@ -16,7 +16,7 @@ export interface OldConfig extends ConfigJson {
 
 const ROOT_VARIABLES = ['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY'];
 
-/** MinIO's configuration directory, which now holds only the certificates and the old file. */
+/** MinIO's configuration directory, which holds only the TLS certificates and the old `config.json`. */
 export const settingsFolder = (given: string | undefined): string => given ?? join(homedir(), '.minio');
 
 /** True if the home directory exists, but this user may not enter it. */
@@ -27,8 +27,9 @@ export const isHomeClosed = (): Promise<boolean> =>
   );
 
 /**
- * Returns undefined if there is no file. Throws a UsageError if it is invalid, its directory was specified and no
- * credentials are set: the operator did not intend the default credentials.
+ * Returns undefined if there is no `config.json`. An unreadable or invalid file is logged and ignored, with one
+ * exception: if `folder` was specified and the environment has no root credentials, this throws a UsageError. The
+ * operator then expects the credentials to come from the file, and the server must not start with the default ones.
  */
 export async function readOldConfig(
   folder: string | undefined,

@@ -1,4 +1,7 @@
-/** MTS_POLICY_EVALUATION: evaluates policies as MinIO does instead of as AWS does, until they have been corrected. */
+/**
+ * MTS_POLICY_EVALUATION: whether policies are evaluated as in AWS (the default) or as in MinIO. The MinIO mode gives an
+ * operator time to correct policies that depend on the differences.
+ */
 import { UsageError } from '../../../shared/base/index.js';
 import type { Rules } from '../../../shared/policy/index.js';
 import type { Environment } from '../../../shared/service/index.js';

@@ -1,4 +1,4 @@
-/** The variables that decide how drives are grouped and which may be formatted. */
+/** The variables that decide how drives are grouped into erasure sets, and which drives may be formatted. */
 import { parseSize } from '../../../shared/base/index.js';
 import type { PlanOptions } from '../../../engine/cluster/index.js';
 import type { Environment } from '../../../shared/service/index.js';

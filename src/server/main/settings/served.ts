@@ -30,7 +30,7 @@ export const hasDefaultClasses = (settings: Settings): boolean =>
 
 const SCANNER_CYCLE_MS_MIN = 1000;
 
-/** The pause between scan cycles; undefined: mts decides. */
+/** The pause between scan cycles; undefined if `scanner.cycle` is not set, in which case the scanner chooses it. */
 export function scannerCycleMs(settings: Settings): number | undefined {
   const cycle = settings.given('scanner.cycle');
   return cycle === undefined ? undefined : Math.max(settings.milliseconds('scanner.cycle'), SCANNER_CYCLE_MS_MIN);

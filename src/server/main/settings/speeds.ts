@@ -12,7 +12,10 @@ const SCANNER_SPEEDS: Readonly<Record<string, Partial<Speeds>>> = {
 };
 const HEAL_WORKERS_MAX = 64;
 
-/** The throttle of jobs, from MTS_JOB_SHARE. Throws a UsageError. */
+/**
+ * The throttle of background jobs. MTS_JOB_SHARE is the percentage of time that they may work while requests are being
+ * served. Throws a UsageError.
+ */
 export function jobSpeed({ MTS_JOB_SHARE: text = '' }: Environment): Speeds['jobs'] {
   if (text.trim() === '') return DEFAULT_SPEEDS.jobs;
   const percent = Number(/^(\d{1,3})%?$/.exec(text.trim())?.[1]);

@@ -13,20 +13,20 @@ const EXACT_NAMES = KNOWN_SETTINGS.flatMap(({ name, treatment }) =>
 const KEY_NAMES = new Set(['MINIO_ROOT_USER', 'MINIO_ROOT_PASSWORD', 'MINIO_ACCESS_KEY', 'MINIO_SECRET_KEY']);
 
 /**
- * Variables that protect data. If a typo disabled one, the server would run without encryption or a restriction of
- * access.
+ * Variables that protect data. If the name of one is mistyped, the server would run without the encryption or the
+ * access restriction that the operator wanted.
  */
 const PROTECTIVE =
   /^MINIO_(?:(?:KMS|SSE)_AUTO_ENCRYPTION|KMS_SECRET_KEY(?:_FILE)?|KMS_KES_ENDPOINT|API_ROOT_ACCESS|API_CORS_ALLOW_ORIGIN)$/;
-/** A mistyped value of one of these would count as off. */
+/** On/off variables that protect data. A mistyped value would silently count as off, so it is rejected. */
 const PROTECTIVE_SWITCH = /^MINIO_(?:(?:KMS|SSE)_AUTO_ENCRYPTION$|AUDIT_(?:WEBHOOK|KAFKA)_ENABLE(?:_|$))/;
 
-/** These are split into words, as a shell does. */
+/** The values of these variables are split into words as in a shell, so quotes in them are intended. */
 const LISTS_OF_WORDS = new Set(['MINIO_ARGS', 'MINIO_ENDPOINTS', 'MINIO_OPTS', 'MINIO_VOLUMES']);
 const QUOTES_REMEDY = 'remove the quotes if they are unintended; `docker --env-file` does not strip them';
 
 interface EnvironmentReport {
-  /** One warning for each feature that will not work. */
+  /** Warnings: one for each quoted value, each mistyped name, and each feature that will not work. */
   readonly missed: readonly string[];
   /** Names that have no effect. */
   readonly idle: readonly string[];
@@ -38,11 +38,11 @@ interface Given {
   readonly known: KnownSetting | undefined;
   /** The value asks for what mts does anyway, such as MINIO_UPDATE=off. */
   readonly isFulfilled: boolean;
-  /** MinIO fetches the value from another server. */
+  /** The value is an `env://` URL, from which MinIO would fetch the real value. */
   readonly isRemote: boolean;
 }
 
-/** The variables that an operator has set for MinIO, each with its treatment. */
+/** The variables that an operator has set for MinIO, each with its row of KNOWN_SETTINGS if it has one. */
 export function givenVariables(environment: Environment): Given[] {
   return Object.entries(environment).flatMap(([name, text = '']): Given[] => {
     const value = text.trim();
@@ -52,7 +52,10 @@ export function givenVariables(environment: Environment): Given[] {
   });
 }
 
-/** @param changes false if the drives are read-only. Throws a UsageError that lists all rejected variables. */
+/**
+ * Throws a UsageError if a variable must prevent the start. Otherwise returns what to log.
+ * @param changes false if the server is read-only
+ */
 export function validateEnvironment(
   environment: Environment,
   { changes }: { readonly changes: boolean },
@@ -94,7 +97,7 @@ export function logEnvironmentReport({ missed, idle }: EnvironmentReport, log: L
   if (idle.length > 0) log.info(`ignoring MinIO settings that have no effect in mts: ${idle.join(', ')}`);
 }
 
-/** The first matching row; undefined for a name that MinIO does not know either. */
+/** The first matching row of KNOWN_SETTINGS; undefined for a name that is not a known MinIO variable. */
 export function knownSetting(name: string): KnownSetting | undefined {
   return KNOWN_SETTINGS.find((row) =>
     row.name.endsWith('*') ? name.startsWith(row.name.slice(0, -1)) : row.name === name,

@@ -3,7 +3,7 @@ import { errorMessage, scheduleByTimers, type Log, type Random } from '../../../
 import { PeriodicTask } from '../../../engine/jobs/index.js';
 
 interface TidyStore {
-  /** Removes uploads begun longer ago than this. */
+  /** Removes the multipart uploads that were started more than `olderThanMs` ago. */
   expireUploads(olderThanMs: number): Promise<unknown>;
   recover(options: { readonly abandonedMs: number; readonly signal: AbortSignal }): Promise<unknown>;
 }
@@ -17,13 +17,16 @@ const RECOVERY_PAUSE_MS = 10_000;
 interface HousekeepingOptions {
   /** The age at which an incomplete upload is aborted. */
   readonly staleUploadMs: () => number;
-  /** The length of a day in lifecycle rules, which also abort uploads; undefined outside test mode. */
+  /**
+   * The shortened day of lifecycle rules in test mode; otherwise undefined. Lifecycle rules can abort uploads too, so a
+   * short day makes the cleanup of uploads run more often.
+   */
   readonly lifecycleDayMs?: number | undefined;
   readonly random: Random;
   readonly log: Log;
 }
 
-/** The result stops the loops and waits for them. */
+/** Returns a function that stops the periodic tasks and waits for them to end. */
 export function startHousekeeping(store: TidyStore, options: HousekeepingOptions): () => Promise<void> {
   const { lifecycleDayMs = Infinity, random, log } = options;
   const loops = [

@@ -5,12 +5,18 @@ import { pause, type Log } from '../../../shared/base/index.js';
 import { syncLdapNames, syncLdapUsers, removeExpired, type Authority, type Changes } from '../../iam/index.js';
 
 const HOUR_MS = 3_600_000;
-/** The delay after a failure, and after startup: a server that restarts more often than hourly must still get a run. */
+/**
+ * The delay before the first run, and before the next run after a failure. It is well under an hour, so that the
+ * cleanup also runs on a server that restarts more often than hourly.
+ */
 const SOON_MS = 300_000;
 /** Batches are small, because no other identity change can happen during one. */
 const REMOVED_AT_ONCE = 100;
 
-/** Returns the function that stops it. @param unreplicated makes changes that are not sent to peer sites */
+/**
+ * Returns the function that stops the cleanup.
+ * @param unreplicated like `changes`, but site replication does not send its changes to peer sites
+ */
 export function startIdentityCleanup(
   authority: Authority,
   changes: Changes,
@@ -53,8 +59,9 @@ export function startIdentityCleanup(
     ({ revocations }) => {
       if (closing.signal.aborted) return;
       completing = Promise.all([
-        // Silo, a fork of MinIO, may have left revocation records on the drives. Any change applies them, so make an
-        // empty one now. Until then, a user whom Silo revoked and created again can get no credentials.
+        // Silo, a fork of MinIO, may have left records of revoked users on the drives. Every IAM change also carries
+        // out those revocations, so make an empty change now. Until they are carried out, a user whom Silo revoked and
+        // then created again can get no credentials.
         revocations.records.length > 0 &&
           attempt('removing the identities that Silo revoked', () => unreplicated.make(() => Promise.resolve(true))),
         updateNames(),

@@ -6,7 +6,7 @@ import type { ServedSettings } from '../node/served-settings.js';
 
 interface Options {
   readonly served: ServedSettings;
-  /** For queues and dead letters; undefined on a read-only server. */
+  /** The directory for the targets' queues and undeliverable records; undefined on a read-only server. */
   readonly folder: string | undefined;
   readonly home: QueueHome;
   readonly authorities: readonly string[];
@@ -35,7 +35,8 @@ export function sendLogs({ served, deploymentId, node, tracer, log, ...options }
           targets.publish('request', { deploymentid: deploymentId, ...record }),
         )
       : undefined;
-    // Stop the old subscription after starting the new one, so that request workers never stop recording in between.
+    // Stop the old subscription after starting the new one. Worker processes build audit records only while there is a
+    // subscriber, so a gap between the two would lose records.
     stopPrevious?.();
   });
   const endLog = log.listen((record) => {

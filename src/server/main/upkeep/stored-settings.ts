@@ -7,7 +7,8 @@ export function unsupportedSettings(document: Uint8Array): string[] {
   const missed = new Map<string, string[]>();
   for (const subsystem of SUBSYSTEMS as readonly Subsystem[]) {
     const { missing, settings, name } = subsystem;
-    // Subsystems without required settings only tune behavior.
+    // `missing` is set for an unsupported subsystem, and describes the consequence. A subsystem without required
+    // settings only tunes behavior, so it needs no warning.
     if (missing === undefined || !settings.some(({ isRequired }) => isRequired === true)) continue;
     for (const target of Object.keys(stored[name] ?? {}))
       if (isInUse(stored, subsystem, target))

@@ -7,9 +7,9 @@ import type { Store, Documents } from '../../../engine/store/index.js';
 import { SETTINGS_PATH } from '../node/settings-document.js';
 import { unsupportedSettings } from './stored-settings.js';
 
-/** The most buckets that a human-readable line names. */
+/** The most buckets that a warning names, unless `isWhole` is set. */
 const NAMED_MAX = 5;
-/** Buckets whose settings are read at once. */
+/** The number of buckets whose settings are read concurrently. */
 const READ_AT_ONCE = 16;
 
 const UNHEARD = 'bucket notifications for targets that are not configured: the events are not delivered';

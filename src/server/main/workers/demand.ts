@@ -1,4 +1,7 @@
-/** Decides from the load when a node starts and retires its request workers. It takes one sample a second. */
+/**
+ * Decides from the load when a node starts and retires (stops) its request workers, the additional processes that serve
+ * S3 requests. It is given one load sample a second.
+ */
 
 /**
  * Workers start once the main process's event loop is busy for this share of the time. It is low, because bursts of
@@ -7,8 +10,8 @@
 const START_UTILIZATION = 0.3;
 const START_SAMPLES = 2;
 /**
- * Workers retire when their event loops together are less busy than this. It is well below START_UTILIZATION, so that a
- * steady load keeps its workers.
+ * Workers retire when the total utilization of their event loops, plus any load of the main process that they could
+ * share, is below this. It is well below START_UTILIZATION, so that a steady load keeps its workers.
  */
 const RETIRE_UTILIZATION = 0.15;
 const RETIRE_SAMPLES = 20;

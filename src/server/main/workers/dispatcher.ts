@@ -1,6 +1,6 @@
 /**
- * Owns the node's port. It hands each connection to the next free request worker, and serves it in the main process
- * while no worker is available.
+ * Owns the node's port, in the node's main process. It hands each connection to the next free request worker (a child
+ * process that serves S3 requests), and serves the connection itself while no worker is available.
  */
 import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
@@ -21,7 +21,10 @@ import {
 import type { WorkerSettings } from './messages.js';
 import type { WorkerLink } from './worker-link.js';
 
-/** How long a redirected node has to connect again. Older releases wait up to 2 s. */
+/**
+ * How long another node has to connect again after a worker told it to (see `expectNode`). Nodes of older releases wait
+ * up to 2 s before they do.
+ */
 const REDIRECT_MS = 5000;
 /**
  * More concurrent requests than this count as a burst, which the main process handles only until workers have started.
@@ -32,7 +35,7 @@ export interface DispatcherOptions {
   readonly settings: Pick<WorkerSettings, 'address' | 'certificate' | 'clientAuthorities' | 'trustedProxies'>;
   /** Handles requests in the main process. */
   readonly handler: RequestHandler;
-  /** For other nodes; undefined for a single-node server. */
+  /** Serves internode connections; undefined for a single-node server. */
   readonly peers: PeerServer | undefined;
   readonly clock: Clock;
 }
@@ -40,15 +43,18 @@ export interface DispatcherOptions {
 export class Dispatcher {
   readonly #own: ConnectionServer;
   #acceptor: Acceptor | undefined;
-  /** The one that was offered a connection last is at the end. */
+  /** The available workers. The worker that was most recently offered a connection is at the end. */
   #workers: WorkerLink[] = [];
-  /** A worker is offered one connection at a time, so that a busy one gets fewer. */
+  /**
+   * The workers that have not yet answered an offer. Each is offered one connection at a time, so that a busy worker
+   * gets fewer.
+   */
   readonly #offered = new Set<WorkerLink>();
   readonly #waiting: Socket[] = [];
   /** By address: the deadlines of the connections that are expected from other nodes. */
   readonly #expected = new Map<string, number[]>();
   #requestsMax = 0;
-  /** Connections of other nodes' workers that the main process serves. */
+  /** The number of connections from other nodes' workers that the main process is serving. */
   #workerConnections = 0;
   #isClosed = false;
 
@@ -76,7 +82,10 @@ export class Dispatcher {
     return this.#acceptor.port;
   }
 
-  /** Sets the workers that take connections. The clients of the main process move to them after their next request. */
+  /**
+   * Sets the workers that take new connections. While there are any, the main process closes each of its client
+   * connections after the next request, so that the client reconnects and reaches a worker.
+   */
   use(workers: readonly WorkerLink[]): void {
     const kept = this.#workers.filter((worker) => workers.includes(worker));
     this.#workers = [...new Set([...kept, ...workers])];
@@ -85,8 +94,9 @@ export class Dispatcher {
   }
 
   /**
-   * Called when another node's main process has reached a worker, and was told to connect again. Until it has,
-   * connections from its address are served in the main process instead of being handed to a worker.
+   * Another node's main process must be served by this main process. If its connection was handed to a worker, the
+   * worker tells that node to connect again, and has this method called. Until the node has reconnected, or for at most
+   * REDIRECT_MS, connections from its address are served in the main process.
    */
   expectNode(address: string): void {
     const nowMs = this.options.clock.monotonicMs();

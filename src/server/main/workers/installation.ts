@@ -1,13 +1,14 @@
 /**
- * The files that a request worker loads. An upgrade replaces them while the server still runs the previous release.
- * The calls are synchronous, like the fork that follows them: under load, asynchronous ones would take seconds.
+ * Detects whether the installed files that a request worker (a child process) loads have changed. An upgrade replaces
+ * them while the server still runs the previous release, and a worker started then would run different code. The file
+ * system calls are synchronous, like the fork that follows them: under load, asynchronous ones would take seconds.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, statSync } from 'node:fs';
 
 export const WORKER_SCRIPT = new URL('./worker-process.js', import.meta.url);
 
-/** Relative to the script, which is in `dist/src/server/main/workers/`. */
+/** Relative to WORKER_SCRIPT, which is in `dist/src/server/main/workers/`. */
 const FILES = [
   './worker-process.js',
   '../../../../../bin/bundles.js',
@@ -28,8 +29,9 @@ let running: Installation | undefined;
 let installed: Installation | undefined;
 
 /**
- * Whether the files have the same contents as at the first call in this process, which keeps its code across restarts
- * through the admin API. Throws file system errors.
+ * Whether the files have the same contents as at the first call in this process. The first call stays the reference
+ * after a restart through the admin API, because that restart keeps the process and its loaded code. Throws file system
+ * errors.
  */
 export function isSameInstallation(): boolean {
   const stamp = FILES.map(stampOf).join();

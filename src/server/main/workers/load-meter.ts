@@ -3,7 +3,7 @@
 /** Milliseconds since the process started. */
 export interface ProcessTimes {
   readonly elapsedMs: number;
-  /** Outside the event loop's wait for events. It includes the time that the process waited for a core. */
+  /** The time in which the event loop was not waiting for events. It includes time spent waiting for a CPU core. */
   readonly activeMs: number;
   /** The CPU time of all threads. */
   readonly cpuMs: number;
@@ -26,8 +26,9 @@ export class LoadMeter {
   }
 
   /**
-   * Returns the share of the time since the last call that the event loop was busy, from 0 to 1. The CPU time of the
-   * process limits it, because an idle loop seems busy while other programs occupy the cores.
+   * Returns the share of the time since the last call that the event loop was busy, from 0 to 1. The busy time is
+   * capped at the CPU time of the process, because a nearly idle loop seems busy while it waits for a core that other
+   * programs occupy.
    */
   sample(): number {
     const before = this.#last;

@@ -1,6 +1,7 @@
 /**
- * Calls from the node's main process to its request workers, and their messages to it, over the IPC
- * channel. Drive and lock calls use the internode protocol instead (node-endpoint.ts).
+ * Calls from the node's main process to its request workers (child processes that serve S3 requests), and the workers'
+ * messages to the main process, over the IPC channel. Drive and lock calls use the internode protocol instead
+ * (node-endpoint.ts).
  */
 import type { Log, TraceEvent, TraceKind } from '../../../shared/base/index.js';
 import type { DriveUse, WorkerReport } from '../../admin/index.js';
@@ -9,16 +10,16 @@ import type { StoredSettings } from '../../../shared/config/index.js';
 import type { Certificate, ListenAddress } from '../../../shared/net/index.js';
 import type { S3Settings } from '../endpoints/s3.js';
 
-/** How a worker reaches its node's process. */
+/** How a worker reaches the main process of its node. */
 export interface NodeAddress {
   readonly socketPath: string;
   readonly key: Uint8Array;
 }
 
 export interface WorkerSettings extends S3Settings {
-  /** From 1. */
+  /** This worker's number, counted from 1. */
   readonly number: number;
-  /** Workers of this node. */
+  /** The number of workers of this node. */
   readonly count: number;
   readonly memoryBudgetBytes: number;
   readonly node: NodeAddress;
@@ -26,7 +27,7 @@ export interface WorkerSettings extends S3Settings {
   readonly address: ListenAddress;
   readonly certificate: Certificate | undefined;
   readonly clientAuthorities: readonly string[] | undefined;
-  /** Other nodes connect to the same port. */
+  /** True in a multi-node deployment, where other nodes connect to the same port as S3 clients. */
   readonly isClustered: boolean;
 }
 
@@ -42,7 +43,7 @@ export interface ServedDeployment {
 }
 
 export interface WorkerStatus {
-  /** To the socket of the main process, without which it cannot lock or commit. */
+  /** Whether the worker is connected to the socket of the main process, without which it cannot lock or commit. */
   readonly isConnected: boolean;
   /** The open connections of clients and of other nodes' workers. */
   readonly connections: number;
@@ -58,7 +59,7 @@ export interface WorkerCalls {
   /** Serves the connection whose handle came with the message. False if the handle did not arrive. */
   accept(handle: unknown): boolean;
   status(): WorkerStatus;
-  /** While it is true, the worker asks its clients to close their connections, so that it can exit. */
+  /** While `isDraining` is true, the worker asks its clients to close their connections, so that it can exit. */
   setDraining(isDraining: boolean): void;
   setCertificate(certificate: Certificate): void;
   forgetBucket(bucket: string): void;
@@ -66,16 +67,19 @@ export interface WorkerCalls {
   reloadDocuments(paths: readonly string[]): Promise<void>;
   /** Starts a comparison of all cached documents with the drives. */
   reloadCaches(): void;
-  /** Reloads which pools objects are being moved out of. */
+  /** Reloads the state of the pools: which ones a decommission or rebalance is moving objects out of. */
   refreshPools(): Promise<void>;
-  /** S3 requests wait while it is true. */
+  /** S3 requests wait while `isFrozen` is true. */
   freeze(isFrozen: boolean): void;
   /** Sends only trace events of these kinds from now on. */
   trace(kinds: readonly TraceKind[]): void;
   driveUse(): DriveUse;
   /** Stops using the drives with these names at once, and uses all others again. */
   setOffline(names: readonly string[]): void;
-  /** Waits a few seconds. False if a hung system call still holds a drive that was taken offline. */
+  /**
+   * Waits a few seconds for the worker to release a drive that was taken offline. False if a hung system call still
+   * holds the drive.
+   */
   isReleased(name: string): Promise<boolean>;
   report(): Promise<WorkerReport>;
   cpuProfile(durationMs: number): Promise<string>;

@@ -1,12 +1,13 @@
 /**
- * Admission control with request workers. Memory and file descriptors belong to a process, so each has its own queue.
- * `requests_max` is the node's, so while it is set, workers use the queue of the main process.
+ * Admission control for a node with request workers (child processes that serve S3 requests). The default limits
+ * protect memory and file descriptors, which belong to a process, so each process has its own request queue. The
+ * `requests_max` setting limits the whole node, so while it is set, workers use the queue of the main process.
  */
 import { getOrInsert } from '../../../shared/base/index.js';
 import { PEER_TIMEOUTS, type Caller, type Peer, type PeerService } from '../../../shared/net/index.js';
 import type { Admission, RequestQueue, Ticket } from '../../s3/index.js';
 
-/** The worker's side. Its calls share one connection, so the node handles them in order. */
+/** The worker's side. Its calls share one connection, so the main process (`node`) handles them in order. */
 export function nodeAdmission(node: Peer, own: RequestQueue): Admission {
   let lastId = 0;
   return {
@@ -27,7 +28,7 @@ export function nodeAdmission(node: Peer, own: RequestQueue): Admission {
   };
 }
 
-/** The node's side. A worker's requests leave when its connection closes. */
+/** The main process's side. When a worker's connection closes, its requests give up their places in the queue. */
 export function serveAdmission(service: PeerService, admission: Admission): void {
   const held = new WeakMap<Caller, Map<unknown, Ticket>>();
   const ticketsOf = (caller: Caller): Map<unknown, Ticket> =>

@@ -1,6 +1,7 @@
 /**
- * The main process's socket for its request workers. It accepts a worker's own connection, which carries internode
- * calls, and requests relayed to the main process. Both need a key that only the workers know.
+ * The Unix socket on which a node's main process serves its request workers (child processes that serve S3 requests).
+ * It accepts two kinds of connections: one per worker for calls in the internode protocol, and those for client
+ * requests that a worker relays to the main process. Both kinds need a key that only the workers are given.
  */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { createServer, type Server } from 'node:http';
@@ -59,7 +60,7 @@ export class NodeEndpoint {
     { handler, clock, log }: NodeEndpointOptions,
   ) {
     this.service = new PeerServer({ node: NODE_NAME, processId: randomUUID(), key: address.key, clock, log });
-    // Workers have already enforced the client limits.
+    // The limits are lax, because the worker has already enforced the timeouts and header size on the client's request.
     this.#server = createServer(
       { requestTimeout: 0, headersTimeout: 60_000, maxHeaderSize: 64 * 1024 },
       acceptRelayed(address.key, handler),
@@ -70,7 +71,8 @@ export class NodeEndpoint {
   static async open(options: NodeEndpointOptions): Promise<NodeEndpoint> {
     const endpoint = new NodeEndpoint({ socketPath: await createSocketPath(), key: randomBytes(32) }, options);
     await new Promise<void>((resolve, reject) => {
-      // Later errors are failed accepts, which concern one connection.
+      // Once the server listens, `reject` ignores errors. They are then failed accepts, which affect only one
+      // connection.
       endpoint.#server.on('error', reject).listen(endpoint.address.socketPath, resolve);
     });
     return endpoint;

@@ -1,12 +1,13 @@
 /**
- * Lets one process of a node at a time run a Select query that needs more than its own part of the memory. The main
- * process assigns this turn among itself and the request workers.
+ * Lets only one process of a node at a time run an S3 Select query that needs more than that process's share of the
+ * memory. The right to do so is called the turn. The main process grants it to itself or to one of its request workers
+ * (child processes that serve S3 requests).
  */
 import { getOrInsert } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
 import { TurnOrder, type NodeTurn } from '../../select/index.js';
 
-/** The worker's side. Its calls share one connection, so the node handles them in order. */
+/** The worker's side. Its calls share one connection, so the main process (`node`) handles them in order. */
 export function nodeQueryTurn(node: Peer): NodeTurn {
   const ask = (operation: string): Promise<boolean> =>
     node.call(operation, null).then(

@@ -6,7 +6,7 @@ import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import type { Caller, Peer, PeerService } from '../../../shared/net/index.js';
 import type { QuotaLedger, QuotaLedgers } from '../../../engine/store/index.js';
 
-/** The worker's side. Its calls share one connection, so the node handles them in order. */
+/** The worker's side. Its calls share one connection, so the main process (`node`) handles them in order. */
 export function nodeQuotas(node: Peer): QuotaLedgers {
   let lastReservation = 0;
   const ask = (operation: string, ...payload: readonly unknown[]): Promise<unknown> =>
@@ -43,7 +43,7 @@ export function nodeQuotas(node: Peer): QuotaLedgers {
   };
 }
 
-/** The node's side. A worker's reservations end when its connection closes. */
+/** The main process's side. A worker's reservations end when its connection closes. */
 export function serveQuotas(service: PeerService, quotas: QuotaLedgers): void {
   const held = new WeakMap<Caller, Map<number, () => void>>();
   const reservationsOf = (caller: Caller): Map<number, () => void> => {

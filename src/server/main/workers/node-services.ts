@@ -34,7 +34,8 @@ export function serveWorkers(
   { opened, drives, locker, store, announceBucket, targets, replication, identities, admission, history }: NodeContext,
 ): void {
   const { sites, workerWrote } = identities;
-  // Serves the drives of all nodes. Workers name them as on the command line.
+  // Gives the workers access to the drives of all nodes. A worker identifies a drive by its path or URL as written on
+  // the server's command line.
   serveDrives(service, { find: opened.findDrive, openUnattached: (name) => drives.openUnattached(name) });
   serveNodeLocks(service, locker, () => store.reported.changed());
   serveAdmission(service, admission);

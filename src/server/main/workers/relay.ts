@@ -13,24 +13,27 @@ import {
 import { keepReadingAfterResponse } from '../../../shared/platform/index.js';
 import type { NodeAddress } from './messages.js';
 
-/** Carries the worker's ClientInfo to the node, which sees only the worker's connection. */
+/** Carries the ClientInfo of the real client to the main process, which sees only the worker's connection. */
 const CLIENT_HEADER = 'x-mts-client';
 /** Proves that the request comes from a worker: other local processes may be able to connect to the socket. */
 const KEY_HEADER = 'x-mts-relay-key';
-/** The node would take a request with `Upgrade` for an internode handshake. */
+/** Headers that are not relayed. With `Upgrade`, the main process would take the request for an internode handshake. */
 const NOT_RELAYED = ['connection', 'expect', 'upgrade', 'http2-settings', CLIENT_HEADER, KEY_HEADER];
 
 const UNAVAILABLE =
   '<?xml version="1.0" encoding="UTF-8"?>\n<Error><Code>ServiceUnavailable</Code><Message>The request worker cannot reach the main process of its node, please try again.</Message></Error>';
 
-/** The node's side of `relayRequest`: restores the client. Every relayed request has its own connection. */
+/**
+ * The main process's side of `relayRequest`. It checks the key, and attaches the real client's ClientInfo to the
+ * socket, which is safe because every relayed request has its own connection.
+ */
 export function acceptRelayed(key: Uint8Array, handler: RequestHandler): RequestHandler {
   return (message, response) => {
     const { socket, headers } = message;
     const sent = Buffer.from(String(headers[KEY_HEADER]), 'hex');
     if (sent.length !== key.length || !timingSafeEqual(sent, key)) return void socket.destroy();
-    // Leave the closing to the worker. If it found the connection closed while still sending, it would lose the
-    // response.
+    // Let the worker close the connection. If it found the connection closed while it was still sending the request
+    // body, it would lose the response.
     keepReadingAfterResponse(socket);
     actForClient(socket, JSON.parse(String(headers[CLIENT_HEADER])) as ClientInfo);
     delete headers[CLIENT_HEADER];
@@ -59,14 +62,15 @@ export function relayRequest(node: NodeAddress, message: IncomingMessage, respon
   });
   asked.on('response', (answer) => {
     const passed = headersWithout(answer.rawHeaders, ['connection', 'keep-alive']);
-    // After `setHeader`, `writeHead` would keep only one value of a repeated header, such as Set-Cookie.
+    // Append the headers instead of passing them to `writeHead`. Once `setHeader` has been called, `writeHead` keeps
+    // only one value of a repeated header, such as Set-Cookie.
     for (let at = 0; at < passed.length; at += 2) response.appendHeader(passed[at] ?? '', passed[at + 1] ?? '');
     if (answer.headers.connection === 'close') response.setHeader('Connection', 'close');
     response.writeHead(answer.statusCode ?? 502).flushHeaders();
     relayResponseBody(answer, response).catch(() => response.destroy());
   });
   asked.on('error', () => {
-    // A response that has begun reports its own failure.
+    // Once the response has begun, `relayResponseBody` fails too, and the response is destroyed there.
     if (response.headersSent) return;
     response.setHeader('Connection', 'close');
     response.writeHead(503, { 'Retry-After': '1', 'Content-Type': 'application/xml' }).end(UNAVAILABLE);
@@ -74,7 +78,7 @@ export function relayRequest(node: NodeAddress, message: IncomingMessage, respon
   response.on('error', () => asked.destroy());
   response.on('close', () => {
     asked.destroy();
-    // Discard the rest of a body that the node did not read.
+    // Discard the rest of a request body that the main process did not read.
     discardBody(message);
   });
   relayRequestBody(message, asked).catch(() => asked.destroy());
@@ -94,7 +98,7 @@ async function relayResponseBody(answer: IncomingMessage, response: ServerRespon
   if (!response.writableEnded) response.end();
 }
 
-/** Alternating names and values, as received. */
+/** Removes the headers in `names` (lowercase) from a list of alternating names and values. */
 function headersWithout(rawHeaders: readonly string[], names: readonly string[]): string[] {
   return rawHeaders.filter((_, index) => !names.includes(rawHeaders[index - (index % 2)]?.toLowerCase() ?? ''));
 }

@@ -76,11 +76,14 @@ import { reportingTo, workerProxy, workerSiteCalls, workerSites } from './worker
 import { queryMemoryLimits } from './worker-count.js';
 import { WorkerDrives } from './worker-drives.js';
 
-/** A bucket change is acknowledged once all processes know of it; this limits the wait for an unresponsive one. */
+/**
+ * How long the main process waits for another process to confirm a bucket change, which is acknowledged to the client
+ * only afterwards. The worker derives the deadlines of its quick calls to the main process from it.
+ */
 const ANNOUNCE_MS = 1000;
-/** How long a new worker waits for the identities before it takes connections. */
+/** How long a new worker waits for the IAM data to load before it takes connections. */
 const IDENTITIES_WAIT_MS = 5000;
-/** The time for work that no request waits for, such as the cleanup after a commit. */
+/** The time allowed for work that continues after a request has ended, such as the cleanup after a commit. */
 const BACKGROUND_MS = 2000;
 
 export class RequestWorker implements WorkerCalls {
@@ -119,8 +122,8 @@ export class RequestWorker implements WorkerCalls {
     this.#settings = settings;
     setMemoryBudget(settings.memoryBudgetBytes);
     Object.assign(charges, queryMemoryLimits(availableResources(), settings.count));
-    // Remove the node's socket when the main process is gone, because a killed one cannot. This listener is prepended,
-    // because another listener of the event exits the process.
+    // Remove the main process's socket when that process is gone, because it cannot do so itself if it was killed. This
+    // listener is prepended, because another listener of the event exits this process.
     process.prependListener('disconnect', () => removeSocket(node));
     this.#node = connectPeer({
       address: { node: NODE_NAME, host: '', port: 0, scheme: 'http', socketPath: node.socketPath },
@@ -130,7 +133,8 @@ export class RequestWorker implements WorkerCalls {
       clock: this.#clock,
       random: systemRandom,
       log: silentLog,
-      // Locks and commits share a connection, so that no commit arrives after its lock was lost with the connection.
+      // Locks and commits share one connection. A worker loses its locks when their connection breaks, and a commit on
+      // a second connection could still arrive after that.
       hasOneConnection: true,
     });
     shareQueryMemory(nodeQueryTurn(this.#node));
@@ -206,7 +210,7 @@ export class RequestWorker implements WorkerCalls {
       ...common,
       targets: {
         names: targetNames(served.atStart),
-        // The operation is complete, so it must succeed even if the event is lost.
+        // The S3 operation behind the event is already complete, so its request must succeed even if the event is lost.
         publish: async (names, record) => {
           await node
             .call('event.tell', [names, record])
@@ -298,8 +302,8 @@ export class RequestWorker implements WorkerCalls {
     this.#stopTracing?.();
     let isFull = false;
     this.#stopTracing = this.#tracer.listen(kinds, (event) => {
-      // Under backpressure, drop trace events so as not to delay requests. Those with a record are always sent, because
-      // the audit log and event listeners depend on them.
+      // Under backpressure, drop trace events so as not to delay requests. Events with a `record` (an audit entry or a
+      // bucket notification) are always sent, because the audit log and event listeners depend on them.
       if (isFull && event.record === undefined) return;
       isFull = !this.sendToMain({ kind: 'trace', event });
       if (isFull) setImmediate(() => (isFull = false));

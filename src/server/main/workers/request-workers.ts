@@ -1,4 +1,7 @@
-/** A node's request workers as its main process uses them: the server's listener, and calls to all of them. */
+/**
+ * The main process's handle on its request workers, the child processes that serve S3 requests. It acts as the server's
+ * listener, and forwards calls to all workers.
+ */
 import type { DriveUse, ProcessProfile, WorkerReport } from '../../admin/index.js';
 import {
   assert,
@@ -30,7 +33,7 @@ export interface RequestWorkersOptions extends DispatcherOptions {
   /** Runs the workers only under load. */
   readonly isOnDemand: boolean;
   readonly settings: CommonSettings;
-  /** Holds S3 requests in all workers. */
+  /** While this gate is shut, S3 requests wait in all workers. */
   readonly gate: FreezeGate;
   readonly log: Log;
   /** Receives the workers' trace events. */
@@ -41,7 +44,7 @@ type CommonSettings = Omit<WorkerSettings, 'number' | 'count' | 'memoryBudgetByt
 
 /** The timeout for quick calls, so that a slow worker does not hold up the others. */
 const RESPONSE_TIMEOUT_MS = 1000;
-/** Longer than a worker waits for the threads of a drive. */
+/** The timeout for `isReleased`. It is longer than the worker's own wait for the threads of the offline drive. */
 const RELEASE_TIMEOUT_MS = 5000;
 
 export class RequestWorkers implements Listener {
@@ -92,7 +95,9 @@ export class RequestWorkers implements Listener {
     this.#stopTracing = tracer.onWanted((kinds) => void this.#callAll('trace', kinds));
   }
 
-  /** Listens. The main process serves until there are workers. Throws a UsageError if it cannot listen. */
+  /**
+   * Opens the port. The main process serves requests until there are workers. Throws a UsageError if it cannot listen.
+   */
   static async start(options: RequestWorkersOptions): Promise<RequestWorkers> {
     const workers = new RequestWorkers(await NodeEndpoint.open(options), options);
     try {
@@ -151,7 +156,7 @@ export class RequestWorkers implements Listener {
     return (await Promise.all(confirmations)).every((isConfirmed) => isConfirmed === true);
   }
 
-  /** Undefined if a worker did not respond. */
+  /** The drives that the workers are not using; undefined if a worker did not respond. */
   async driveUse(): Promise<DriveUse | undefined> {
     const { serving } = this.#supervisor;
     const uses: DriveUse[] = [];

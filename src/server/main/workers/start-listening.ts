@@ -18,7 +18,10 @@ interface ListeningTools extends Pick<RequestWorkersOptions, 'clock' | 'log' | '
   readonly peers: Peers | undefined;
 }
 
-/** Called before any drive is opened, so that a port in use changes nothing and health probes get responses. */
+/**
+ * Called before any drive is opened. That way, a start that fails because the port is in use leaves the drives
+ * unchanged, and health probes get responses while the drives are being opened.
+ */
 export async function startListening(
   wanted: number | 'auto',
   settings: RequestWorkersOptions['settings'],

@@ -6,17 +6,23 @@ import { backoffMs, errorMessage, pause, withLimit, type Log } from '../../../sh
 import type { WorkerStatus } from './messages.js';
 import type { WorkerLink } from './worker-link.js';
 
-/** Heartbeats are counted instead of seconds, so that the suspension of a whole node is not blamed on its workers. */
+/**
+ * The timeouts below count heartbeats instead of elapsed time. If the whole node is suspended, as in a paused virtual
+ * machine, the heartbeats pause too, so the workers are not taken for unresponsive.
+ */
 export const HEARTBEAT_MS = 1000;
 /** After this many heartbeats without a healthy status, a worker gets no new connections. */
 const SUSPECT_HEARTBEATS = 2;
-/** After this many missed heartbeats, a worker is replaced. It has already lost its locks after 6 s. */
+/**
+ * After this many missed heartbeats, a worker is replaced. By then it holds no locks: a silent worker loses them after
+ * 6 s.
+ */
 const STUCK_HEARTBEATS = 12;
 /** After this many heartbeats, a worker that is still starting is replaced. */
 const START_HEARTBEATS = 60;
 /** A worker in a crash loop must not monopolize the CPU. The pause doubles with each start that fails. */
 const RESTART_BACKOFF = { firstMs: 200, maxMs: 30_000 };
-/** How long the first workers wait for the others, so that they do not get all the connections. */
+/** How long the workers that are ready first wait for the others. Otherwise the first would get all the connections. */
 const TOGETHER_MS = 30_000;
 /** The time that a worker has to exit after its last request. */
 const END_MS = 15_000;
@@ -40,15 +46,18 @@ export interface SupervisorOptions<Link extends SupervisedLink> {
 interface Worker<Link> {
   readonly link: Link;
   state: 'starting' | 'ready' | 'closing';
-  /** Heartbeats since it last reported that it serves. */
+  /** The number of heartbeats since the worker last reported a healthy status. */
   missed: number;
   utilization: number;
 }
 
 export class Supervisor<Link extends SupervisedLink> {
-  /** By number, from 1. */
+  /** The workers by their number, which is counted from 1. */
   readonly #workers = new Map<number, Worker<Link>>();
-  /** By number: the loop that keeps this worker running. Its promise resolves when the first start has ended. */
+  /**
+   * Has an entry for each worker number whose `#keepRunning` loop is active. The promise resolves when the loop's first
+   * attempt to start the worker has succeeded or failed.
+   */
   readonly #running = new Map<number, Promise<void>>();
   readonly #closing = new AbortController();
   #isWanted = false;
@@ -68,7 +77,7 @@ export class Supervisor<Link extends SupervisedLink> {
     );
   }
 
-  /** The workers that can have requests. */
+  /** The workers that are ready, and so may be handling requests. */
   get serving(): Link[] {
     return [...this.#workers.values()].flatMap(({ link, state }) => (state === 'ready' ? [link] : []));
   }
@@ -92,7 +101,7 @@ export class Supervisor<Link extends SupervisedLink> {
     this.#publish();
   }
 
-  /** No connection is cut: each worker exits when its clients have left. */
+  /** Stops the workers without cutting any connection: each worker exits when its clients have left. */
   retire(): void {
     this.#setWanted(false);
     this.#publish();

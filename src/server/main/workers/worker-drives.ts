@@ -1,6 +1,6 @@
 /**
- * The drives of a request worker, its own connections to other nodes, and the connections that it serves for their
- * workers.
+ * The drives of a request worker (a child process that serves S3 requests), its own connections to other nodes, and the
+ * connections that it serves for the workers of those nodes.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage } from 'node:http';
@@ -41,8 +41,9 @@ import { NODE_NAME } from './node-endpoint.js';
 
 const START_PAUSE_MS = 50;
 /**
- * The call by which a worker asks the other end of a connection whether to connect again. The answer is yes from a
- * worker that is retiring, and from a main process whose own workers have started and should take the connection.
+ * The call by which a worker asks the other end of its connection to another node whether it should reconnect. That end
+ * answers yes if it is a worker that is about to exit, or if it is a main process whose own workers have started and
+ * should take over the connection.
  */
 export const RECONNECT_CALL = 'worker.reconnect';
 const RECONNECT_CHECK_MS = 2000;
@@ -60,14 +61,14 @@ interface WorkerTools {
 }
 
 export class WorkerDrives {
-  /** By node name. */
+  /** The connections to other nodes, by node name. */
   readonly #peers = new Map<string, Peer>();
   /** Replaced connections that requests still use. */
   readonly #replaced = new Set<Peer>();
   readonly #checks: PeriodicTask[] = [];
   #server: PeerServer | undefined;
   #opened: OpenedDeployment | undefined;
-  /** Of the node's own drives, by name. */
+  /** The switches that take this node's own drives offline, by drive name. */
   #switches: ReadonlyMap<string, DriveSwitch> = new Map();
   #offline: readonly string[] = [];
 
@@ -97,7 +98,7 @@ export class WorkerDrives {
     this.setOffline(this.#offline);
     const usedFolders = ownFolders(layout, this.#offline);
     const threads = await DiskThreads.of(ownFolders(layout), settings.count, filesPerDrive(layout), usedFolders);
-    // The main process logs the state of other nodes.
+    // Log only errors, because the main process already logs the state of other nodes.
     const quiet = { ...silentLog, error: log.error.bind(log) };
     const internode =
       layout.nodes.length === 0
@@ -160,7 +161,10 @@ export class WorkerDrives {
     return opened;
   }
 
-  /** Takes the connection of another node's worker. Until the drives are open, that worker has to connect again. */
+  /**
+   * Takes the connection of another node's worker. If the drives are not open yet, closes it, so that the other worker
+   * has to connect again.
+   */
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer): void {
     if (this.#server === undefined) socket.destroy();
     else this.#server.upgrade(request, socket, early);

@@ -1,5 +1,6 @@
 /**
- * One request worker's process and the IPC channel to it: calls, their responses, connections, unsolicited messages.
+ * The main process's link to one request worker (a child process that serves S3 requests). Its IPC channel carries
+ * calls and their responses, client connections that are handed over, and the worker's log lines and trace events.
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -38,9 +39,10 @@ export class WorkerLink {
     const child = fork(WORKER_SCRIPT, [], { serialization: 'advanced', env });
     this.#child = child;
     child.on('message', (message: WorkerMessage) => this.#receive(message));
-    // It could not be started, or its channel is broken because it is exiting.
+    // Either the child could not be started, or its channel is broken because it is exiting.
     child.on('error', (error) => (child.pid === undefined ? this.#end(error.message) : child.kill('SIGKILL')));
-    // Unlike `exit`, this follows the last message, so a connection that the worker accepted is not offered again.
+    // Unlike `exit`, `close` fires after the worker's last message. If that message accepts a connection, missing it
+    // would make the main process offer the same connection to another worker.
     child.once('close', (code, signal) => this.#end(signal ?? `exit code ${code ?? 0}`));
   }
 
@@ -56,7 +58,7 @@ export class WorkerLink {
     return this.#call(name, args);
   }
 
-  /** True if the worker has taken over the connection. Otherwise it has read none of it. */
+  /** True if the worker has taken over the connection. If false, the worker has read no bytes from it. */
   offer(socket: Socket): Promise<boolean> {
     const accepted = this.#call<boolean>('accept', [], handleOf(socket));
     this.#offerId = this.#lastId;

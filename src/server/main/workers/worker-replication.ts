@@ -1,11 +1,17 @@
-/** A request worker's part in bucket replication. Its node does the sending. */
+/**
+ * A request worker's part in bucket and site replication. The worker, a child process that serves S3 requests, only
+ * calls the node's main process (`node`), which sends the changes to the targets.
+ */
 import type { Peer } from '../../../shared/net/index.js';
 import { senderName, TargetClients, TargetProxy, TRANSFER_WAIT_MS } from '../../replication/index.js';
 import type { RecordedChange } from '../../../engine/store/index.js';
 import type { RequestQueue, SenderRefusal, SiteChecks } from '../../s3/index.js';
 import type { SiteCalls } from '../../sites/index.js';
 
-/** The deadline for a change of a bucket. It is long because a forced deletion can go version by version. */
+/**
+ * The deadline for a bucket operation under site replication. It is long because the forced deletion of a bucket may
+ * have to delete its versions one by one.
+ */
 const BUCKET_CHANGE_MS = 6 * 3_600_000;
 
 /**

@@ -21,12 +21,14 @@ export interface ScanOptions {
 }
 
 /**
- * The first pass queues what fits and counts the rest, so that the status is complete also during an outage. The second
- * queues the rest as the backlog drains. Throws read-quorum, and the signal's reason.
+ * Lists the bucket up to twice. The first pass queues the pending keys that fit into the queue and counts the rest, so
+ * that the reported totals are complete even while the target is offline. The second pass queues the rest as the queue
+ * drains. Throws the StorageError `read-quorum`, and the signal's reason if it is aborted.
  */
 export async function scanBacklog(options: ScanOptions): Promise<void> {
   const { backlog, signal } = options;
-  // Keep the earlier counts in the status until this scan has replaced them.
+  // `dropped` and `parked` count work that did not fit into the queue. Move it to `unlisted`, so that the reported
+  // totals keep including it until this scan has counted it again.
   backlog.unlisted.add(backlog.dropped).add(backlog.parked);
   backlog.dropped = new Tally();
   backlog.hasDropped = false;

@@ -1,6 +1,7 @@
 /**
- * The keys that one target lacks, in memory and bounded. It only says where to look: the versions on the drives say
- * what is to be sent. Keys beyond the bound are counted, and found again by listing the bucket.
+ * A bounded in-memory queue of the keys with changes that one replication target lacks. It only says which keys to look
+ * at: the replication status of the versions on the drives says what is to be sent. Keys beyond the bound are only
+ * counted, and are found again by listing the bucket.
  */
 import { backoffMs } from '../../../shared/base/index.js';
 import type { Amount } from '../status.js';
@@ -9,7 +10,10 @@ import type { KeyResult } from './key-sync.js';
 
 /** The most keys that wait for their first attempt. */
 const WAITING_MAX = 10_000;
-/** A listing fills only this many entries, so that new changes do not wait behind all existing objects. */
+/**
+ * A listing of the bucket fills the queue only up to this many keys, so that new changes do not wait behind all
+ * existing objects.
+ */
 const LISTED_MAX = 2000;
 /** The most keys that wait for a retry. */
 const FAILED_MAX = 1000;
@@ -47,7 +51,9 @@ export class Entry extends Tally {
   isRepeated = false;
   /** An earlier attempt may have reached the target. */
   mayBeSent = false;
-  /** Versions before this time are compared with the target, whatever their status says. */
+  /**
+   * Set by a resync: versions before this time are compared with the target, regardless of their replication status.
+   */
   resyncBeforeMs: number | undefined;
   /** Changes of tags that were sent to a MinIO target. The next attempt checks that MinIO has not reverted them. */
   tagChecks: ReplacedTags[] | undefined;
@@ -74,7 +80,10 @@ export class Backlog {
   hasDropped = false;
   /** What the current listing has counted but not yet queued. */
   unlisted = new Tally();
-  /** The failed keys that exceeded FAILED_MAX. */
+  /**
+   * The work of rejected keys that did not fit among the FAILED_MAX keys that wait for a retry. It is only counted, and
+   * a later listing finds the keys again.
+   */
   parked = new Tally();
   /** The keys for which a client is waiting, as in synchronous replication. */
   readonly #urgent: Queue = new Map();
@@ -85,7 +94,10 @@ export class Backlog {
    * The keys being sent. A key is never sent twice at once, which keeps its changes in order, but may be queued again.
    */
   readonly #active: Queue = new Map();
-  /** Keys whose amounts were added up from several reports, which may overlap or leave something out. */
+  /**
+   * Keys whose version count and bytes are estimates: they were added up from several reports of changes, which may
+   * overlap or leave something out.
+   */
   readonly #estimated = new Set<string>();
   readonly #queues = [this.#urgent, this.#large, this.#small];
 
@@ -118,7 +130,7 @@ export class Backlog {
     }
   }
 
-  /** Queues a key that a listing found, unless it is known. Returns false if the queue is full. */
+  /** Queues a key that a listing found, unless the backlog already has it. Returns false if the queue is full. */
   offer(key: string, pending: PendingWork): boolean {
     if (this.has(key)) {
       this.#estimated.add(key);
@@ -129,7 +141,9 @@ export class Backlog {
     return true;
   }
 
-  /** Queues a key regardless of the bound, for a caller that waits for it. */
+  /**
+   * Queues a key regardless of the bound. With `isUrgent`, it goes ahead of the others, because a client waits for it.
+   */
   force(key: string, pending: PendingWork = NOTHING, isUrgent = false): Entry {
     if (pending !== NOTHING && this.has(key)) this.#estimated.add(key);
     const waiting = this.#waiting(key);
@@ -177,13 +191,16 @@ export class Backlog {
     for (const entry of this.#failed.values()) if (entry.retryMs <= untilMs) this.force(entry.key);
   }
 
-  /** Queues the failed key that has waited longest, to find out early whether the cause is gone. */
+  /**
+   * Queues the small failed key that has waited longest, ahead of its retry time, to find out early whether the cause
+   * of the failures is gone.
+   */
   releaseOne(): void {
     const entry = [...this.#failed.values()].find(({ bytes }) => bytes < LARGE_BYTES);
     if (entry !== undefined) this.force(entry.key);
   }
 
-  /** Replaces the amounts of some estimated keys with what the drives say. */
+  /** Replaces the estimated version count and bytes of up to RECOUNTED_MAX keys with the values on the drives. */
   async recount(read: (key: string) => Promise<PendingWork>): Promise<void> {
     for (const key of [...this.#estimated].filter((one) => !this.#active.has(one)).slice(0, RECOUNTED_MAX)) {
       this.#estimated.delete(key);
@@ -193,7 +210,7 @@ export class Backlog {
     }
   }
 
-  /** Ends the wait of all callers: the target is offline. */
+  /** Ends the wait of all callers that wait for a queued key. Used when the target is offline or sending stops. */
   dismissWaiters(): void {
     for (const queue of this.#queues) for (const entry of queue.values()) entry.notify(undefined);
     for (const entry of this.#urgent.values()) this.#queueOf(entry).set(entry.key, entry);

@@ -1,9 +1,9 @@
 /**
- * Sends what a target lacks of one key, oldest version first, and records each outcome in the version. No lock is held
- * while anything is sent; a version that changed meanwhile stays pending.
+ * Sends what a replication target lacks of one key, oldest version first, and records each outcome in the version's
+ * metadata (its record). No lock is held while anything is sent; a version that changed meanwhile stays pending.
  *
- * A plain S3 target is a service other than MinIO and mts. A resync is a job that compares every version with a
- * replication target, and sends what the target lacks.
+ * A plain S3 target is a service other than MinIO and mts. A peer site is a target under site replication. A resync is
+ * a job that compares every version with a target, and sends what the target lacks. "Here" is this deployment.
  */
 import {
   errorMessage,
@@ -74,11 +74,14 @@ const LONG_TRANSFER_BYTES = 16 * 1024 * 1024;
 
 export interface KeyFailure {
   readonly message: string;
-  /** The target or this server refused this version; other versions and keys are not affected. */
+  /**
+   * True if the target refused this version, or this server cannot read or send it. Other versions and keys are not
+   * affected.
+   */
   readonly isRejection: boolean;
   /** The target refused the credentials, or they lack a permission. */
   readonly isDenied?: boolean;
-  /** Nothing was attempted. */
+  /** True if nothing was sent, because this server may not send to the target at the moment. */
   readonly isPostponed?: boolean;
 }
 
@@ -104,12 +107,12 @@ export interface KeySyncOptions extends Pick<MinioUpdate, 'onTagsReplaced'> {
   readonly bucket: string;
   readonly arn: string;
   readonly destination: Destination;
-  /** Versions from before this time may have been sent by another process. */
+  /** When this process began to replicate to the target. Older versions may have been sent by another process. */
   readonly startedMs: number;
   readonly counts: Pick<TransferCounts, 'uploaded' | 'replicated'>;
-  /** Called for each version that was sent, and for its first failure. Never rejects. */
+  /** Called when a version has been replicated, and when a version fails for the first time. Never rejects. */
   readonly onOutcome: (outcome: VersionOutcome) => Promise<void>;
-  /** Called when another target needs a key again. */
+  /** Called when the key has become pending for another target, `arn`, so that it is queued for that target. */
   readonly onPending: (arn: string, key: string) => void;
   /**
    * Throws while this site may not send to the peer site.
@@ -131,7 +134,7 @@ interface Sent {
   readonly work: PendingVersion;
   readonly outcome: SyncOutcome;
   readonly etag: string | undefined;
-  /** By the monotonic clock. */
+  /** When the transfer ended, by the monotonic clock. */
   readonly atMs: number;
 }
 
@@ -175,8 +178,8 @@ export class KeySync {
   }
 
   /**
-   * Repeats a change of tags that MinIO has reverted. It runs in turn with the key's transfers, so that it cannot
-   * overwrite a later change. Never rejects.
+   * Checks whether a MinIO target has reverted a change of tags, and repeats the change if so. It never runs
+   * concurrently with the key's transfers, so it cannot overwrite a later change. Never rejects.
    */
   async #checkTags(replaced: ReplacedTags): Promise<void> {
     const { store, bucket, destination, onTagsReplaced } = this.options;
@@ -208,8 +211,8 @@ export class KeySync {
       : [...pending.values()].map((one) => one.version);
     if (this.#isPlain) for (const version of all) this.#claimed.add(remoteVersionOf(version, arn) ?? '');
     const site = siteOfArn(settings, arn);
-    // Only changes that this process accepted count as new. After a restore from a backup, the backlog has versions
-    // that were sent and deleted long ago.
+    // Only changes that this process accepted count as new. Others must wait until this site has the peer's deletions:
+    // after a restore from a backup, versions are pending here that were sent and deleted long ago.
     const isNew = all.every((version) => this.#isFirstAttempt(version));
     const hasOldTags = [...pending.values()].some(
       ({ version }) => unsentChanges(version).includes('tags') && nsToMs(changeTimeNs(version, 'tags')) < startedMs,
@@ -217,8 +220,8 @@ export class KeySync {
     const postpone = (reason: unknown): void => {
       this.#failure = { message: errorMessage(reason), isRejection: false, isPostponed: true };
     };
-    // A sender runs for a moment after its rule is removed. It must not send then, because only the rule shows whether
-    // the target is a peer site, which needs the check below.
+    // This can still run for a moment after the target's rule was removed. It must not send then, because only the rule
+    // shows whether the target is a peer site, for which `requireCurrent` must be checked.
     if (!replicationRules(settings).some((rule) => rule.arn === arn)) postpone('The target has no replication rule');
     else if (site !== undefined && all.length > 0)
       await this.options.requireCurrent(site, isNew, hasOldTags).catch(postpone);
@@ -391,7 +394,10 @@ export class KeySync {
     return outcome;
   }
 
-  /** Changes the version as a client would, so that the other sites get the change too. */
+  /**
+   * Applies a change that was found on a peer site to the version here. It is stored like a client's change, so that it
+   * is replicated to the other sites too.
+   */
   async #adopt(settings: BucketSettings, sent: Version, change: (before: ObjectVersion) => Version): Promise<void> {
     const { onPending } = this.options;
     const { key } = this.request;
@@ -408,8 +414,9 @@ export class KeySync {
   }
 
   /**
-   * @param arns of the bucket's current rules
-   * @param found the version's record under the key's lock
+   * Decides how the record of a sent version changes.
+   * @param arns the target ARNs of the bucket's current rules
+   * @param found the version's current record, read under the key's lock; undefined if it no longer exists
    */
   #successOf(
     settings: BucketSettings,

@@ -1,8 +1,8 @@
 /**
- * Makes one version match its state here on an S3 service that assigns its own version IDs.
+ * Replicates the current state of one version to a plain S3 target: a service that assigns its own version IDs.
  *
- * A copy is the version that the target has created for a version here. A folder object is an empty object whose key
- * ends in `/`.
+ * "Here" is this server. A copy is the version that the target has created for a version here. A folder object is an
+ * empty object whose key ends in `/`.
  */
 import { isRejectionStatus } from '../../../shared/base/index.js';
 import { allRemoteVersions, remoteVersionOf } from '../../../shared/bucket/index.js';
@@ -79,7 +79,7 @@ async function existingCopy(
   const former = allRemoteVersions(version).filter((id) => id !== NULL_VERSION_ID);
   let latest: string | undefined;
   for await (const one of listedVersions(destination, key)) {
-    // The credentials may not list versions. Send the version again, which at worst adds a second copy.
+    // The credentials lack the permission to list versions. Send the version again, which at worst adds a second copy.
     if (one === 'unknown') break;
     const { versionId, isLatest, isDeleteMarker, etag, sizeBytes } = one;
     const fits = !claimed.has(versionId) && isDeleteMarker === (object === undefined);

@@ -1,4 +1,7 @@
-/** Makes the tags and lock of a version that a target has match their state here. */
+/**
+ * Updates the tags, retention and legal hold of a version that a replication target already has, so that they match the
+ * version on this server ("here").
+ */
 import {
   deliveriesOf,
   holdsOwnTags,
@@ -30,8 +33,10 @@ export interface PropertyTask extends Pick<MinioUpdate, 'clock' | 'isSite' | 'is
 }
 
 /**
- * Returns `keepsOtherTags` if a MinIO target has received these tags before and now has other tags. Those are left in
- * place, because a client may have set them there.
+ * `keepsOtherTags` is true if a MinIO target has already received the version's current tags, but now has different
+ * ones. The target's tags are then left in place, because a client may have set them there.
+ * @param found the result of a HEAD of the version on the target: its headers, or a word such as `sealed` (an SSE-C
+ * object, whose metadata cannot be read) or `unknown` (the credentials may not read it)
  */
 export async function syncProperties(task: PropertyTask, found: Lookup): Promise<{ readonly keepsOtherTags: boolean }> {
   const { destination, arn, object } = task;
@@ -42,7 +47,10 @@ export async function syncProperties(task: PropertyTask, found: Lookup): Promise
   return { keepsOtherTags: false };
 }
 
-/** For a MinIO target that has received an earlier change. True if it keeps other tags. */
+/**
+ * Updates a MinIO target that has already received an earlier change of this version's tags or lock. Returns true if
+ * the target is left with tags that differ from those here.
+ */
 async function checkAndSend(task: PropertyTask, found: Lookup): Promise<boolean> {
   const { arn, object } = task;
   const { version } = object;
@@ -55,8 +63,9 @@ async function checkAndSend(task: PropertyTask, found: Lookup): Promise<boolean>
   const unsent = unsentChanges(version);
   const isCheck = unsent.every((property) => property === 'tags' && delivery !== undefined);
   const hasOtherTags = typeof found !== 'object' || differences(version, found).includes('tags');
-  // Leave the target alone if the difference may be a change that MinIO has yet to send, or that has arrived here since
-  // the version was read.
+  // `isCheck` means that the target has already received every pending change. Then leave the target alone if a
+  // difference may come from a change made on MinIO: one that MinIO has yet to replicate, or one that has arrived here
+  // since the version was read.
   if (isCheck && (typeof found !== 'object' || hasUnsent(found) || !isUnchanged(version, await task.confirm())))
     return hasOtherTags;
   const repeatsTags = unsent.length === 0 && delivery?.isConfirmed === false && !isRemoved;
@@ -84,7 +93,8 @@ async function send(task: PropertyTask, found: Lookup, skipsTags: boolean): Prom
   if (typeof found === 'object') return updateOnMinio({ ...task, reload, skipsTags }, found);
   const unsent = unsentChanges(version).filter((property) => property !== 'tags' || !skipsTags);
   if (found === 'sealed') return putProperties(destination, object, version.versionId, unsent);
-  // The credentials may write but not read, so the change is sent without comparing.
+  // There is nothing to compare with, for example because the credentials may write but not read. So the change is sent
+  // without comparing.
   if (found === 'absent' || found === 'unknown')
     await (object.encryption === undefined
       ? copyOntoItself(destination, object)

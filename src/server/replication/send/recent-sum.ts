@@ -1,4 +1,4 @@
-/** The number and the sum of the values of a sliding period, in constant memory. */
+/** Counts and sums the values that were added within a sliding time window, in constant memory. */
 const SLOTS = 10;
 
 export class RecentSum {

@@ -2,15 +2,16 @@
 import type { ReplacedTags } from '../transfer/send-metadata-minio.js';
 
 /**
- * The delay before that check. MinIO reverts tags when its own attempt to replicate the version ends, and even an
- * attempt to reach an offline site ends well within this time.
+ * The delay between the change of tags and the check. When MinIO ends an attempt of its own to replicate a version, it
+ * stores the tags that it read before that attempt, which reverts a change made in between. Even an attempt to reach an
+ * offline site ends well within this time.
  */
 const DELAY_MS = 30_000;
 /** The most checks that wait. Further changes are not checked. */
 const WAITING_MAX = 10_000;
 
 export class TagChecks {
-  /** In the order of their times. */
+  /** Ordered by `dueMs`. */
   readonly #waiting: (ReplacedTags & { readonly dueMs: number })[] = [];
 
   add(replaced: ReplacedTags, nowMs: number): void {

@@ -1,4 +1,4 @@
-/** Whether a target can take replicas, and for how long it could not. */
+/** Tracks the health checks of a replication target: whether it is online, its latency, and its downtime. */
 import type { Clock } from '../../../shared/base/index.js';
 import type { TargetStatus } from '../status.js';
 
@@ -14,7 +14,7 @@ export class TargetHealth {
 
   constructor(private readonly clock: Clock) {}
 
-  /** Returns true if the target was offline. */
+  /** Records a successful health check. Returns true if the target was offline until now. */
   succeeded(latencyMs: number): boolean {
     const wasOffline = !this.isOnline;
     if (wasOffline) this.#downtimeMs += this.clock.monotonicMs() - this.#offlineSinceMs;
@@ -27,7 +27,7 @@ export class TargetHealth {
     return wasOffline;
   }
 
-  /** Returns true if the target was online. */
+  /** Records a failed health check. Returns true if the target was online until now. */
   failed(): boolean {
     if (!this.isOnline) return false;
     this.isOnline = false;

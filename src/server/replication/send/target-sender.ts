@@ -20,10 +20,11 @@ import { TagChecks } from './tag-checks.js';
 import { TargetHealth } from './target-health.js';
 import { TransferCounts } from './transfer-counts.js';
 
-/** Keys that are sent at a time. */
+/** The most keys that are sent concurrently. */
 const CONCURRENCY = 32;
 /**
- * Beyond this many transfers on the node, each target gets only one, so that many buckets do not multiply the memory.
+ * Once the node has this many transfers, each target gets only one at a time, so that memory use does not multiply with
+ * the number of buckets.
  */
 const NODE_CONCURRENCY = 128;
 const TICK_MS = 500;
@@ -33,10 +34,10 @@ const CHECK_TIMEOUT_MS = 5000;
  * default before refusing it.
  */
 const QUEUED_CHECK_TIMEOUT_MS = 30_000;
-/** Between health checks while the target is offline, or transfers fail or stall. */
+/** The interval between health checks while the target is offline, or while transfers fail or stall. */
 const CHECK_SOON_MS = 1000;
 const CHECK_IDLE_MS = 60_000;
-/** A status request causes a check if the last one is older. */
+/** A status request triggers a health check if the last one is older than this. */
 const CHECK_FOR_STATUS_MS = 5000;
 const NEW_BUCKET_MS = 3000;
 const EARLY_RETRY_MS = 3000;
@@ -84,7 +85,8 @@ export class TargetSender {
   readonly #counts: TransferCounts;
   readonly #load: LoadMeter;
   /**
-   * When the first health check is due. It is delayed because a peer site creates a new bucket just after this site.
+   * When the first health check is due. It is delayed for a site replication peer, because the peer creates a new
+   * bucket just after this site does, and an earlier check would fail.
    */
   readonly #firstCheckMs: number;
 
@@ -120,7 +122,10 @@ export class TargetSender {
     this.#retryAll();
   }
 
-  /** In synchronous mode, resolves when the change has been sent, has failed, or the target is offline. */
+  /**
+   * Queues a change. In synchronous mode, resolves only when the change has been sent, has failed, or the target is
+   * offline.
+   */
   async add(key: string, amount: Amount): Promise<void> {
     const pending = { ...amount, sinceMs: this.options.clock.now() };
     if (this.target.replicationSync === true && this.#isSending) {
@@ -131,7 +136,7 @@ export class TargetSender {
     this.#pump();
   }
 
-  /** For a key that the scanner found. */
+  /** Queues a pending key that the scanner found. If the queue is full, a listing of the bucket finds the key later. */
   offer(key: string, pending: PendingWork): void {
     if (!this.#backlog.offer(key, pending) && this.#scan === undefined) this.#needsScan = true;
     this.#pump();
@@ -241,7 +246,8 @@ export class TargetSender {
       signal,
       isThrottled: this.#limit !== undefined,
       onBytes: (bytes: number) => {
-        // Early bytes do not count as progress: they fill local socket buffers even if the target drops all packets.
+        // Bytes sent in the first CHECK_SOON_MS do not count as progress: they fill local socket buffers even if the
+        // target drops all packets.
         if (clock.monotonicMs() - startedMs > CHECK_SOON_MS) this.#progressMs = clock.monotonicMs();
         this.#counts.sent(bytes, entry.bytes);
         return this.#limit?.take(bytes, signal);
