@@ -1,6 +1,7 @@
 /**
- * The clock for object lock. The wall clock is trusted at process start, and afterwards as far as it agrees with the
- * monotonic clock: setting it forward ends no retention early, and setting it back shortens no new retention.
+ * The clock for object lock. It compares two times: the wall clock, and the wall clock at process start plus the
+ * monotonic time since then. Setting the wall clock forward therefore ends no retention early, and setting it back
+ * shortens no new retention.
  */
 import type { Clock } from '../../shared/base/index.js';
 

@@ -1,4 +1,7 @@
-/** Object lock enforcement for all version changes: the lock of new versions, and which versions are protected. */
+/**
+ * Enforces S3 Object Lock: sets the retention and legal hold of new versions, and rejects changes that would remove or
+ * replace a protected version.
+ */
 import { StorageError } from '../../shared/base/index.js';
 import {
   changedLock,
@@ -28,7 +31,7 @@ export function newMetadata(
 ): NewObject['metaUser'] {
   if (lock !== undefined) requireLocks(bucket, settings);
   if (!settings.objectLockEnabled) return metaUser;
-  // A replica has exactly the lock of its source, even one that has ended.
+  // A replica gets exactly the retention and legal hold of its source, even if the retention has expired.
   if (origin?.isReplica === true) return withLock(metaUser, lock ?? {});
   const wanted = changedLock({}, lock ?? {}, { nowMs: time.earliestMs() });
   return withLock(metaUser, { ...wanted, retention: wanted.retention ?? defaultRetention(settings, time.latestMs()) });
@@ -44,12 +47,15 @@ export function requireLocks(bucket: string, { objectLockEnabled }: BucketSettin
   );
 }
 
-/** The changed metadata, with the version's current lock preserved. */
+/** Returns `changed` with the retention and legal hold of `current`. */
 export function keepingLock<T extends Pick<ObjectInfo, 'metaUser'>>(current: ObjectInfo, changed: T): T {
   return { ...changed, metaUser: withLock(changed.metaUser, lockOf(current.metaUser)) };
 }
 
-/** Throws object-locked if the version is protected. The caller holds the object's lock. */
+/**
+ * Throws object-locked if a retention or legal hold protects the version. The caller holds the namespace lock of the
+ * key, which excludes concurrent writes.
+ */
 export function rejectIfLocked(
   { lockTime }: Pick<StoreContext, 'lockTime'>,
   { bucket, key }: ObjectRef,

@@ -14,10 +14,10 @@ export async function outcomeOf<T>(promise: Promise<T>): Promise<Outcome<T>> {
 }
 
 export interface TimeoutPolicy {
-  /** The least time that a drive has after the others reached the quorum. */
+  /** `graceMinMs` and `graceMaxMs` bound how long the remaining drives are waited for once there is a quorum. */
   readonly graceMinMs: number;
   readonly graceMaxMs: number;
-  /** False: outcome i is not waited for once there is a quorum. */
+  /** Returns false if the outcome at `index` need not be waited for once there is a quorum. */
   readonly isWaitedFor: (index: number) => boolean;
 }
 
@@ -27,8 +27,9 @@ export const SHORT_GRACE = { graceMinMs: 100, graceMaxMs: 1000 } as const;
 export const LONG_GRACE = { graceMinMs: 2000, graceMaxMs: 5000 } as const;
 
 /**
- * Waits for all outcomes, or until `quorum` have succeeded (or no longer can) and the rest have had three times as long
- * as that took, within the grace limits. A missing outcome is undefined.
+ * Waits for all outcomes, but only for a grace period once `quorum` of them have succeeded or too many have failed for
+ * that. The grace period is twice the time that has passed until then, within the bounds of `timeouts`. An outcome that
+ * has not arrived is undefined.
  */
 export async function gather<T>(
   votes: readonly Promise<Outcome<T>>[],

@@ -1,4 +1,4 @@
-/** Measures the set that a pool has for a key, for the choice of a pool. */
+/** Reads the free space of the erasure set to which a key hashes in one pool. Writes use it to choose a pool. */
 import { dependsOnLateDrives, halfOf, setFor, type Pool, type PoolSpace } from '../cluster/index.js';
 import type { Drive, DriveInfo } from '../drive/index.js';
 import { SHORT_GRACE, gather, offlineError, outcomeOf } from './outcomes.js';

@@ -1,4 +1,4 @@
-/** Requested heals of the deployment, a bucket, a prefix or one object, with an item for each version. */
+/** Requested heals of the deployment, a bucket, a prefix or one object. Each yields a result item per version. */
 import { mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import { SYSTEM_VOLUME, encodeObjectPath } from '../../../shared/format/index.js';
@@ -56,7 +56,9 @@ export class RequestedHeals {
     }
   }
 
-  /** Heals the object and the directory with this name; if neither exists, all keys with this prefix. */
+  /**
+   * Heals the key `prefix` and the keys below `prefix/`. If there are none, heals all keys that start with `prefix`.
+   */
   async *#named(
     sets: readonly ErasureSet[],
     bucket: string,

@@ -62,7 +62,7 @@ const AGE_MIN_MS = 60 * 60_000;
 /** The most dangling versions remembered between checks; forgotten ones only wait longer. */
 const SEEN_MAX = 100_000;
 
-/** Listed for an entry whose record cannot be read. */
+/** Placeholder values for listing an entry whose `about.json` is missing or unreadable. */
 const UNKNOWN = { bucket: '', object: '', versionId: '', size: 0, quarantinedMs: 0 };
 
 type DanglingResult = DanglingVersion['result'];
@@ -71,7 +71,7 @@ export class DriveQuarantine implements Quarantine {
   /** When each dangling version was first seen, in monotonic time. */
   readonly #seen = new Map<string, number>();
 
-  /** @param onChange is called when the disk space needs a new count */
+  /** @param onChange is called when an entry was deleted or orphaned data was restored, to recount the used space */
   constructor(
     private readonly context: StoreContext,
     private readonly onChange?: () => void,
@@ -111,8 +111,8 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /**
-   * Quarantines a remnant: an unreadable xl.meta of an object that all other drives lack. The caller holds the object's
-   * lock.
+   * Quarantines a remnant: an xl.meta that cannot be decoded, of an object that does not exist on any other drive. The
+   * caller holds the object's lock.
    */
   async putRemnant(remnant: Remnant): Promise<DanglingResult> {
     const {
@@ -272,8 +272,9 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /**
-   * Restores a version that site replication dropped, without replacing anything. If another version has its ID, or may
-   * still arrive with it, the restored version gets a new ID. The quarantine entry is removed last.
+   * Restores a version that site replication dropped, without replacing anything. The restored version gets a new
+   * version ID if another version of the key has the original ID, or if another site may still send a version with that
+   * ID. The quarantine entry is removed last.
    */
   async #restoreDropped(
     { set, drives }: { readonly set: ErasureSet; readonly drives: readonly Drive[] },
@@ -303,7 +304,8 @@ export class DriveQuarantine implements Quarantine {
         for (const drive of drives) await this.#restoreOnDrive({ subject, lock }, drive, id, versionId);
       const restored = await find(versionId);
       if (restored?.version.kind === 'object') {
-        // Move the version now: the pool's decommission may already have passed this key.
+        // If the version's pool is being decommissioned, move the version to another pool now: the decommission may
+        // already have passed this key.
         if (isClosedPool(await context.leavingPools(), restored.set.poolIndex))
           await moveWritten(context, { ref, set: restored.queried, lock }, versionId);
         return versionId;
@@ -316,7 +318,8 @@ export class DriveQuarantine implements Quarantine {
   }
 
   /**
-   * Restores a version on one drive. If an interrupted move or restore left its record there, only the data is moved.
+   * Restores a version on one drive. If an interrupted move or restore left the version in the object's xl.meta on this
+   * drive, only the data is moved back.
    */
   async #restoreOnDrive(locked: LockedObject, drive: Drive, id: string, versionId: string): Promise<void> {
     const { volume, path } = locked.subject;
@@ -352,8 +355,10 @@ const isSameVersion = (one: XlVersionEntry, other: XlVersionEntry): boolean =>
 
 /**
  * True if another site may still send a version with this ID, which would replace the restored one or be replaced by
- * it. That can only happen to a null version. A version in the format before 2020 cannot get another ID, so the result
- * is false for it; while the bucket is catching up with the other sites, precondition-failed is thrown.
+ * it. That can only happen to a null version.
+ *
+ * A version in the format before 2020 cannot get another ID. For such a version, this function throws
+ * precondition-failed while the bucket is catching up with the other sites, and returns false otherwise.
  */
 async function mayBeTakenElsewhere(
   records: readonly XlVersionEntry[],
@@ -414,8 +419,8 @@ async function entriesOf(set: ErasureSet): Promise<Map<string, Drive[]>> {
 }
 
 /**
- * The first readable copy, or else why there is none. Undefined if no drive has about.json: the entry is from a crash
- * before anything was moved.
+ * Returns the first readable copy of the entry's `about.json`, or else the error that prevented reading it. Undefined
+ * if no drive has the file: the entry is from a crash before anything was moved.
  */
 async function readEntryInfo(drives: readonly Drive[], id: string): Promise<EntryInfo | Error | undefined> {
   const path = entryInfoPath(id);
@@ -450,8 +455,8 @@ async function rejectIfExists(
       );
     const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === info.versionId) : undefined;
     if (entry === undefined) continue;
-    // Accept the quarantined version itself on a drive that has no entry left: an interrupted restore put it there. Any
-    // other version with this ID was written later, and must not be replaced.
+    // Accept the quarantined version itself on a drive that has no quarantine entry left: an interrupted restore put
+    // the version there. Any other version with this ID was written later, and must not be replaced.
     const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
     if (!isRestored) {
       throw new StorageError(

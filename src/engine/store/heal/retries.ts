@@ -1,6 +1,7 @@
 /**
- * Exponential backoff in rounds: a failure is retried after 1, 2, 4, ... rounds, and finally every 60 rounds (five
- * minutes with rounds of five seconds). Retries never stop.
+ * Exponential backoff for failed heals, counted in rounds. A round is one iteration of the caller's periodic loop. A
+ * failure is retried after 1, 2, 4, ... rounds, and finally every 60 rounds (five minutes with rounds of five seconds).
+ * Retries never stop.
  */
 const ROUNDS_MAX = 60;
 
@@ -14,14 +15,17 @@ export class Retries {
   #round = 0;
   #circumstances = '';
 
-  /** If `circumstances` have changed, all failures are retried immediately. */
+  /**
+   * Starts the next round. `circumstances` describes the conditions that can make a heal fail, such as the states of
+   * the drives. If it differs from the previous round's value, all failures are due for a retry immediately.
+   */
   nextRound(circumstances: string): void {
     this.#round++;
     if (circumstances !== this.#circumstances) this.#failed.clear();
     this.#circumstances = circumstances;
   }
 
-  /** How many have failed and not succeeded since. */
+  /** The number of names that have failed and not succeeded since. */
   get count(): number {
     return this.#failed.size;
   }
@@ -40,7 +44,7 @@ export class Retries {
     this.#failed.delete(name);
   }
 
-  /** Forgets the failures that are no longer pending. */
+  /** Forgets the failures of all names that are not in `names`, the work that is still pending. */
   retain(names: ReadonlyMap<string, unknown>): void {
     for (const name of this.#failed.keys()) if (!names.has(name)) this.#failed.delete(name);
   }

@@ -1,4 +1,7 @@
-/** Counts what a rebuild has to copy, where the scanner's last count is missing or too small to trust. */
+/**
+ * Counts the versions and bytes that the rebuild of a drive has to heal. Used if the scanner's last count of the
+ * erasure set is missing or too small to trust.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import { keysOfSet } from '../list/set-keys.js';
@@ -15,7 +18,10 @@ export interface SetCount {
   readonly bytesTotal: number;
 }
 
-/** Lists one drive of the set that is not being rebuilt. Returns undefined if that fails or is aborted. */
+/**
+ * Counts the set's versions by listing one online drive that is not being rebuilt. Returns undefined if there is no
+ * such drive, or if the listing fails or is aborted.
+ */
 export async function countSet(
   set: ErasureSet,
   listBuckets: () => Promise<readonly string[]>,

@@ -1,6 +1,7 @@
 /**
- * Identifies small keys. A rebuild heals many of them at once, so that they share messages, round trips and syncs. One
- * sync for a whole batch is not possible: Node.js has no `syncfs`, and each file must be durable before its rename.
+ * Identifies small keys: objects with few versions and little data, all of it inline in xl.meta. The rebuild of a drive
+ * heals many of them at once, so that they share network messages, round trips and disk syncs. Each file still needs
+ * its own fsync: Node.js has no `syncfs`, and a file must be durable before its rename.
  */
 import type { SetKey } from '../list/set-keys.js';
 import { storedAs } from '../repair/heal-items.js';

@@ -7,16 +7,16 @@ type Count = Partial<Record<HealingCounter, number>>;
 export interface Tally {
   /** One entry for each version. */
   readonly counts: readonly Count[];
-  /** Those of `counts` that failed or changed the drive. */
+  /** The entries of `counts` for versions that were written to the drive, or that are in `failures`. */
   readonly changes: readonly Count[];
   readonly failures: readonly HealFailure[];
-  /** Lost versions. They count as failed, but are not retried. */
+  /** Versions that no heal can restore. They count as failed, but are not retried. */
   readonly lost?: readonly HealFailure[];
 }
 
 export const NOTHING: Tally = { counts: [], changes: [], failures: [] };
 
-/** What the heal of one key did for the drive in `slot`. */
+/** Counts what the heal of one key did for the drive at position `slot` in its erasure set. */
 export function tally(result: readonly HealItem[] | HealFailure, slot: number): Tally {
   if ('reason' in result) return { counts: [{ ItemsFailed: 1 }], changes: [{ ItemsFailed: 1 }], failures: [result] };
   const [unchanged, changes]: [Count[], Count[]] = [[], []];

@@ -1,4 +1,7 @@
-/** `.minio.sys/buckets/.healing.bin` on a drive: MinIO's record of a whole drive's heal. */
+/**
+ * The healing tracker, `.minio.sys/buckets/.healing.bin`: the file in MinIO's format in which a drive records the
+ * progress of its rebuild (the heal of the whole drive).
+ */
 import { isStorageError, type Clock } from '../../../shared/base/index.js';
 import { isKnownHealing, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';

@@ -16,11 +16,14 @@ import type { HealFailure, HealItem, HealOptions } from '../repair/types.js';
 import type { DataUsage, ScannerStatus } from '../scan/types.js';
 import type { Space } from '../space/types.js';
 
-/** Nothing given: the whole deployment. A prefix without `recursive` names one object. */
+/**
+ * What to heal; without any field, the whole deployment. Unless the heal has the option `recursive`, `prefix` is the
+ * key of one object.
+ */
 export interface HealTarget {
   readonly bucket?: string;
   readonly prefix?: string;
-  /** Only the sets of this pool, only this set of it; 0-based. */
+  /** `poolIndex` limits the heal to one pool, and `setIndex` to one erasure set. Both are 0-based. */
   readonly poolIndex?: number;
   readonly setIndex?: number;
 }
@@ -52,7 +55,7 @@ export interface DriveHealStatus extends Pick<
   readonly bytesHealed: number;
   readonly bytesFailed: number;
   readonly bytesSkipped: number;
-  /** What was healed last. */
+  /** The bucket that the rebuild worked on last. */
   readonly bucket: string;
   /** The most recent failures; `itemsFailed` counts all. */
   readonly failures: readonly HealFailure[];
@@ -72,7 +75,7 @@ export interface DriveProblem {
   readonly reason: string;
 }
 
-/** What the heals of reads, the journal and the scanner did since the start. */
+/** Totals since the server started, for the heals that were triggered by reads, by the journal and by the scanner. */
 export interface BackgroundHealStatus {
   readonly itemsHealed: number;
   readonly bytesHealed: number;
@@ -88,19 +91,22 @@ export interface JournalStatus {
   readonly setIndex: number;
   /** The estimated time until this server's drives have caught up; set only while they are being healed. */
   readonly remainingMs?: number | undefined;
-  /** Only drives that miss something. */
+  /** Only the drives that have missed a write. */
   readonly drives: readonly {
     readonly slot: number;
     readonly endpoint: string;
     readonly driveId: string;
-    /** Changes that it missed. */
+    /** The number of changes that the drive has missed. */
     readonly missed: number;
     /** True where the journal was too long to be kept: the whole drive is healed. */
     readonly isWholeDrive: boolean;
   }[];
 }
 
-/** An object version, or its remains, that was quarantined because too few drives had it or another site deleted it. */
+/**
+ * An object version, or the files that are left of it. It was quarantined because too few drives had it, or because
+ * another site deleted it.
+ */
 export interface QuarantinedObject extends HealFailure {
   readonly id: string;
   readonly size: number;
@@ -119,13 +125,19 @@ export interface RestoreHooks {
 }
 
 export interface Quarantine {
-  /** The versions that site replication has dropped, with the `BUCKET/KEY` of one. */
+  /**
+   * Counts the versions that site replication has dropped because another site deleted them. `example` is the
+   * `BUCKET/KEY` of one.
+   */
   dropped(): Promise<{ readonly count: number; readonly example: string }>;
   /** Newest first. */
   list(): Promise<QuarantinedObject[]>;
   /** Restores an entry to its drives. Throws object-not-found, or precondition-failed if the version was rewritten. */
   restore(id: string, hooks?: RestoreHooks): Promise<void>;
-  /** Permanently deletes the entries with these IDs, or those quarantined longer ago than this, and returns their number. */
+  /**
+   * Permanently deletes the entries with these IDs, or those quarantined at least `olderThanMs` ago. Returns their
+   * number.
+   */
   empty(selection: { readonly ids: ReadonlySet<string> } | { readonly olderThanMs: number }): Promise<number>;
 }
 
@@ -140,18 +152,24 @@ export interface Healing {
   scanner(): ScannerStatus;
   /** The scan cycle in progress on all nodes, else the last one; undefined before the first. Throws read-quorum. */
   scannerJob(): Promise<JobStatus | undefined>;
-  /** Another node has started or finished a scan cycle, or its part of one. */
+  /**
+   * Wakes this node's scanner, for example because another node has started or finished a scan cycle, or its part of
+   * one. With `rescans`, the node that leads the scan starts a new cycle without the usual pause.
+   */
   wakeScanner(options?: { readonly rescans: boolean }): void;
   usage(): DataUsage;
   storedParity(set: ErasureSet): StoredParity;
-  /** Records the parity of new objects after its setting has changed. Never rejects. */
+  /**
+   * Stores the current parity setting for new objects, which `storedParity` takes into account. Call it after the
+   * setting has changed. Never rejects.
+   */
   recordParity(): Promise<void>;
-  /** Missed writes, as recorded on this server's drives. */
+  /** Missed writes, as recorded on this server's drives. The journal on the endpoint `withoutDrive` is not read. */
   journal(withoutDrive?: string): Promise<JournalStatus[]>;
   readonly space: Space;
   readonly quarantine: Quarantine;
   readonly losses: Losses;
-  /** Starts background healing. Call it after `recover`. */
+  /** Starts background healing. Call it after the store's `recover` has dealt with interrupted writes. */
   start(): void;
   /** Stops background healing and waits for the work in progress. */
   close(): Promise<void>;

@@ -22,7 +22,10 @@ import type { ListOptions, ObjectInfo, ObjectListing, ObjectSinks, VersionInfo, 
 import { orderedListing, type Listing } from './ordered-listing.js';
 import { compareEntries, SetListing, type SetEntry } from './set-listing.js';
 
-/** Entries skipped under one common prefix before the walk is reopened past it, which costs a descent on each drive. */
+/**
+ * The most entries to skip one by one under a common prefix. After that, the listing is reopened past the prefix, for
+ * which each drive has to descend its directory tree again.
+ */
 const SKIP_MAX = 256;
 
 /** Each set is expected to have at most this multiple of an even share of a large page's keys. */
@@ -47,7 +50,8 @@ class DeploymentListing implements Listing {
     options: { prefix: string; from: string; recursive: boolean; isBrief: boolean; latestOnly: boolean },
     entriesMax: number,
   ) {
-    // A bucket always uses the same drives, which cache its names; different buckets use different drives.
+    // `rotation` selects the drives of each set that are listed. Deriving it from the bucket's name keeps a bucket on
+    // the same drives, which cache its key names, and spreads different buckets over different drives.
     const rotation = Buffer.from(bucket).reduce((sum, byte) => sum + byte, 0);
     const sets = allSets(deployment);
     // Keys are spread over the sets by their hash.
@@ -176,9 +180,11 @@ async function walkPage(
 }
 
 /**
- * Reads a key again whose null version is marked as superseded: an overwrite has gone to another pool, and the old
- * version is not removed yet. A concurrent deletion removes both, and the listing may have seen the old one before its
- * removal and the newer one's pool afterwards.
+ * Reads a key again from all pools. This is needed if its null version is marked as superseded: an overwrite has gone
+ * to another pool, and the old version is not removed yet.
+ *
+ * A concurrent deletion removes both versions. The listing may have read the old version's pool before that deletion
+ * and the new version's pool after it, and would then show the overwritten version as the current one.
  */
 async function readAgain({ pools }: Deployment, bucket: string, entry: SetEntry): Promise<SetEntry> {
   const sets = pools.map((pool) => setFor(pool, encodeObjectPath(entry.key)));
@@ -193,8 +199,8 @@ function skipRolledUp(from: string, prefix: string, delimiter: string): string {
 }
 
 /**
- * The key's latest version; free versions are skipped. A brief record, which has only the fields that ListObjects
- * shows, is always an ordinary object.
+ * The key's latest version; free versions are skipped. A brief record has only the fields that ListObjects shows.
+ * Drives return one only for a key whose single version is a visible object.
  */
 function latestOf(entry: SetEntry): XlVersionEntry | undefined {
   const [first] = entry.versions;
@@ -295,7 +301,7 @@ export async function listObjectVersions(
 }
 
 export interface KeyPage {
-  /** With all their records, newest first, including those that clients do not see. */
+  /** Each key with all its versions, newest first, including the versions that clients do not see. */
   readonly keys: readonly Pick<SetEntry, 'key' | 'versions'>[];
   readonly isTruncated: boolean;
 }

@@ -1,6 +1,7 @@
 /**
- * Every key on any drive of a set, in order, with whether all drives have the same versions. Client listings
- * (set-listing.ts) query half of the drives and hide what has no quorum; healing must see the rest.
+ * Lists every key on any drive of an erasure set, in order, and reports for each whether all drives have the same
+ * versions. Client listings (set-listing.ts) query half of the drives and hide keys that have no quorum, but healing
+ * must see those keys too.
  */
 import { StorageError, isStorageError } from '../../../shared/base/index.js';
 import { halfOf, type ErasureSet } from '../../cluster/index.js';
@@ -10,7 +11,7 @@ import { WalkCursor, parseOrUndefined, sameHeaders, smallestKey } from './set-li
 
 export interface SetKey {
   readonly key: string;
-  /** The versions on the first drive that has the key, newest first; empty if its xl.meta cannot be read. */
+  /** The versions in the key's first readable xl.meta, newest first; empty if no listed drive has a readable one. */
   readonly versions: readonly XlVersionEntry[];
   /** True if all listed drives have these versions. */
   readonly isSame: boolean;
@@ -22,11 +23,14 @@ export interface SetKeysOptions {
   readonly from: string;
   /** The drives to list; by default all that are online. */
   readonly drives?: readonly Drive[] | undefined;
-  /** Throws read-quorum once fewer drives are left. The default is half of the set, which has every committed key. */
+  /**
+   * The walk throws read-quorum once fewer drives than this are left. The default is half of the set: every committed
+   * key is on at least one drive of any half.
+   */
   readonly drivesMin?: number;
   /** A drive whose failure ends the walk with its error. */
   readonly required?: Drive | undefined;
-  /** The options with which a drive measures its space during the walk. */
+  /** Returns the extra walk options that make a drive also measure the disk space of the keys that it lists. */
   readonly measuring?: ((drive: Drive) => Pick<WalkOptions, 'measureAfter' | 'onMeasured'>) | undefined;
   readonly signal?: AbortSignal | undefined;
 }

@@ -1,7 +1,8 @@
 /**
- * The keys of one erasure set, in order, each with the versions that a quorum of its drives agrees on. Half of the drives
- * are walked. Every acknowledged change is on more than half, so a key on which they all agree is decided, and only the
- * other keys are looked up on all drives (docs/internals/reads.md).
+ * The keys of one erasure set, in order, each with the versions that a quorum of its drives agrees on. Half of the
+ * drives are walked; the others are spares that replace a failed or stalled drive. Every acknowledged change is on more
+ * than half of the drives, so at least one walked drive has it. If the walked drives agree on a key, their result is
+ * therefore final. Only the other keys are looked up on all drives (docs/internals/reads.md).
  */
 import { setMaxListeners } from 'node:events';
 import { compareKeys, keyAfter, StorageError, unlessStorageError, withLimit } from '../../../shared/base/index.js';
@@ -39,7 +40,7 @@ export class WalkCursor {
     bucket: string,
     options: Omit<WalkOptions, 'detail'>,
   ) {
-    // Every drive of a set adds a listener, which would trigger Node's leak warning.
+    // The walk of every drive adds an abort listener to the same signal, which would trigger Node's leak warning.
     if (options.signal !== undefined) setMaxListeners(0, options.signal);
     this.#iterator = drive.walk(bucket, { ...options, detail })[Symbol.asyncIterator]();
   }
@@ -88,11 +89,13 @@ export interface SetListingOptions extends Pick<
   WalkOptions,
   'prefix' | 'from' | 'recursive' | 'latestOnly' | 'signal'
 > {
-  /** True if the fields that `readBrief` returns are enough for an ordinary object. */
+  /**
+   * True if the caller needs only the fields that ListObjects shows, so that drives may omit the rest of an xl.meta.
+   */
   readonly isBrief?: boolean;
   /** How many entries are likely to be taken. */
   readonly expected?: number;
-  /** Which drives are walked first; rotated by the caller to spread the load. */
+  /** The index among the online drives at which the choice of drives to walk starts. Callers vary it to spread load. */
   readonly rotation: number;
 }
 
@@ -102,7 +105,7 @@ export class SetListing {
   readonly #bucket: string;
   readonly #options: SetListingOptions;
   readonly #spare: Drive[];
-  /** Drives that were replaced because they stalled. They are waited for once no spare drive is left. */
+  /** Drives that a spare replaced because their walk stalled. They are walked again once no spare drive is left. */
   readonly #stalled: Drive[] = [];
   #cursors: WalkCursor[] = [];
   readonly #failures: unknown[] = [];
@@ -154,7 +157,7 @@ export class SetListing {
     await Promise.allSettled(this.#cursors.map((cursor) => cursor.close()));
   }
 
-  /** Opens walks until there are enough to decide a key. */
+  /** Opens walks until half of the set's drives are walked, and more if `#lacksCompleteDrive` requires it. */
   #open(): void {
     const wanted = halfOf(this.#set.size);
     while (this.#cursors.length < wanted || this.#lacksCompleteDrive()) {

@@ -27,18 +27,24 @@ export interface WalkedKey {
 export interface SetWalk {
   /** The ranges are walked in the order of bucket and prefix. */
   readonly ranges: readonly WalkRange[];
-  /** A task that walks more than once numbers its walks from 0. A walk before the checkpoint's returns at once. */
+  /**
+   * A task that walks more than once numbers its walks from 0. If the checkpoint is in a later walk, this walk is
+   * already finished and returns at once.
+   */
   readonly pass?: number;
   /** Keys that are visited concurrently; 8 by default. */
   readonly concurrency?: number;
   /**
-   * Keys after the checkpoint are visited again after a crash. Report a key that cannot be processed with `task.fail`;
-   * an error ends the walk before that key.
+   * Processes one key. After a crash, the keys after the checkpoint are visited again. Report a key that cannot be
+   * processed with `task.fail`. A thrown error ends the walk, and the checkpoint stays before that key.
    */
   readonly visit: (key: WalkedKey) => Promise<void>;
 }
 
-/** Throttled. A key without a quorum is recorded as failed. Throws read-quorum if the set cannot be listed, aborted. */
+/**
+ * Visits the keys, with the pauses that the task's throttle requires. A key without a read quorum is reported with
+ * `task.fail`. Throws read-quorum if the set cannot be listed, and aborted if the job is stopped.
+ */
 export async function walkSet(task: Task, { ranges, pass = 0, concurrency = 8, visit }: SetWalk): Promise<void> {
   for (const range of remainingRanges(task, ranges, pass)) {
     const { bucket } = range;
@@ -56,7 +62,8 @@ async function agreedOrFailed(task: Task, bucket: string, key: string): Promise<
   try {
     return await agreedVersions(task.set, bucket, key);
   } catch (error) {
-    // If the whole set has lost its quorum, the task waits for it instead.
+    // If the whole set has lost its quorum, rethrow: the task then waits for the drives instead of failing key after
+    // key.
     if (!isStorageError(error) || listableDrives(task).length < halfOf(task.set.size)) throw error;
     task.fail({ bucket, key, reason: error.message });
     return [];
@@ -102,7 +109,10 @@ interface RangeWalk<Result> extends Pick<SetKeysOptions, 'measuring'> {
   readonly required?: Drive;
 }
 
-/** Throws read-quorum if fewer than half of the set's drives can be listed to the end, aborted. */
+/**
+ * Throws read-quorum if fewer than half of the set's drives can be listed to the end, and aborted if the job is
+ * stopped.
+ */
 export async function walkRange<Result>(
   task: Task,
   { pass, bucket, prefix, from }: RemainingRange,

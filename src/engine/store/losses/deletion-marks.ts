@@ -1,7 +1,8 @@
 /**
- * Finds out whether a client has deleted a lost version, one that no heal can restore. Its absence does not show that,
- * because a heal may have moved its remaining files to the quarantine directory. So each drive gets a small file for
- * the version, its mark, and renames that file when it receives a deletion of the version (drive/lost-mark.ts).
+ * Finds out whether a client has deleted a lost version, one that no heal can restore. The version's absence from its
+ * bucket does not prove a deletion, because a heal may have moved its remaining files to the quarantine directory. So
+ * each drive gets a small file for the version, its mark, and renames that file when it receives a deletion of the
+ * version (drive/lost-mark.ts).
  */
 import { encodeObjectPath, NULL_VERSION_ID, SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { lostMarkOf, type Drive } from '../../drive/index.js';
@@ -33,13 +34,19 @@ export async function removeMarks(context: StoreContext, record: LossRecord): Pr
     });
 }
 
-/** A mark holds the version's time, because all versions of an unversioned key have the same ID. */
+/**
+ * Reads the mod time that a mark contains. The time tells apart the versions of a key in an unversioned bucket, which
+ * all have the null version ID and thus the same mark path.
+ */
 async function timeIn(drive: Drive, path: string): Promise<bigint | undefined> {
   const text = Buffer.from(await drive.readFile(SYSTEM_VOLUME, path)).toString();
   return /^-?\d+$/.test(text) ? BigInt(text) : undefined;
 }
 
-/** Runs a call on each drive's marks. System documents have none: they stay listed until rewritten or acknowledged. */
+/**
+ * Calls `work` for each drive of the key's erasure sets, with the paths of the version's mark. Objects in `.minio.sys`
+ * get no marks: they stay on the list of lost versions until they are rewritten or an operator acknowledges the loss.
+ */
 async function onMarks<T>(
   context: StoreContext,
   { bucket, key, versionId }: LossRecord,

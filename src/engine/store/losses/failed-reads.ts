@@ -4,7 +4,10 @@ import { setFor, type ErasureSet } from '../../cluster/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import { isComplete, type StoreContext } from '../context.js';
 
-/** Queues a heal of each key that a job could not read. The heal lists what is lost. */
+/**
+ * Queues a heal of each key that a background job could not read for lack of a quorum, if all drives of the set are
+ * online. The heal adds the versions that it cannot restore to the list of lost versions.
+ */
 export function reportUnreadable(
   { notices }: Pick<StoreContext, 'notices'>,
   set: ErasureSet,
@@ -14,7 +17,7 @@ export function reportUnreadable(
     if (isStorageError(error, 'read-quorum')) notices.damaged(set, bucket, encodeObjectPath(key), 'deep');
 }
 
-/** Wraps a read so that a quorum failure with all drives online queues a heal of the key, which reports it. */
+/** Wraps a read so that a read-quorum error with all drives online queues a heal of the key. The error is rethrown. */
 export function reportingUnreadable<Args extends readonly unknown[], Result>(
   { deployment, notices }: StoreContext,
   read: (...args: Args) => Promise<Result>,

@@ -30,15 +30,21 @@ import { diagnose, PROBABLY_DELETED } from '../repair/diagnosis.js';
 import { documentsOf, type Documents } from '../documents.js';
 
 const CONCURRENCY = 8;
-/** Further losses are dropped until a heal finds them again. */
+/** The most losses that `#unsaved` keeps in memory. Further ones are dropped until a heal finds them again. */
 const UNSAVED_MAX = 1000;
 const UNKNOWN: LossSummary = { count: 0, first: [] };
 const EMPTY_AGE_MAX_MS = 60_000;
 const SUMMARY_WAIT_MS = 1000;
-/** If counting the list takes longer than `SUMMARY_WAIT_MS`, the next count waits this multiple of that duration. */
+/**
+ * If counting a list of several pages takes longer than `SUMMARY_WAIT_MS`, the next count starts no earlier than this
+ * multiple of that duration after the slow count began.
+ */
 const REST_FACTOR = 5;
 
-/** The scanner writes these documents again, and MinIO its caches, so their loss costs nothing. */
+/**
+ * The paths of objects in `.minio.sys` whose loss costs nothing: the scanner's results and MinIO's caches, which are
+ * written again, and the `closed` and `deleted` loss records.
+ */
 const DERIVED =
   /^(?:mts\/(?:(?:scanner|inventory|parity)\.json$|jobs\/scanner\/|losses\/(?:closed|deleted)\/)|buckets\/(?:.*\/)?\.(?:usage|bloomcycle|background-heal))/;
 
@@ -47,8 +53,8 @@ type ListedState = 'open' | 'deleted';
 const listOf = ({ isProbablyDeleted }: LossRecord): ListedState => (isProbablyDeleted === true ? 'deleted' : 'open');
 
 /**
- * True if an unreadable version need not be kept: its loss was acknowledged or made up for, or it is a document that is
- * written again anyway (`DERIVED`). Throws read-quorum.
+ * True if an unreadable version need not be kept: its loss was acknowledged, a later write has replaced the version, or
+ * its path matches `DERIVED`. Throws read-quorum.
  */
 export async function isLossSettled(
   context: StoreContext,
@@ -79,7 +85,10 @@ export class LossList implements Losses {
     this.documents = new LostDocuments(context, objects, this.#records, (state, id) => this.#review(state, id));
   }
 
-  /** Lists the lost versions of a key before its heal removes any trace of them. The caller holds the key's lock. */
+  /**
+   * Adds the lost versions of a key to the list, before the key's heal can remove their remains. The caller holds the
+   * key's lock.
+   */
   async assess(
     subject: HealSubject,
     look: Survey,
@@ -115,15 +124,17 @@ export class LossList implements Losses {
       const [mark, loss] = [entry && lossMarkOf(subject, modTimeNs), lost.get(versionId)];
       const state = loss?.isProbablyDeleted === true ? undefined : loss?.state;
       if (mark === undefined || state === undefined || isDryRun) continue;
-      // The file `mark` makes reads of a lost system document fail, so that it does not look deleted. Write none for a
-      // user or policy that MinIO may simply have deleted, because the failing read would lock out all other users too.
+      // The empty file at `mark` makes reads of a lost user, policy or bucket setting fail, so that it does not look
+      // deleted. Do not write the file for a user or policy that MinIO may simply have deleted, because the failing
+      // read would lock out all other users too.
       if (mayBeDeleted === true && state !== 'closed' && path.startsWith('config/')) continue;
       await onEachDrive(subject.set, (drive) =>
         state === 'closed' ? drive.remove(SYSTEM_VOLUME, mark) : drive.writeFile(SYSTEM_VOLUME, mark, new Uint8Array()),
       );
     }
-    // Record that these remains are harmless. The proof (a drive is listed as having missed the change, or is being
-    // rebuilt) will be gone before a heal moves the remains away, and they would then look like a loss.
+    // `keep` stores a record that the remains of the given versions are harmless. The evidence for that is temporary: a
+    // drive is recorded as having missed the change, or is being rebuilt. It will be gone before a heal moves the
+    // remains away, and without the record they would then look like a loss.
     const keep = async (versionIds: ReadonlySet<string>): Promise<void> => {
       for (const record of isDerived ? [] : harmless.values())
         if (record !== undefined && versionIds.has(record.versionId))
@@ -132,7 +143,10 @@ export class LossList implements Losses {
     return { lost, harmless: new Set(harmless.keys()), keep };
   }
 
-  /** Lists the versions of a healed key whose data on a tier is missing or corrupted, and adds that to their items. */
+  /**
+   * Checks the tier data of a healed key's versions. A version whose data is missing or corrupted is added to the list.
+   * Returns `items`, the results of the heal, with the findings added.
+   */
   async checkTiers(
     subject: HealSubject,
     items: HealItem[],
@@ -141,8 +155,9 @@ export class LossList implements Losses {
     const { tiers } = this.context;
     if (tiers === undefined || !items.some(({ isOnTier }) => isOnTier === true)) return items;
     const results = new Map<string, Partial<HealItem>>();
-    // Downloads from a tier cost money. After a failed read, download the whole version unless it is already listed as
-    // lost. In any other heal, download it only if it is listed, and otherwise check a sample.
+    // Downloads from a tier cost money. After a failed read (`isSuspect`), download the whole version, or nothing if it
+    // is already listed as lost. In any other heal, download a listed version in full to see whether its data is back,
+    // and check only a sample of an unlisted one.
     const extentOf = async (entry: XlVersionEntry): Promise<TierExtent> => {
       const { id } = this.#recordOf(subject, entry, '');
       const isListed = this.#unsaved.has(id) || (await this.#records.stateOf(id)) !== undefined;
@@ -223,7 +238,10 @@ export class LossList implements Losses {
     return count === 0 && this.context.clock.now() - countedMs > EMPTY_AGE_MAX_MS ? UNKNOWN : this.#summary;
   }
 
-  /** Keeps the count of an empty list recent, so that a status on busy drives does not depend on reading it in time. */
+  /**
+   * Called periodically. Stores the unsaved losses, and counts an empty list again before its count is too old for
+   * `summary`. A status request then need not wait for busy drives to report that nothing is lost.
+   */
   async refresh(): Promise<void> {
     await outcomeOf(this.#saveRemaining());
     const { count, countedMs = 0 } = this.#summary;
@@ -292,8 +310,8 @@ export class LossList implements Losses {
   }
 
   /**
-   * Checks one record against the drives. Undefined if the version is no longer lost; the record is then removed, now
-   * or in a later review.
+   * Checks one record against the drives. Undefined if the version is no longer lost. The record is then taken off its
+   * list; if that fails, the next check tries again.
    */
   async #review(state: ListedState, id: string): Promise<LostVersion | undefined> {
     const record = await this.#records.read(state, id);
@@ -380,7 +398,7 @@ export interface Losses {
   list(after: string, kind?: 'lost' | 'deleted'): Promise<LossPage>;
   /** Waits at most a second for a current count. Never rejects. */
   summary(): Promise<LossSummary>;
-  /** What this node has found but could not add to the stored list yet. */
+  /** The losses that this node has found but could not add to the stored list yet. */
   unsaved(): LostVersion[];
   /** Takes versions off the list, and returns how many of them were on it. */
   acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number>;

@@ -34,7 +34,8 @@ const lossFor = (reason: string): DocumentLoss => (reason.endsWith(DOUBT) ? 'amb
 
 export class LostDocuments {
   /**
-   * By document path: the IDs of its loss records that this process knows. A record stays after the remains are gone.
+   * By document path: the IDs of the loss records that this process knows. A record shows the loss even after the
+   * document's remains are gone from the drives.
    */
   readonly #recorded = new Map<string, Set<string>>();
   /**
@@ -95,8 +96,9 @@ export class LostDocuments {
    * The documents under a prefix: for each path a tag that changes with every write. The tag is empty where the drives
    * disagree, or only a loss record is left. Throws read-quorum.
    *
-   * @param isRefresh the caller has listed the prefix before, and checks each document that has disappeared since. The
-   * search for further remains then ends at a hung drive.
+   * @param isRefresh true if the caller has listed the prefix before, and itself checks each document that has
+   * disappeared since. The extra walk of the drives, which finds the remains that a normal listing hides, is then
+   * abandoned once it has made no progress for `REMAINS_WAIT_MS`.
    */
   async list(prefix: string, { isRefresh = false } = {}): Promise<Map<string, string>> {
     const tags = new Map([...this.#recorded.keys()].flatMap((path) => (path.startsWith(prefix) ? [[path, '']] : [])));
@@ -131,7 +133,10 @@ export class LostDocuments {
     return tags;
   }
 
-  /** For a document that is missing or unreadable; undefined if it has neither remains nor a record. Also reports a loss. */
+  /**
+   * Classifies a document that is missing or unreadable. Undefined if it has neither remains nor a loss record, or is
+   * readable again. If the remains show a loss that is not recorded yet, a heal is queued, which records it.
+   */
   async lossOf(path: string): Promise<DocumentLoss | undefined> {
     const remains = await this.#remainsOf(path);
     const found = remains === 'some' ? await this.#lossOfRemains(path) : undefined;

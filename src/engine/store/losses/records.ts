@@ -25,15 +25,18 @@ export interface LossRecord extends Omit<LostVersion, 'isCurrent'> {
   readonly isHarmless?: boolean | undefined;
 }
 
-/** `deleted` has the probable deletions. They are stored apart, so that a count of the losses need not read them. */
+/**
+ * `open`: the version is lost. `deleted`: its remains are probably from a deletion. Each state has its own directory,
+ * so that a count of the losses need not read the probable deletions.
+ */
 export type RecordState = 'open' | 'deleted' | 'closed';
 
 export const lossId = (volume: string, path: string, versionId: string, modTimeNs: bigint): string =>
   hashOf(`${volume}/${path}\0${versionId}\0${modTimeNs}`);
 
 /**
- * The record of a lost system document has that document's path as its label, which a listing shows without reading the
- * record. All other records have this label.
+ * Each record is stored with a label, a string that a listing returns without reading the record. If the lost version
+ * is an object in `.minio.sys` (a document), the label is its path. All other records have the label `NO_DOCUMENT`.
  */
 const NO_DOCUMENT = '/';
 const labelOf = ({ bucket, key }: LossRecord): string => (bucket === SYSTEM_VOLUME ? key : NO_DOCUMENT);
@@ -66,7 +69,9 @@ const pathOf = (state: RecordState, id: string): string => `mts/losses/${state}/
 const BLIND = unshared('a record describes one version that never changes, so all its writers store the same facts');
 
 export class LossRecords {
-  /** By ID: the labels that a listing did not show. Release 0.5 wrote none. */
+  /**
+   * By record ID: the labels that had to be derived from a record's content, because mts 0.5 stored it without a label.
+   */
   readonly #labels = new Map<string, string>();
 
   constructor(
@@ -82,7 +87,10 @@ export class LossRecords {
     return allSets(inUse(this.context)).every(isComplete) ? orUndefined(reading, 'read-quorum') : reading;
   }
 
-  /** Reads `open` before `closed`: closing writes the closed record before it removes the open one, so one is found. */
+  /**
+   * Reads `open` before `closed`. Closing a loss writes the closed record before it removes the open one, so this order
+   * finds one of the two even while the loss is being closed.
+   */
   async stateOf(id: string): Promise<RecordState | 'harmless' | undefined> {
     for (const state of ['open', 'closed', 'deleted'] as const) {
       const record = await orUndefined(this.read(state, id), 'read-quorum');
@@ -99,7 +107,7 @@ export class LossRecords {
     return this.objects.remove(pathOf(state, id), BLIND);
   }
 
-  /** By ID: the paths of the server's documents that have a record. Throws read-quorum. */
+  /** By record ID: the paths of the objects in `.minio.sys` that have a record in this state. Throws read-quorum. */
   async documents(state: RecordState): Promise<Map<string, string>> {
     const prefix = pathOf(state, '');
     const listed = new Map<string, string | undefined>();

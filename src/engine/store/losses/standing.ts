@@ -1,6 +1,6 @@
 /**
- * Compares the record of a lost version, one that no heal could restore, with what its key holds now. The result is the
- * version's `Standing`. Its remains are the files that some drives still have.
+ * Compares the stored record of a lost version, one that no heal could restore, with what its key holds now. The result
+ * is the version's `Standing`. The remains of a lost version are the files that some drives still have.
  */
 import { sum, unlessStorageError } from '../../../shared/base/index.js';
 import {
@@ -71,8 +71,8 @@ export async function standingOf(
   // more, because a deletion that failed is noted too.
   if (!same.some(({ state }) => state.kind === 'agreed') && (await isMarkedDeleted(context, record)))
     return { standing: 'replaced', hasRemains };
-  // Only the data on the tier was lost, and the record on the drives was intact. If the record is gone now, the version
-  // was deleted.
+  // Only the data on the tier was lost, and the version's metadata on the drives was intact. If that metadata is gone
+  // now, the version was deleted.
   if (record.isOnTier === true && !hasRemains) return { standing: 'replaced', hasRemains };
   if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };
   const needsTier = record.isOnTier === true && same.some((one) => tierLocationOf(one) !== undefined);
@@ -86,9 +86,9 @@ export async function standingOf(
 }
 
 /**
- * True if release 0.5 recorded this version as lost although MinIO probably deleted it. That release did not tell the
- * two apart, so this checks the version's remains: in its bucket, or in the quarantine directory if a heal has moved
- * them.
+ * True if mts 0.5, which did not distinguish losses from probable deletions, recorded this version as lost although
+ * MinIO probably deleted it. Decides by the version's remains: in its bucket, or in the quarantine directory if a heal
+ * has moved them.
  */
 export async function isMisfiledDeletion(context: StoreContext, record: LossRecord): Promise<boolean> {
   if (record.isProbablyDeleted !== undefined || !record.reason.endsWith(DOUBT)) return false;

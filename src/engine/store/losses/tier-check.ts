@@ -15,10 +15,14 @@ import type { Tiers } from '../types.js';
 const TIMEOUT_MS = 30_000;
 /** A download gets further time for its size, at this rate. */
 const BYTES_PER_MS_MIN = 1000;
-/** Up to this size, a download costs about as much as the request for one byte. */
+/** A `sample` check downloads objects up to this size in full, which costs about as much as a request for one byte. */
 const SAMPLE_BYTES_MAX = 1024 ** 2;
 
-/** `sample`: the last byte shows missing and truncated data. `whole` also shows corruption, if there is a checksum. */
+/**
+ * How much of a version is read from its tier. `sample` reads the last byte, which detects missing and truncated data.
+ * `whole` reads everything if the version has a checksum, which also detects corruption; without one it is like
+ * `sample`.
+ */
 export type TierExtent = 'none' | 'sample' | 'whole';
 
 export interface TierCheckOptions {
@@ -30,7 +34,7 @@ export interface TierCheckOptions {
 
 interface TierCheck {
   readonly entry: XlVersionEntry;
-  /** `unknown`: the tier gave no answer about this object. */
+  /** `unknown`: the read failed without showing whether the data is intact, for example because the tier is offline. */
   readonly data: 'present' | 'lost' | 'unknown';
   readonly reason: string;
 }
@@ -67,8 +71,9 @@ export async function checkTiers(
       checks.push({ entry, data: 'present', reason: '' });
     } catch (error) {
       if (!(error instanceof StorageError)) throw error;
-      // The read also fails if the version was deleted or recalled meanwhile, which is no loss. Both change the record
-      // before they remove the remote data, so report the failure only if the record still names this remote object.
+      // The read also fails if the version was deleted meanwhile, or its data was moved back to the drives, which is no
+      // loss. Both operations change xl.meta before they remove the remote data, so report the failure only if xl.meta
+      // still names this remote object.
       const [now] = (await survey(subject, 'normal', one.state.versionId)).versions;
       if (now === undefined || tierLocationOf(now)?.object !== location.object) continue;
       checks.push({

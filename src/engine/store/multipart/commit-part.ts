@@ -10,7 +10,7 @@ import { journalMissedUpload, type Upload } from './upload.js';
 /**
  * Throws upload-not-found, write-quorum, storage-full.
  *
- * @param failures by slot: why a drive has no file of the part
+ * @param failures for each drive of the erasure set: the error that kept it from staging the part, if any
  */
 export async function commitPart(
   context: StoreContext,

@@ -1,6 +1,6 @@
 /**
  * CompleteMultipartUpload: the upload's record (its xl.meta) gets the list of parts and becomes the object's version,
- * and its data directory becomes the object's.
+ * and its data directory becomes the object's. A slot is a drive's position in its erasure set.
  */
 import { PART_SIZE_MIN, isStorageError, StorageError } from '../../../shared/base/index.js';
 import { isReplica } from '../../../shared/bucket/index.js';
@@ -53,7 +53,10 @@ const ACTUAL_SIZE_KEY = 'X-Minio-Internal-actual-size';
 type CompleteOptions = Parameters<ObjectStore['completeUpload']>[4] &
   RemovalObserver & { readonly versioning: ReadVersioning; readonly recorder?: ChangeRecorder };
 
-/** Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what `finalize` and the precondition throw. */
+/**
+ * Throws upload-not-found, part-order-invalid, part-invalid, part-too-small, object-locked, write-quorum, and what
+ * `finalize` and the precondition throw.
+ */
 export async function completeUpload(
   context: StoreContext,
   bucket: string,
@@ -90,7 +93,7 @@ export async function completeUpload(
   return info;
 }
 
-/** @param lock of the upload; without it, an abort or a part upload can change the files that are committed */
+/** @param lock the upload's lock; without it, an abort or UploadPart could change the files being committed */
 async function complete(
   context: StoreContext,
   upload: Upload,
@@ -109,8 +112,8 @@ async function complete(
     commit(context, upload, chosen, bodyMetadata, options, both),
   );
   const isReplaced = await cleanUp(context, upload, chosen, lock);
-  // Heal the object before responding if a drive had an outdated part, or if an online drive lacks parts, for example
-  // because it was replaced or unreachable during the upload.
+  // Heal the object before responding if a drive had the wrong copy of a part that was uploaded twice, or if an online
+  // drive lacks parts, for example because it was replaced or unreachable during the upload.
   const { set, ref, version } = upload;
   if (isReplaced || lacking.some((slot) => isHealable(context, set, slot)))
     await restoreRedundancy(context, { set, ref, erasure: version.erasure, lacking });
@@ -164,7 +167,9 @@ async function rejectIfCompleted(context: StoreContext, upload: Upload, lock: He
   throw notFound(upload.ref, upload.info.uploadId);
 }
 
-/** The parts with the ETags that clients received; `meta` stays as stored. */
+/**
+ * The parts with `info.etag` set to the ETag that the client received, which can differ from the stored one in `meta`.
+ */
 async function withClientEtags(
   upload: Upload,
   parts: ReadonlyMap<number, AgreedPart>,
@@ -299,10 +304,11 @@ async function commit(
 }
 
 /**
- * What each drive commits. A drive that missed a part would hold an incomplete copy, so it is left out unless the quorum
- * needs such drives. They then commit only the listed parts that they have, and are healed.
+ * What each drive commits: `parts` (the record and its part files), only the `record`, or `nothing`. A drive that
+ * missed a part would hold an incomplete copy, so it commits nothing if the complete drives make up a write quorum.
+ * Otherwise it commits the record and whichever of the listed parts it has, and is healed afterwards.
  *
- * @param hasAllParts by slot: true if the drive has all listed parts
+ * @param hasAllParts by slot: true if the drive has all parts that the client has listed
  */
 async function contributionsOf(
   context: StoreContext,

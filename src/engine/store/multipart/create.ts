@@ -7,7 +7,7 @@ import type { UploadInfo } from '../types.js';
 import { beginUpload, uploadInfoOf, type CreateOptions } from './upload.js';
 import { unshared } from '../../cluster/index.js';
 
-/** Throws write-quorum, storage-full, and what the checks of names throw. */
+/** Throws write-quorum, storage-full, object-name-invalid, object-name-too-long. */
 export async function createUpload(
   context: StoreContext,
   bucket: string,
@@ -26,7 +26,8 @@ export async function createUpload(
     options,
     unshared('no other request knows the new upload ID'),
   );
-  // If a decommission of the pool began meanwhile, it may be past the uploads already, so move this one now.
+  // If a decommission of the pool began meanwhile, it may have finished moving the pool's uploads before this one
+  // existed. Move this upload to another pool now.
   if (isClosedPool(await context.leavingPools(), set.poolIndex)) await moveUpload(context, { set, directory });
   return uploadInfoOf(key, encodeUploadId(context.deployment.id, name), version);
 }

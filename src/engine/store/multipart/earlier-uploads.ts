@@ -1,9 +1,10 @@
 /**
- * Keeps the multipart uploads of a deleted bucket out of the next bucket with its name. Uploads are stored outside the
- * bucket's directory, under a hash of bucket and key.
+ * Keeps the multipart uploads of a deleted bucket from appearing in a new bucket of the same name. They could, because
+ * uploads are stored outside the bucket's directory, under a hash of bucket and key.
  *
- * An upload that records its bucket is removed. Uploads that MinIO began do not record it. A new bucket therefore
- * stores the start time of the newest such upload, and rejects those that began at or before that time.
+ * The old bucket's uploads are removed if their metadata names the bucket. Uploads that MinIO began do not name it. A
+ * new bucket therefore stores the start time of the newest upload that names no bucket, and ignores all such uploads
+ * that began at or before that time.
  */
 import { nsToMs, type ObjectVersion } from '../../../shared/format/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';

@@ -22,9 +22,12 @@ export interface FoundUpload {
   readonly set: ErasureSet;
   readonly directory: string;
   readonly name: string;
-  /** undefined if no quorum of drives has it: a leftover of a failed write or removal. */
+  /**
+   * The upload's xl.meta. Undefined if no quorum of drives has it, as after a failed write or removal, or if
+   * `isUnreadable` is true.
+   */
   readonly version: ObjectVersion | undefined;
-  /** True if too few drives responded to decide. */
+  /** True if too few drives responded to decide whether the upload exists. */
   readonly isUnreadable: boolean;
 }
 
@@ -79,7 +82,10 @@ export async function* uploadsIn(
   yield* uploadsInHashed(context, set, names.filter(isUploadsFolderName));
 }
 
-/** Like `uploadsIn`, for directories that are named by the hash of a key. Takes the names in order, as it needs them. */
+/**
+ * Like `uploadsIn`, for directories that are named by the hash of a key. Iterates over `names` lazily, and yields the
+ * uploads in that order.
+ */
 export function uploadsInHashed(
   context: StoreContext,
   set: ErasureSet,
@@ -101,7 +107,7 @@ async function* uploadDirectories(
   for await (const directories of mapInOrder(keyNames, KEY_CONCURRENCY, list)) yield* directories;
 }
 
-/** Uploads that releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */
+/** Uploads that MinIO releases of 2016 and 2017 began, in `multipart/<bucket>/<key>/<upload id>`. */
 async function* oldUploads(context: StoreContext, set: ErasureSet, prefix: string): AsyncGenerator<FoundUpload> {
   const directories = await onAnyDrive(context, set, async (drive) => {
     const keys: string[] = [];

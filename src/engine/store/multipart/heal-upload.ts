@@ -1,6 +1,7 @@
 /**
  * Heals a multipart upload in progress: its record (its xl.meta) like an object, then each part that a read quorum
- * agrees on. A part is rebuilt without a lock, and added only if the client has not replaced it meanwhile.
+ * agrees on. A part is rebuilt without a lock, and added only if the client has not replaced it meanwhile. A slot is a
+ * drive's position in its erasure set.
  */
 import { isStorageError, StorageError } from '../../../shared/base/index.js';
 import { withCurrentDrives, type ErasureSet, type Held } from '../../cluster/index.js';
@@ -29,7 +30,10 @@ export function isUploadDirectory({ volume, path }: ChangedName): boolean {
   return volume === SYSTEM_VOLUME && path.startsWith(`${MULTIPART_FOLDER}/`);
 }
 
-/** False for an upload that MinIO began before 2023, whose record describes the parts of each drive. */
+/**
+ * False for an upload that MinIO began before 2023. There, each drive's record lists the parts that this drive has, so
+ * the record cannot be healed from the other drives.
+ */
 export function isHealableUpload({ dataDir, parts }: ObjectVersion): boolean {
   return dataDir !== LEGACY_DATA_DIR && parts.length === 0;
 }
@@ -61,8 +65,9 @@ export async function healUpload(
 }
 
 /**
- * Applies what drives missed of an upload: its creation, parts or removal. `confirm` then removes the entries from the
- * heal journal, the list of missed changes, except for the slots that it is given. Throws as `healUpload` does.
+ * Heals the changes of an upload that drives have missed: its creation, its parts or its removal. Then calls `confirm`,
+ * which removes the upload's entries from the heal journal (the list of missed changes). Its second argument has the
+ * slots that are still not healed, whose entries stay. Throws as `healUpload` does.
  */
 export async function healMissedUpload(
   context: StoreContext,
@@ -88,8 +93,8 @@ export async function healMissedUpload(
           : item === undefined || item.drives[slot]?.before === 'ok';
       if (!isDone) behind.add(slot);
     }
-    // Check the lock first: a new holder may have recorded another missed change in the journal entry that is removed
-    // here.
+    // Check that the lock is still held. If it was lost, a new holder may have recorded another missed change in the
+    // journal entry that `confirm` removes.
     await lock.check();
     await confirm([], behind);
   });
@@ -152,7 +157,7 @@ async function healPart(
   }
 }
 
-/** The item of the upload's record, with the state of the parts. */
+/** The heal result of the upload's record, extended with the drives that lacked parts and with the parts' failures. */
 function withParts(
   record: HealItem,
   lacking: ReadonlySet<number>,

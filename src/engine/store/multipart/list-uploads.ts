@@ -48,7 +48,9 @@ export async function listUploads(
   return pageOfUploads([...all.values()], options);
 }
 
-/** The uploads of one set that the page may need. Keys are looked up in order, until they fill more than a page. */
+/**
+ * The uploads of one erasure set that the page may need. Keys are looked up in order, until they fill more than a page.
+ */
 async function firstUploads(
   context: StoreContext,
   set: ErasureSet,
@@ -106,7 +108,10 @@ function commonPrefixOf(key: string, { prefix, delimiter }: ListOptions): string
   return end < 0 ? undefined : key.slice(0, end + delimiter.length);
 }
 
-/** Returns the requested page of `found`: the uploads whose key has the prefix, at least to one past the page. */
+/**
+ * Returns the requested page of `found`. `found` must hold only uploads whose key has the prefix. It need not be
+ * complete, but must include the first upload after the page, if there is one, so that truncation is detected.
+ */
 export function pageOfUploads(
   found: readonly UploadInfo[],
   options: ListOptions & { readonly afterUploadId?: string },
@@ -160,8 +165,8 @@ export async function expireUploads(
   let count = 0;
   for await (const { set, directory, name, version, isUnreadable } of allUploads(context)) {
     if (isUnreadable) continue;
-    // Uploads that MinIO began before 2021, and the uploads that continue them in the current format, never expire.
-    // Their owner must abort them.
+    // Uploads that MinIO began before 2021, and the uploads that continue them in the current format, never expire. A
+    // client must abort them.
     if (version?.dataDir === LEGACY_DATA_DIR || (version !== undefined && isSuccessorName(name))) continue;
     const startedNs = version?.modTimeNs ?? uploadStartNs(name);
     if (startedNs === undefined) continue;

@@ -15,12 +15,15 @@ import { copyPart } from './copy-part.js';
 
 /** The name of a file that keeps the copy's directory from being pruned as empty until the copy has a record. */
 const PLACEHOLDER = 'moving';
-/** Names that are hashed to see whether the keys of one set all belong to one set of another pool. */
+/**
+ * The number of made-up keys that are hashed to see whether all keys of one set belong to a single set of another pool.
+ */
 const SAMPLE_KEYS = 64;
 
 /**
  * Returns the bytes that were moved, or undefined if the upload no longer exists. Throws what reads and writes throw,
- * and precondition-failed for an upload that cannot be moved. The upload must have the current format (old-upload.ts).
+ * and precondition-failed for an upload that cannot be moved. An upload from before 2021 must first be converted to the
+ * current format (old-upload.ts).
  */
 export function moveUpload(
   context: StoreContext,
@@ -97,7 +100,10 @@ function equivalentKey(context: StoreContext, { set, directory }: Upload): strin
   return keysOf(context, set).next().value ?? directory;
 }
 
-/** True if all keys of the set belong to one set in each of these pools, as when its number of sets divides the source's. */
+/**
+ * True if each pool in `to` hashes all keys of the set `from` to a single one of its own sets, judged by sample keys.
+ * That is the case, for example, if the target pool has 2 sets and the source pool has 4.
+ */
 export function determinesSet(context: StoreContext, from: ErasureSet, to: readonly SetChooser[]): boolean {
   const keys = [...keysOf(context, from)];
   return to.every((setIndexOf) => new Set(keys.map((key) => setIndexOf(key))).size === 1);
@@ -111,8 +117,10 @@ function unmovable(directory: string, reason: string): StorageError {
 }
 
 /**
- * Removes the copies that an interrupted move left. If that move had finished a copy in an earlier pool, clients
- * already use the copy, because lookups take the earliest pool. The source is then removed instead, and the result is
+ * Removes the copies that an interrupted move left, creates the target's directory, and returns true.
+ *
+ * If the interrupted move had finished its copy in a pool with a lower index than the source, clients already use that
+ * copy, because lookups take the pool with the lowest index. The source is then removed instead, and the result is
  * false.
  */
 async function prepare(context: StoreContext, source: Upload, target: Upload, lock: Held): Promise<boolean> {

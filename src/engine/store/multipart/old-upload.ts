@@ -34,8 +34,9 @@ import { determinesSet } from './move-upload.js';
 type Location = Pick<Upload, 'set' | 'directory'>;
 
 /**
- * The directory to move for this upload. Undefined if there is nothing to move: the upload has ended, it is a successor
- * that moves together with its old upload, or it must stay behind. Throws what reads and writes throw.
+ * Returns the directory to move for this upload; an upload from before 2021 is first rewritten into its successor.
+ * Undefined if there is nothing to move: the upload has ended, it is a successor that will move when its old upload is
+ * processed, or it must stay behind (`unmovableReason`). Throws what reads and writes throw.
  */
 export async function movableDirectory(context: StoreContext, location: Location): Promise<string | undefined> {
   const upload = await uploadAt(context, location);
@@ -48,8 +49,8 @@ export async function movableDirectory(context: StoreContext, location: Location
     const targets = context.deployment.pools.flatMap((pool) => (leaving.has(pool.index) ? [] : pool.setIndexOf));
     const reason = existing === undefined ? unmovableReason(context, upload, targets) : undefined;
     if (reason !== undefined) {
-      // Leave the upload behind. It never expires and cannot be aborted without its key, so it would block the job
-      // forever.
+      // Leave the upload behind instead of failing. It never expires and cannot be aborted without its key, so it would
+      // block the decommission forever.
       context.log.warn(`a multipart upload from before 2021 stays in the decommissioned pool: ${reason}`, {
         upload: upload.directory,
       });
@@ -57,7 +58,8 @@ export async function movableDirectory(context: StoreContext, location: Location
     }
     const successor = await rewrite(context, upload, existing, lock).catch((error: unknown) => {
       if (!isStorageError(error, 'storage-full')) throw error;
-      // storage-full would end the job. Use another code, because this pool gains space as its objects move.
+      // storage-full would end the whole decommission. Use another code, because a later attempt can succeed: the
+      // successor is written to the pool being emptied, which gains space as its objects move out.
       throw new StorageError(
         'precondition-failed',
         `The upload ${upload.directory} cannot be converted: ${error.message}`,
@@ -72,7 +74,7 @@ async function uploadAt(context: StoreContext, { set, directory }: Location): Pr
   const unnamed: ObjectRef = { bucket: '', key: directory, path: directory };
   const version = await findUploadIn(context, { set, directory, ref: unnamed });
   if (version === undefined) return undefined;
-  // Releases of 2016 and 2017 did not hash bucket and key.
+  // MinIO releases of 2016 and 2017 named the parent directory `<bucket>/<key>` instead of hashing the two.
   const parent = posix.dirname(directory).slice(MULTIPART_FOLDER.length + 1);
   const [, bucket, key] =
     /^([^/]*)\/(.*)$/s.exec(isUploadsFolderName(parent) ? (targetOf(version) ?? '') : parent) ?? [];
@@ -102,7 +104,10 @@ function isSetKnown(context: StoreContext, { ref, set }: Upload, targets: readon
   return ref.bucket !== '' || determinesSet(context, set, targets);
 }
 
-/** What a move to these pools would do with the upload. It changes nothing. Throws read-quorum. */
+/**
+ * Predicts, without changing anything, what a move to the pools `targets` would do with the upload. `stays`: the upload
+ * is left behind. `stops-move`: the upload cannot be moved, and makes the decommission fail. Throws read-quorum.
+ */
 export async function fateOfUpload(
   context: StoreContext,
   location: Location,
@@ -127,7 +132,8 @@ async function rewrite(context: StoreContext, old: Upload, existing: Upload | un
 }
 
 /**
- * Creates the successor. Unlike one that a client's request creates, it keeps the old start time and may lack the key.
+ * Creates the successor. Unlike a successor that a client's request creates, this one keeps the old upload's start
+ * time, and does not record the object's key if that is unknown.
  */
 async function beginSuccessor(context: StoreContext, old: Upload, lock: Held): Promise<Upload> {
   const { ref, set, info } = old;

@@ -12,9 +12,9 @@ import type { Upload } from './upload.js';
 import { unshared, type Held } from '../../cluster/index.js';
 
 /**
- * Call it before the commit. Removes the drive's files of the requested parts, unless they are proven to be from the
- * UploadPart whose ETag the client named. Returns false if none of the parts is left. Throws drive errors; the drive
- * must then be left out.
+ * Call it before CompleteMultipartUpload commits the object. Removes the files of the `chosen` parts from the drive at
+ * position `slot` of the set, unless they are proven to be from the UploadPart whose ETag the client named. Returns
+ * false if the drive has none of the parts left. Throws drive errors; the drive must then be left out of the commit.
  */
 export async function removeOutdatedParts(
   { driveQueues }: StoreContext,
@@ -35,7 +35,7 @@ export async function removeOutdatedParts(
   const identify = partIdentity(version);
   let hasParts = uncertain.length < chosen.length;
   const present = uncertain.filter(({ meta }) => names.has(`part.${meta.number}`));
-  // The drive may only have been too slow to report the parts.
+  // The drive may have the right parts and only have been too slow to report them, so read its part metadata.
   const metas = await readMetas(
     drive,
     SYSTEM_VOLUME,
@@ -57,8 +57,9 @@ export async function removeOutdatedParts(
 }
 
 /**
- * After the commit: removes the part metadata and the unlisted parts from the object's data directory. A delayed
- * UploadPart may have replaced a listed part on this drive in the meantime; it is removed too, and true is returned.
+ * Call it after the commit. Removes the part metadata, and the parts that the client did not list, from the object's
+ * data directory. A delayed UploadPart may have replaced a listed part on this drive in the meantime. Such a part is
+ * removed too, and the result is then true.
  */
 export async function removeUnlistedFiles(
   drive: Drive,

@@ -1,4 +1,7 @@
-/** The parts of an upload, as the `part.N.meta` files of a quorum of drives have them. */
+/**
+ * Reads the parts of a multipart upload from the `part.N.meta` files that a quorum of drives agrees on. A slot is a
+ * drive's position in its erasure set.
+ */
 import { forEachParallel, isStorageError, StorageError, unlessStorageError } from '../../../shared/base/index.js';
 import { readQuorum, writeQuorum } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
@@ -23,7 +26,7 @@ const ALL_PARTS: PartRange = { first: 1, last: Infinity };
 
 /** The most files in one call to a drive. Its other calls wait while it reads them. */
 const FILES_PER_CALL = 128;
-/** Calls in progress on each drive. */
+/** The most concurrent calls to one drive. */
 const CALLS_MAX = 2;
 
 export interface AgreedPart {
@@ -45,8 +48,9 @@ export interface PartRange {
 type HeldParts = ReadonlyMap<number, PartMeta | undefined | 'unresponsive'>;
 
 /**
- * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond, or if the
- * unresponsive drives could complete a part's write quorum.
+ * The parts that a read quorum of drives agrees on, by number. Throws read-quorum if too few drives respond. Also
+ * throws it if a part lacks a read quorum but may have been written successfully, because the drives that have it and
+ * the unresponsive drives together make up a write quorum.
  */
 export function readParts(
   context: StoreContext,
@@ -60,7 +64,8 @@ export function readParts(
       return outcomeOf(partsOn(drive, upload, range));
     });
     let held: readonly (HeldParts | undefined)[] = [];
-    // Wait long for slow drives, because a drive that is left out here gets no part of the object.
+    // Wait long for slow drives: one that does not respond here counts as having no parts, so completing the upload
+    // would leave it without the object's data.
     const agreed = await outcomeOf(
       decideInTime(requests, readQuorum(upload.version.erasure.dataShards), LONG_GRACE, (responses) => {
         held = responses.map((response) => (response?.ok === true ? response.value : undefined));
@@ -76,8 +81,9 @@ export function readParts(
 }
 
 /**
- * Describes the parts that enough drives have, but from different uploads of the part; undefined if there is none. A
- * client may be replacing such a part right now, so `acrossCommits` reads again and compares these descriptions.
+ * Describes the parts that a read quorum of drives has without agreeing on them, because the drives have different
+ * uploads of the same part number. Undefined if there is no such part. A client may be replacing the part right now, so
+ * `acrossCommits` reads again, and compares the descriptions to see whether the drives are still changing.
  */
 function splitOfParts(
   { version }: Upload,
@@ -219,7 +225,8 @@ export async function readMetas(
 type PartIdentity = (meta: PartMeta) => string;
 
 /**
- * With encryption or compression, the same content can be stored as different bytes, so the upload time is included.
+ * Parts are compared by ETag and sizes. With encryption or compression, the same content can be stored as different
+ * bytes, so the time at which the part was uploaded is compared too.
  */
 export function partIdentity(upload: ObjectVersion): PartIdentity {
   return isEncoded(upload) ? (meta) => `${contentOf(meta)} ${meta.modTimeNs}` : contentOf;
@@ -229,7 +236,9 @@ function contentOf({ etag, size, actualSize }: PartMeta): string {
   return `${etag} ${size} ${actualSize}`;
 }
 
-/** The part that most drives have, by slot; undefined below the quorum. */
+/**
+ * The upload of a part that the most drives have; undefined if fewer than `quorum` have it. `metas` is indexed by slot.
+ */
 export function agreeOnPart(
   metas: readonly (PartMeta | undefined)[],
   quorum: number,
@@ -254,7 +263,10 @@ export function partInfo({ number, etag, size, actualSize, modTimeNs, checksums 
   return { number, etag, size, actualSize, modTimeNs, checksums };
 }
 
-/** Uploads that servers of 2020 to 2022 began keep their parts in the record, which a drive updates with each part. */
+/**
+ * The parts that the upload's xl.meta on this drive lists. MinIO releases of 2020 to 2022 added each part to that file
+ * instead of writing `part.N.meta`. Empty for other uploads.
+ */
 async function recordedOn(
   drive: Drive,
   { directory, version }: Pick<Upload, 'directory' | 'version'>,
@@ -270,7 +282,10 @@ async function recordedOn(
   return recordedParts(own?.kind === 'object' ? own.parts : [], version.modTimeNs);
 }
 
-/** The parts of an upload from before 2021. Each is verified by its ETag when it is rewritten, whichever drives have it. */
+/**
+ * The parts of an upload that MinIO began before 2021. All drives are reported as having them, without a check: each
+ * part is verified by its ETag later, when it is rewritten in the current format (resume.ts).
+ */
 function partsOfOldUpload({ version, set }: Upload, range: PartRange): [number, AgreedPart][] {
   if (version.dataDir !== LEGACY_DATA_DIR) return [];
   return [...recordedParts(version.parts, version.modTimeNs)]
@@ -282,7 +297,8 @@ function recordedParts(parts: ObjectVersion['parts'], modTimeNs: bigint): Map<nu
   const metas = new Map<number, PartMeta>();
   for (const { number, size, actualSize, etag } of parts) {
     if (etag === undefined || etag === '') continue;
-    // Releases before 2018 did not record the client's size, because they encrypted nothing.
+    // MinIO releases before 2018 did not record `actualSize`, the size that the client sent. They encrypted nothing, so
+    // it equals the stored size.
     const clientSize = actualSize < 0 ? size : actualSize;
     metas.set(number, { number, etag, size, actualSize: clientSize, modTimeNs, checksums: new Map() });
   }

@@ -1,7 +1,8 @@
 /**
- * Resumes uploads begun by a release before 2021. Their parts (whole files with one hash, or 10 MiB blocks) are read,
- * verified and rewritten into a successor upload in the current format. The old upload is unchanged until the object is
- * complete, so a crash loses nothing. The client keeps using the same upload ID.
+ * Resumes "old" multipart uploads, those that a MinIO release before 2021 began. Their parts have earlier formats (one
+ * bitrot hash for a whole file, or 10 MiB erasure blocks), so they are read, verified and rewritten into a second
+ * upload in the current format, the successor. The old upload is unchanged until the object is complete, so a crash
+ * loses nothing. The client keeps using the same upload ID.
  */
 import type { Versioning } from '../../../shared/bucket/index.js';
 import { isStorageError, PART_NUMBER_MAX, shortageOf, StorageError } from '../../../shared/base/index.js';
@@ -68,7 +69,10 @@ export async function resumedUpload(
   });
 }
 
-/** Parts by number: those of an old upload, and those uploaded or rewritten since. Throws read-quorum. */
+/**
+ * The upload's parts by number. For an old upload, they include the parts of its successor, which take precedence.
+ * Throws read-quorum.
+ */
 export async function partsOf(
   context: StoreContext,
   upload: Upload,
@@ -79,10 +83,16 @@ export async function partsOf(
   return successor === undefined ? own : new Map([...own, ...(await readParts(context, successor, range))]);
 }
 
-/** Part numbers rarely have gaps, so the first step usually fills a page. Later steps cover at least this many. */
+/**
+ * `partsAfter` reads one range of part numbers after the other. The first range is as long as a page, which usually
+ * suffices because part numbers rarely have gaps. Later ranges cover at least this many numbers.
+ */
 const STEP_MIN = 1000;
 
-/** The parts after a number, in order; more than `limit` if more exist. Earlier and much later parts are not read. */
+/**
+ * The parts with a number above `after`, in order. If more than `limit` exist, the result also has more than `limit`,
+ * which shows the caller that the page is truncated. Reading stops at that point.
+ */
 export async function partsAfter(
   context: StoreContext,
   upload: Upload,
@@ -208,9 +218,12 @@ function findDirectory(
   );
 }
 
-/** The directory of an old upload's successor. Its name has a start time of 0, because the old record has none. */
+/**
+ * The directory of an old upload's successor. Its name has a start time of 0, because the old upload's name has none.
+ */
 export function successorDirectory({ ref, info, directory }: Upload): string {
-  // A decommission does not know the upload's key. It uses the parent directory, whose name is the hash of the key.
+  // During a decommission the upload's key can be unknown (`ref.bucket` is empty). Use the old upload's parent
+  // directory then, whose name is the hash of bucket and key.
   const parent =
     ref.bucket === '' ? directory.slice(0, directory.lastIndexOf('/')) : uploadsFolder(ref.bucket, ref.path);
   return `${parent}/${successorName(info.uploadId)}`;

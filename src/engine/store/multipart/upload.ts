@@ -98,7 +98,7 @@ export async function writeUploadRecord(
 ): Promise<void> {
   const { erasure } = version;
   const entry = encodeVersion(version, { shardIndex: 1 });
-  // MinIO keeps an empty inline entry with an upload.
+  // MinIO stores empty inline data in an upload's xl.meta, so do the same.
   const changes = erasure.distribution.map((index): DriveChange => ({
     kind: 'put',
     entry: withShardIndex(entry, index),
@@ -121,7 +121,10 @@ export async function writeUploadRecord(
   );
 }
 
-/** Name of the successor of a pre-2021 upload. The start time is 0 because the old record has none. */
+/**
+ * The directory name for the successor of a pre-2021 upload. Its start time is 0, because the old upload's name has
+ * none.
+ */
 export function successorName(oldUploadId: string): string {
   return uploadName(oldUploadId, 0n);
 }
@@ -154,7 +157,7 @@ export async function findUpload(
   return upload;
 }
 
-/** If a move was interrupted, two pools have the upload; the earlier pool wins. Throws read-quorum. */
+/** If a move was interrupted, two pools can have the upload; the one with the lower index wins. Throws read-quorum. */
 async function findInPools(
   context: StoreContext,
   ref: ObjectRef,
@@ -237,8 +240,9 @@ export function notFound({ bucket, key }: Pick<ObjectRef, 'bucket' | 'key'>, upl
 }
 
 /**
- * The possible directories of an upload. Releases of 2016 and 2017, whose upload IDs are UUIDs, did not hash the key.
- * After a decommission, only the successor of a pre-2021 upload exists.
+ * The possible directories of an upload. Old MinIO releases used a plain UUID as the upload ID, which adds two
+ * candidates: the unhashed path that releases of 2016 and 2017 used, and the directory of the successor, which is all
+ * that a decommission leaves of a pre-2021 upload.
  */
 function directoriesOf({ bucket, path }: ObjectRef, name: string): string[] {
   const directory = `${uploadsFolder(bucket, path)}/${name}`;
@@ -277,7 +281,10 @@ export async function removeUpload(
   await journalMissedUpload({ set, directory }, outcomes);
 }
 
-/** Adds heal journal entries for the drives on which a change of an upload did not succeed. The caller holds its lock. */
+/**
+ * Records in the heal journal (the list of missed writes) on which drives a change of an upload did not succeed. The
+ * caller holds the upload's lock.
+ */
 export async function journalMissedUpload(
   { set, directory }: Pick<Upload, 'set' | 'directory'>,
   outcomes: readonly (Outcome<unknown> | undefined)[],
@@ -292,7 +299,10 @@ export async function journalMissedUpload(
   await gather(notes, 1, { ...SHORT_GRACE, isWaitedFor: () => true });
 }
 
-/** Releases of 2016 and 2017 listed a key's uploads in a file beside them, which is removed with the last upload. */
+/**
+ * MinIO releases of 2016 and 2017 listed a key's uploads in the file `uploads.json` beside them. Removes that file once
+ * the last upload is gone.
+ */
 async function removeOldList(drive: Drive, directory: string, lock: Held): Promise<void> {
   const names = await outcomeOf(drive.listDir(SYSTEM_VOLUME, directory));
   // If the removal fails, the orphaned file is harmless.

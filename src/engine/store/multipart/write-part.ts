@@ -16,7 +16,10 @@ import { movedUpload, uploadLock, type Upload } from './upload.js';
 interface WritePartOptions {
   readonly finalize: FinalizeBody;
   readonly signal?: AbortSignal;
-  /** Called under the part's lock; false discards what was written. */
+  /**
+   * Called under the part's lock, just before the part is added to the upload. If it returns false, the part is
+   * discarded.
+   */
   readonly isWanted?: () => Promise<boolean>;
 }
 

@@ -4,8 +4,9 @@ import { onEachDrive } from '../outcomes.js';
 import type { MoveContext } from './set-drain.js';
 
 /**
- * Gives unused pools (decommissioned, or added for a resize that has not begun) the bucket directories that exist now,
- * because those pools miss the creation and deletion of buckets. Only empty directories are removed.
+ * Makes the bucket directories of unused pools match the buckets that exist now, because those pools miss the creation
+ * and deletion of buckets. A pool is unused if it was decommissioned, or was added for a resize (a move to another
+ * layout of drives) that has not begun. Only empty directories are removed.
  */
 export async function alignBuckets(context: MoveContext, unused: readonly Pool[]): Promise<void> {
   const buckets = new Set((await context.listBuckets()).map(({ name }) => name));

@@ -1,11 +1,11 @@
 /**
- * The job that empties pools. It has one task for each erasure set. `pool.bin` holds the state that MinIO shares; the
- * job holds checkpoints and counters. A resize, the move to another layout of drives, is a decommission of the old
- * layout.
+ * The job that decommissions pools. It has one task for each erasure set. The pools' state is stored in `pool.bin`,
+ * which MinIO reads and writes too; the job stores its own checkpoints and counters. A resize, the move to another
+ * layout of drives, is a decommission of the old layout.
  *
  * Once every process knows that a pool takes no new objects, a write that still lands there moves its version to
- * another pool before it is acknowledged. Uploads are moved before keys, so an upload that is completed in the pool
- * becomes an object that the walk still finds.
+ * another pool before it is acknowledged. Multipart uploads are moved before objects, so an upload that is completed in
+ * the pool before it was moved becomes an object that the later walk of the keys finds.
  */
 import { isStorageError, mapInOrder, StorageError } from '../../../shared/base/index.js';
 import { allSets, isResizing, unmarkDrives, type ErasureSet, type Pool } from '../../cluster/index.js';
@@ -134,7 +134,8 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
   let before: readonly PoolState[] | undefined;
   const close = (pool: PoolState): PoolState => {
     const { index, id, commandLine } = pool;
-    // Clear finished and canceled records of the other pools: MinIO writes to no pool that has any decommission record.
+    // Clear the records that a canceled decommission left on the other pools: MinIO writes to no pool that has any
+    // decommission record.
     if (!names.includes(commandLine))
       return isDecommissioning(pool) ? pool : { index, id, commandLine, lastUpdateNs: nowNs };
     const { totalBytes = 0, freeBytes = 0 } = sizes[index] ?? {};
@@ -153,8 +154,8 @@ async function closePools(context: MoveContext, names: readonly string[], isAdop
 }
 
 /**
- * Counts the set while it is being moved. Listing is much faster than moving, so few keys leave before they are
- * counted.
+ * Counts the set's versions and bytes, as the total for the task's progress, while they are being moved. Listing is
+ * much faster than moving, so few keys leave before they are counted.
  */
 async function countWork(context: MoveContext, task: Task<TaskState>, isOver: () => boolean): Promise<void> {
   const buckets = (await context.listBuckets()).map(({ name }) => name);
@@ -208,8 +209,9 @@ async function drainSet(context: MoveContext, task: Task<TaskState>): Promise<vo
 }
 
 /**
- * Returns the failures that still count, and has a heal list the unreadable versions as lost. A version whose loss the
- * operator has acknowledged stays in the pool and does not count.
+ * Returns the failures that keep the decommission from completing, and runs a heal that adds the unreadable versions to
+ * the list of lost versions. A version whose loss the operator has acknowledged stays in the pool, and its failure is
+ * dropped.
  */
 async function unsettled(context: MoveContext, set: ErasureSet, failures: readonly Failure[]): Promise<Failure[]> {
   const left = failures.filter(({ error }) => !isUnreadable(error));
@@ -257,8 +259,8 @@ function drainUploads(
 }
 
 /**
- * Throws if the pools still hold anything. Finished tasks are no proof, because a pool can have taken new objects
- * since, after a cancellation or while MinIO served it.
+ * Moves whatever is still in the pools, and throws if something cannot be moved. Finished tasks do not prove that a
+ * pool is empty: it can have taken new objects since, after a cancellation or while MinIO served it.
  */
 async function verifyEmpty(context: MoveContext, { pools: names }: DecommissionParams): Promise<void> {
   const { pools } = context.deployment;

@@ -1,6 +1,7 @@
 /**
  * A resize moves all objects to another layout of drives, which may be on the same disks. A disk then holds a version
- * twice until its move is complete. This keeps concurrent moves from filling the disk.
+ * twice until its move is complete. `Headroom` limits the bytes that are being moved at a time, so that concurrent
+ * moves do not fill the disk. The resize has one task for each erasure set that is being emptied.
  */
 import { allSets, isResizing } from '../../cluster/index.js';
 import { movingPools, type StoreContext } from '../context.js';
@@ -8,7 +9,10 @@ import type { SetKey } from '../list/set-keys.js';
 import { driveInfos } from './move-plan.js';
 import { MOVE_CONCURRENCY } from './set-drain.js';
 
-/** The share of the free space that moves may use. The rest is for clients, and for one key that exceeds the limit. */
+/**
+ * The share of the free space that concurrent moves may use. The rest is left for clients' writes, and for a key that
+ * is larger than the limit by itself.
+ */
 const USED_SHARE = 0.25;
 const AGE_MAX_MS = 1000;
 
@@ -19,7 +23,7 @@ export class Headroom {
 
   constructor(private readonly context: StoreContext) {}
 
-  /** How much of the walk's concurrency a key takes. Larger keys take more. */
+  /** How many of a task's concurrent moves this key counts as. A larger key counts as more. */
   weightOf(key: SetKey): number {
     return MOVE_CONCURRENCY.weightOf(key, this.#bytes);
   }

@@ -12,7 +12,7 @@ import { decodedVersions, keysToMove, rangesToMove } from './pool-contents.js';
 import type { MoveContext } from './set-drain.js';
 import type { MovePlan, PoolCapacity } from './types.js';
 
-/** The choice of a pool for new data leaves this share of each drive free. */
+/** Writes leave this share of each drive free, so a plan does not count it as available. */
 export const RESERVED_SHARE = 0.01;
 /** A directory and an xl.meta take at least one block each, on every drive of a set. */
 export const KEY_OVERHEAD_BYTES = 2 * 4096;
@@ -37,7 +37,9 @@ export async function capacityOf({ sets }: Pool): Promise<PoolCapacity> {
   };
 }
 
-/** By slot; undefined for a drive that fails, or is much slower than `quorum` others. */
+/**
+ * The info of each drive, in the set's order; undefined for a drive that fails, or is much slower than `quorum` others.
+ */
 export async function driveInfos(
   { drives, size }: ErasureSet,
   quorum = halfOf(size),
@@ -68,7 +70,9 @@ export interface Contents {
   versions: number;
   uploads: number;
   bytes: number;
-  /** What `bytes` take on each drive, with the parity that they were written with. */
+  /**
+   * The space that `bytes` take on a single drive of the set: each version's size divided by its number of data shards.
+   */
   shardBytes: number;
   /** The size of the largest version or upload. */
   largestBytes: number;
@@ -91,13 +95,17 @@ function addBytes(counts: Contents, version: Version, bytes: number): void {
 
 interface DecommissionPlanOptions {
   /**
-   * The time limit for counting objects, after which the drives' usage is used. `fitsByUsage`: that usage would fit.
+   * Returns the time limit for counting objects. If the count takes longer, the plan is estimated from the used space
+   * of the source pools' drives. `fitsByUsage` is true if the other pools have space for that estimate.
    */
   readonly countingMs: (fitsByUsage: boolean) => number;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** The drives' usage is only an estimate, because other data can share their file systems. */
+/**
+ * Plans from a count of the objects in the pools `sources`. If the count runs out of time, plans from the drives' used
+ * space, which is only an estimate because other data can share their file systems.
+ */
 export async function planDecommission(
   context: MoveContext,
   sources: readonly number[],
@@ -130,7 +138,7 @@ export async function planDecommission(
   };
 }
 
-/** False if the time ran out. */
+/** Adds the set's objects and uploads to `counts`. Returns false if `isOver` ended the count early. */
 export async function countSet(
   context: MoveContext,
   set: ErasureSet,
@@ -165,10 +173,13 @@ export async function countSet(
 }
 
 export interface RebalanceGoal {
-  /** The share of free space in all pools that stay. */
+  /**
+   * The share of free space that each pool should reach: that of all pools together, without decommissioned ones and
+   * others that objects are moving out of.
+   */
   readonly freeGoal: number;
   readonly capacities: readonly PoolCapacity[];
-  /** By pool index: the raw bytes that have to leave it, or undefined. */
+  /** By pool index: the bytes, including parity, that have to leave the pool; undefined if it is not a source. */
   readonly excessBytes: readonly (number | undefined)[];
   readonly plan: MovePlan;
 }

@@ -14,7 +14,10 @@ interface Announcer {
   readonly announcePools?: (() => Promise<boolean>) | undefined;
 }
 
-/** Runs `PoolStates.refresh` in every process. False if one of them did not confirm it. */
+/**
+ * Makes every server process reload which pools are being decommissioned or rebalanced (`PoolStates.refresh`). Returns
+ * false if a process did not confirm the reload.
+ */
 export async function announcePools(states: PoolStates, others: Announcer): Promise<boolean> {
   return (await Promise.all([others.announcePools?.() ?? true, states.refresh()]))[0];
 }

@@ -13,7 +13,10 @@ import { POOL_LIST_PATH, REBALANCE_PATH } from './pool-list.js';
 /** Directories below `.minio.sys` that belong to a drive or a pool, or that are moved in another way. */
 const NOT_WALKED = [...WITHOUT_OBJECTS, POOL_LIST_PATH, REBALANCE_PATH];
 
-/** The buckets, and whatever the set has below `.minio.sys`. Throws read-quorum. */
+/**
+ * The key ranges to move: each bucket, and the set's directories below `.minio.sys` except `NOT_WALKED`. Throws
+ * read-quorum.
+ */
 export async function rangesToMove(
   context: StoreContext,
   set: ErasureSet,
@@ -27,14 +30,17 @@ export async function rangesToMove(
   ];
 }
 
-/** False for the caches that MinIO keeps in each set and rebuilds by itself. */
+/** False for the caches that MinIO keeps in each set and rebuilds by itself, and for the paths in `NOT_WALKED`. */
 export function isToBeMoved(bucket: string, key: string): boolean {
   if (bucket !== SYSTEM_VOLUME) return true;
   if (isListingCache(bucket, key) || /^buckets\/(.*\/)?\.usage-cache\.bin(\.bkp)?$/.test(key)) return false;
   return !NOT_WALKED.some((name) => key === name || key.startsWith(`${name}/`));
 }
 
-/** Every key that a drive of the set has. Throws read-quorum. */
+/**
+ * Yields the keys in `ranges` that are to be moved, even those that only one drive has. Drives that are offline or
+ * being rebuilt are not listed. Throws read-quorum.
+ */
 export async function* keysToMove(
   set: ErasureSet,
   ranges: readonly WalkRange[],
@@ -46,7 +52,7 @@ export async function* keysToMove(
   }
 }
 
-/** Without the records that cannot be decoded. */
+/** Decodes the versions, and skips those whose metadata is corrupted. */
 export function decodedVersions(versions: readonly XlVersionEntry[]): Version[] {
   return versions.flatMap((entry) => unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt') ?? []);
 }

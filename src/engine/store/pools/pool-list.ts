@@ -50,7 +50,10 @@ export async function readPoolList(
   return orUndefined(readCopy(withPool(context, pool)));
 }
 
-/** Records the current arguments in each pool. A single pool needs no list, unless it is the last of several. */
+/**
+ * Writes the current drive arguments to each pool's `pool.bin`, so that the next start can detect a missing pool. A
+ * single pool needs no such file, but one that it still has from a deployment of several pools is updated.
+ */
 export async function rememberPools(context: StoreContext): Promise<void> {
   // A resize changes nothing on the current drives until its move starts.
   if (isResizing(context.deployment)) return;
@@ -90,8 +93,8 @@ export async function readNewestPoolList(context: StoreContext): Promise<PoolSta
   const isUnknown = reads.every((read) => !read.ok && !isStorageError(read.error, 'metadata-corrupt'));
   if (first?.ok === false && isUnknown) throw first.error;
   const copies = reads.map((read) => (read.ok ? read.value : undefined));
-  // Ignore a copy that MinIO wrote in the new layout of a resize. MinIO can be started on that layout only without the
-  // old one, so its copy says nothing about which layout has the objects.
+  // Ignore a copy that MinIO wrote in the new layout of a resize. MinIO cannot be started with both layouts, so it
+  // wrote that copy without seeing the old layout, and the copy says nothing about which layout has the objects.
   const usable = copies.filter((copy, index) => context.deployment.pools[index]?.isAdded !== true || !isMinios(copy));
   const failure = reads.find((read) => !read.ok);
   if (usable.length < copies.length && failure !== undefined) throw failure.error;
@@ -108,8 +111,8 @@ export async function isListedByMinio(context: StoreContext, pool: Pool): Promis
 /**
  * Changes the list under a cluster-wide lock. Throws what `change` throws, and the error of a write.
  *
- * @param required `every`: the write must succeed in each pool in use. Needed if the change lets data move or a pool
- * go.
+ * @param required `every`: the write must succeed in each pool in use. This is needed if the change allows objects to
+ * be moved or a pool to be removed. `any`: the write must succeed in at least one pool.
  */
 export function updatePoolList(
   context: StoreContext,
@@ -129,8 +132,9 @@ export function updatePoolList(
 }
 
 /**
- * True while the other layout of a resize may have objects. If MinIO were started on this pool's layout alone, it would
- * hide those objects, accept writes, and store default settings that replace the real ones.
+ * True while the other layout of a resize may have objects. This pool's copy is then written in a form with which MinIO
+ * refuses to start. If MinIO were started on this pool's layout alone, it would hide those objects, accept writes, and
+ * store default settings that replace the real ones.
  */
 function needsOtherLayout({ deployment }: StoreContext, { isAdded }: Pool, states: readonly PoolState[]): boolean {
   return states.some(
@@ -143,13 +147,18 @@ export function readRebalance(context: StoreContext): Promise<Rebalance | undefi
   return documentsOf(firstPool(context)).load(REBALANCE_PATH, { decode: decodeRebalanceBin });
 }
 
-/** A corrupted record is replaced. */
+/**
+ * The codec of `rebalance.bin` for updates. A corrupted file decodes as undefined, so that an update can replace it.
+ */
 const REBALANCE = {
   encode: encodeRebalanceBin,
   decode: (bytes: Uint8Array) => unlessStorageError(() => decodeRebalanceBin(bytes), 'metadata-corrupt'),
 };
 
-/** Changes the record under a cluster-wide lock and returns it. Nothing is written if `change` returns its argument. */
+/**
+ * Changes `rebalance.bin` under a cluster-wide lock and returns its new content. Nothing is written if `change` returns
+ * its argument.
+ */
 export function updateRebalance(
   context: StoreContext,
   change: (current: Rebalance | undefined) => Rebalance | undefined,
@@ -158,9 +167,9 @@ export function updateRebalance(
 }
 
 /**
- * The state of each pool, from the copies of the list. During a resize, a pool that the newest copy omits keeps its
- * last state. A pool that was never listed counts as decommissioned: it is empty, takes no objects and may be left out
- * again.
+ * The state of each pool, from the newest copy of the list. During a resize, a pool that the newest copy omits keeps
+ * its state from an older copy. A pool that no copy lists counts as decommissioned if it belongs to the new layout, or
+ * if the new layout is in use: it is empty, takes no objects and may be dropped from the server's arguments again.
  */
 function statesOf({ deployment, clock }: StoreContext, copies: readonly (PoolList | undefined)[]): PoolState[] {
   const sorted = copies.filter((copy) => copy !== undefined).sort((a, b) => (a.writtenNs > b.writtenNs ? -1 : 1));

@@ -27,7 +27,8 @@ import { PoolError, type MovePlan, type PoolMoves, type PoolStatus } from './typ
 import { startParityUpgrade } from './upgrade-parity-job.js';
 
 /**
- * The time limit for counting objects if the drives' usage already shows that they fit. The count is only for the ETA.
+ * The time limit for counting a pool's objects if its drives' used space already shows that they fit into the other
+ * pools. The count then only serves to estimate the remaining time.
  */
 const QUICK_COUNTING_MS = 300;
 
@@ -74,7 +75,9 @@ export function poolMoves(context: MoveContext): PoolMoves {
 
 const isActive = ({ state }: JobStatus): boolean => state === 'running' || state === 'canceling';
 
-/** Ignores a refusal to start a job, which means that another node was first or that the job has just ended. */
+/**
+ * Ignores a refusal to start or cancel a job, which means that another node was first or that the job has just ended.
+ */
 function ifConflict(error: unknown): undefined {
   if (error instanceof PoolError || (error instanceof JobError && error.code === 'job-conflict')) return undefined;
   throw error;
@@ -151,8 +154,9 @@ async function startJob(
 }
 
 /**
- * Waits for a job that is about to end. A job records its end in MinIO's files just before it is listed as ended, so a
- * client that saw the end there would otherwise have its next request refused.
+ * Waits up to five seconds until no decommission or rebalance job is active. A job records its end in `pool.bin` or
+ * `rebalance.bin` just before it is listed as ended. A client that saw the end in a status from those files would
+ * otherwise have its next start refused.
  */
 async function awaitEndedJob({ jobs }: MoveContext): Promise<void> {
   for (let polls = 0; polls < 50; polls++) {

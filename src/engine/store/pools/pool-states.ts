@@ -1,6 +1,7 @@
 /**
- * Which pools objects are being moved out of, as this process knows it. Reads and writes depend on it, so a job moves
- * nothing until every process has confirmed the state or its cached copy has expired.
+ * This process's cached state of the pools: which ones objects are being moved out of. Reads and writes depend on that
+ * state. After changing it, a job therefore moves nothing until every process has confirmed the change or its cache has
+ * expired.
  *
  * A resize moves all objects from one layout of drives to another, by decommissioning the pools of the first. It can be
  * reversed, which puts decommissioned pools back in use ("reopens" them).
@@ -11,7 +12,10 @@ import { isDecommissioning, rebalancingPools } from '../../../shared/format/inde
 import { movingPools, type LeavingPools, type LeavingState, type StoreContext } from '../context.js';
 import { readNewestPoolList, readRebalance } from './pool-list.js';
 
-/** No request uses a state that is older than this. After half of it, the state is reloaded in the background. */
+/**
+ * The cached state expires at this age, and requests then wait for a reload. From half this age on, it is reloaded in
+ * the background.
+ */
 export const STATE_AGE_MAX_MS = 10_000;
 
 const NONE: LeavingPools = new Map();
@@ -38,8 +42,8 @@ export class PoolStates {
   }
 
   /**
-   * The deployment without its decommissioned pools, as last read. Even if that is outdated, it omits no pool with
-   * objects: a resize makes every process read from a reopened pool before the pool takes any.
+   * The deployment without its decommissioned pools, according to the cached state. Even an outdated state omits no
+   * pool that has objects: before a reopened pool takes any, the resize makes every process read from that pool again.
    */
   inUse(): Deployment {
     const { deployment } = this.context();
@@ -77,8 +81,8 @@ export class PoolStates {
       if (generation === this.#generation) this.#loading = undefined;
     }
     if (generation !== this.#generation) return this.current();
-    // No copy of the list was readable; the next request tries again. During a resize, treat every pool as being
-    // emptied, because either layout may be about to be dropped.
+    // If no copy of pool.bin was readable, the next request tries again. During a resize, treat every pool as being
+    // decommissioned until then, because either layout may be about to be dropped.
     if (loaded === undefined && isResizing(context.deployment))
       return new Map(context.deployment.pools.map(({ index }) => [index, 'emptying']));
     if (loaded === undefined) return this.#known;

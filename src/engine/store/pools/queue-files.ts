@@ -1,7 +1,8 @@
 /**
- * Event queues are plain files on one drive of each node. A node moves its own to another of its drives. What is left
- * when a decommission ends belongs to a node that is offline or is being retired; it is copied to a drive that stays,
- * whose node delivers it after its next start.
+ * Each node keeps its queues of undelivered events as plain files on one of its drives. If that drive is
+ * decommissioned, the node itself moves the files to another of its drives. Files that are still there when the
+ * decommission ends belong to a node that is offline or is being retired. They are copied to a drive that stays, whose
+ * node delivers the events after its next start.
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import type { Pool } from '../../cluster/index.js';

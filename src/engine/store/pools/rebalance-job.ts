@@ -1,6 +1,6 @@
 /**
  * The job that evens out the pools' free space. As in MinIO, the amount to move is fixed at the start and progress is
- * counted in `rebalance.bin`, so either server can continue where the other stopped.
+ * counted in `rebalance.bin`, so mts and MinIO can each continue a rebalance that the other began.
  *
  * The job has one task for each erasure set of a source pool. Raw bytes are bytes on the drives, including parity.
  */
@@ -39,7 +39,10 @@ export interface RebalanceParams {
   readonly id: string;
   /** By pool index: the raw bytes that this job has to move; -1 for a pool that is not a source. */
   readonly remainingBytes: readonly number[];
-  /** What a new rebalance starts from. Absent for one that MinIO began. */
+  /**
+   * The target share of free space and the pools' capacities for a new rebalance. Absent if the job continues a
+   * rebalance from `rebalance.bin`, such as one that MinIO began.
+   */
   readonly goal?: StartingPoint | undefined;
 }
 
@@ -144,7 +147,7 @@ async function rebalanceSet(context: MoveContext, task: Task<TaskState>, params:
   }
 }
 
-/** Moves keys until the set has given its share, or the pool has reached its goal. */
+/** Moves keys until the set has moved its equal share of the pool's excess bytes, or the pool has reached its goal. */
 class SetProgress {
   readonly #shareBytes: number;
   readonly #infoOf: MoveOptions['infoOf'];
@@ -180,7 +183,8 @@ class SetProgress {
     if (this.#stop !== undefined) throw this.#stop;
     const leftBytes = (): number =>
       Math.min(this.#shareBytes - (task.state ?? 0), this.#poolRemainingBytes - this.#unsaved.bytes);
-    // If the keys in progress would reach the goal, wait for them, because they may also fail.
+    // If the moves in progress would reach the goal, wait for them before deciding: this key is needed only if one of
+    // them fails.
     while (this.#moving.size > 0 && leftBytes() <= [...this.#moving.values()].reduce((sum, bytes) => sum + bytes, 0))
       await Promise.allSettled(this.#moving.keys());
     if (leftBytes() <= 0) throw new GoalReached();
@@ -227,8 +231,9 @@ class SetProgress {
 }
 
 /**
- * Records the end for all pools at once. A pool that ended earlier would take objects while reads still treat it as a
- * source.
+ * Records the end of the rebalance for all source pools at once. If one pool were marked as finished earlier, it would
+ * receive objects from the other pools while processes with a cached state still read it as a source, and those reads
+ * could miss an object that is moving.
  */
 export async function recordRebalanceEnd(context: MoveContext, id: string, state: JobStatus['state']): Promise<void> {
   const endedNs = msToNs(context.clock.now());
