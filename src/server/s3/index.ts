@@ -1,7 +1,7 @@
 /**
- * s3: the S3 API on top of the store: signatures, routing, documents, errors and one handler per operation. It knows no
- * drives, listens on no port, and keeps only a signing key cache and request counters. The admin API and the console
- * share its signature verification and error table.
+ * s3: the S3 API on top of the object store: signatures, routing, documents, errors and one handler per operation. This
+ * module does not access drives itself and does not listen on a port. The admin API and the console share its signature
+ * verification and error table.
  */
 export { Access, type AccessStore } from './access/access.js';
 export { denial, listingOf, refuseDenied, resourceOf, type Permission } from './access/permission.js';

@@ -17,7 +17,7 @@ interface Route {
   readonly operation: string;
 }
 
-/** An operation has one of the two lists. */
+/** How an operation is authorized: each row has either `actions` or `deferred`. */
 type Authorization =
   /** The policy actions, all of which are required before the handler runs. */
   | { readonly actions: readonly string[]; readonly deferred?: undefined }

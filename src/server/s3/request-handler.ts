@@ -65,13 +65,13 @@ interface S3HandlerOptions extends ResponderOptions, Omit<S3Context, 'encryptsAl
   readonly recorder?: Recorder | undefined;
   /** Request counters. */
   readonly traffic: Traffic;
-  /** Receives every request while it has subscribers. */
+  /** Receives a trace of each request, as long as a client is subscribed to traces. */
   readonly tracer: Tracer;
   /** Registers cleanup to run after all requests have completed and before the store closes. */
   readonly defer: (close: () => Promise<void>) => void;
 }
 
-/** @param websiteDomains given for a request to the website address */
+/** @param websiteDomains the base domains of static websites; given only for a request to the website endpoint */
 export type S3RequestHandler = (
   message: IncomingMessage,
   response: ServerResponse,
@@ -135,8 +135,8 @@ class S3Handler {
   async answer(message: IncomingMessage, response: ServerResponse, websiteDomains?: readonly string[]): Promise<void> {
     const { clock, traffic, tracer } = this.#options;
     const exchange = new Exchange(message, response, this.#nextId(), clock.monotonicMs(), websiteDomains !== undefined);
-    // A website allows no other origins by default. The S3 API's default allows all, which is safe only because its
-    // requests need a signature.
+    // By default, a static website allows no cross-origin (CORS) requests. The S3 API allows all origins by default,
+    // which is safe only because its requests need a signature.
     if (exchange.isWebsite) exchange.corsRules = [];
     // Connection errors are handled by the body reader or the response writer.
     message.on('error', ignore);
@@ -159,7 +159,8 @@ class S3Handler {
       const answer = isPreflight(message)
         ? preflight(message, exchange.corsRules)
         : await (exchange.isWebsite ? this.#handleWebsite(request, exchange) : this.#handle(request, exchange));
-      // Release the request's slot: a Select query has its own queue, and starts only when its response is read.
+      // Release the request's slot (see `#admit`): a Select query has its own queue, and starts only when its response
+      // is read.
       if (exchange.operation === 'SelectObjectContent') exchange.ticket?.leave();
       await this.#responder.send(exchange, answer);
     } catch (error) {
@@ -220,10 +221,10 @@ class S3Handler {
   }
 
   /**
-   * Returns a promise if the request must wait for a slot, which is its place among the limited number of concurrent
-   * requests. Two kinds need none: event listeners, which would keep it forever, and SFTP, which has its own limits. An
-   * SFTP client could otherwise wait for slots that its own open files hold. A website request uses one slot for all of
-   * its reads.
+   * Takes a slot for the request: a place among the limited number of concurrent requests. Returns a promise if the
+   * request must wait for one. Event listeners take no slot, because they would keep it forever. SFTP requests take
+   * none either: SFTP has its own limits, and a client could wait for slots that its own open files hold. A website
+   * request uses one slot for all of its reads.
    */
   #admit(exchange: Exchange): Promise<void> | undefined {
     const { operation, message, response } = exchange;
@@ -262,7 +263,8 @@ class S3Handler {
     const payload = payloadKind(verified ?? { payloadHash: header(raw, 'x-amz-content-sha256') ?? 'UNSIGNED-PAYLOAD' });
     const body = new RequestBody(message, response, payload, watch);
     const { recorder, authority } = this.#options;
-    // Looked up now, because the address is gone if the client disconnects before its deletions are complete.
+    // Determine the user and address for the event history (`by`) before the handler runs. The socket loses its address
+    // if the client disconnects, which can happen before the client's deletions are complete.
     const isRecorded = BUCKET_CHANGES.has(operation) || operation === 'DeleteObject' || operation === 'DeleteObjects';
     const by = isRecorded ? requestedBy(authority, who, message) : undefined;
     const noteDeletion = by && ((key: string, isNew: boolean) => recorder?.deleted(by, target.bucket, key, isNew));
@@ -300,8 +302,8 @@ class S3Handler {
     who: Requester | undefined,
     watch: RevocationWatch,
   ): Promise<S3Response> {
-    // The handler of an operation without `actionsOf` authorizes the request itself, after it has parsed the body.
-    // Refuse an anonymous request before that if the bucket has no policy that could allow it.
+    // If `actionsOf` is empty, the handler authorizes the request itself, after it has parsed the body. Refuse an
+    // anonymous request before that if the bucket has no policy that could allow it.
     if (who === undefined && actionsOf(operation).length === 0) {
       const policy = await bucketPolicyFor(this.#options.authority, this.#context.store, who, request.bucket);
       if (policy.statements.length === 0) throw accessDenied('No bucket policy allows anonymous requests.');
@@ -314,7 +316,10 @@ class S3Handler {
     return { ...answer, body: { length: body.length, stream: watch.guard(body.stream) } };
   }
 
-  /** undefined for the root user's own credentials, which cannot be revoked. */
+  /**
+   * Creates the watch that aborts a running request once its credentials or permissions are revoked. Returns undefined
+   * for the root user's own credentials, which cannot be revoked.
+   */
   #watch(
     raw: RawRequest,
     operation: OperationName,
@@ -339,8 +344,8 @@ class S3Handler {
     );
 
   /**
-   * `identity` is undefined for an anonymous request. The client comes from the exchange, because in the `raw` request
-   * of a form upload the form's fields have replaced the headers.
+   * `identity` is undefined for an anonymous request. `clientOf` must read the original HTTP message in the `Exchange`,
+   * because in the `raw` request of a form upload the form's fields have replaced the headers.
    */
   #requesterOf(raw: RawRequest, identity: Identity | undefined, { message }: Exchange): Requester | undefined {
     const token = sessionToken(raw);
@@ -413,7 +418,7 @@ class S3Handler {
   async #explain(error: unknown, bucket: string): Promise<never> {
     if (isStorageError(error, 'object-not-found', 'version-not-found', 'upload-not-found', 'read-quorum')) {
       const name = error.bucket ?? bucket;
-      // ListBuckets and the server's internal data belong to no client bucket.
+      // There is no bucket to check for ListBuckets (empty name) or for the server's internal data (`.minio.sys`).
       if (name === '' || name.startsWith('.')) throw error;
       await this.#context.store.bucketSettings(name).catch((settingsError: unknown) => {
         throw isStorageError(settingsError, 'bucket-not-found') ? settingsError : error;

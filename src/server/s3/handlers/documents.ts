@@ -1,4 +1,7 @@
-/** How each bucket configuration is stored, by a client's PUT or by another API. */
+/**
+ * The function that validates and stores each bucket configuration. The S3 PUT handlers and the import of bucket
+ * settings in the admin API share these functions.
+ */
 import { parseWebsite, websiteDocument } from '../../../shared/bucket/index.js';
 import type { BucketDocumentName } from '../../../shared/format/index.js';
 import { storeDocument, type ApplyDocument } from './bucket-document.js';
@@ -14,7 +17,10 @@ import { applyBucketTagging } from './tagging.js';
 import { applyBucketVersioning } from './versioning.js';
 
 export const APPLY_DOCUMENT = {
-  /** The document is the whole policy. Its statements for services are split off and stored separately. */
+  /**
+   * Receives the whole bucket policy. The statements for AWS service principals, such as `logging.s3.amazonaws.com`,
+   * are split off and stored as a separate document.
+   */
   PolicyConfigJSON: applyBucketPolicy,
   NotificationConfigXML: applyBucketNotification,
   LifecycleConfigXML: applyBucketLifecycle,

@@ -1,4 +1,4 @@
-/** PutBucketEncryption and DeleteBucketEncryption. Objects stay as they are. */
+/** Validates and stores a bucket's default encryption (PutBucketEncryption). Existing objects are not changed. */
 import { encryptionDocument, parseEncryption } from '../../../shared/bucket/index.js';
 import { plainKeyName, requireKms } from '../../../engine/content/index.js';
 import type { ApplyDocument } from './bucket-document.js';

@@ -58,7 +58,8 @@ export async function extractArchive(
     const read = (): AsyncIterable<Uint8Array> => body.whileAuthorized(spooled.read());
     await withInterimResponse(body, async () => {
       await verifyCompression(read);
-      // One piece of the archive can hold many files, so a revocation is also checked for each file.
+      // `whileAuthorized` throws once the credentials or permissions of the request are revoked. `read` checks that for
+      // each chunk, but one chunk can hold many files, so check for each file too.
       await putFiles(context, request, archive, body.whileAuthorized(tarEntries(read())));
     });
   } finally {
@@ -77,7 +78,8 @@ async function putFiles(
   let failure: Error | undefined;
   const onError = (error: unknown): void => {
     const { status } = toS3Error(error);
-    // The client may ignore files that are refused, but not a full drive or a lost quorum.
+    // `ignoresErrors` skips files that are invalid or not permitted. A server error, such as a full drive or a lost
+    // quorum, always fails the request.
     if (!archive.ignoresErrors || (status >= 500 && status !== 501)) failure ??= toError(error);
   };
   const start = async (key: string, entry: TarEntry): Promise<void> => {
@@ -169,7 +171,7 @@ function fileRequest(outer: RawRequest, key: string, { header, pax }: TarEntry):
   return { method: outer.method, target: { ...outer.target, key, query }, message };
 }
 
-/** Throws at its end if the archive does not match the checksums of the request. */
+/** Yields the bytes of the archive. Throws after the last chunk if they do not match the checksums of the request. */
 async function* verified(
   body: UploadBody,
   claims: BodyClaims,
@@ -184,12 +186,15 @@ async function* verified(
   onVerified(upload.verify(digest.values()));
 }
 
-/** True for a sparse file, whose stored data omits its holes. The reader has no name for GNU tar's sparse type. */
+/**
+ * True for a sparse file, whose data in the archive omits its holes. The tar reader does not know GNU tar's type flag
+ * for sparse files and reports no type, so every entry of an unknown type counts as sparse.
+ */
 function isSparse({ header, pax }: TarEntry): boolean {
   return (header.type ?? null) === null || Object.keys(pax).some((record) => record.startsWith('GNU.sparse.'));
 }
 
-/** Undefined for links and devices, and for directories if those are not wanted. */
+/** The object key for an entry. Undefined skips the entry: a link, a device, or a directory without `withFolders`. */
 function keyOf(entry: TarEntry, { prefix, withFolders }: ExtractOptions): string | undefined {
   const { name, type } = entry.header;
   const parts = name.split('/').filter((part) => part !== '' && part !== '.');

@@ -11,7 +11,8 @@ import type { S3Context, S3Request, S3Response } from '../handler.js';
 import { checkKey } from '../parameters/values.js';
 
 /**
- * The keys that one request deletes at a time. All versions of a key are deleted concurrently, to share a transaction.
+ * How many keys one request deletes at a time. All versions of a key are deleted concurrently, so that the store can
+ * remove them in one transaction.
  */
 const CONCURRENT_KEYS = 64;
 

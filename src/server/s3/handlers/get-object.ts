@@ -112,7 +112,7 @@ function describe(parameters: ReadParameters, info: ObjectInfo): Answer {
   return { status: 206, headers, range, isWhole: false };
 }
 
-/** Undefined for the whole object. */
+/** The bytes that Range or partNumber selects; undefined for the whole object. May add the part count to `headers`. */
 function wantedRange(
   { range, part }: ReadParameters,
   info: ObjectInfo,
@@ -134,8 +134,8 @@ export function isMultipart(info: ObjectInfo): boolean {
 }
 
 /**
- * A checksum belongs to the whole object or to a part; with any other range clients would compare it with the wrong
- * bytes.
+ * Adds the checksum headers if the response holds the whole object, or one part that has its own checksum. Any other
+ * range gets none, because clients would compare the checksum with bytes that it does not cover.
  */
 function addChecksum(
   { part }: ReadParameters,

@@ -24,8 +24,8 @@ export const getBucketLifecycle: Handler<GetLifecycleParameters> = async (contex
   const updatedMs = withUpdatedAt ? (settings.updatedMs.get(DOCUMENT) ?? 0) : 0;
   // `20260102T030405Z` is the only format that mc parses.
   const headers = updatedMs > 0 ? { 'X-Minio-LifecycleConfig-UpdatedAt': formatAmzDate(updatedMs) } : {};
-  // The error has the header too. It then tells when the rules were removed, which is the last time at which they can
-  // have deleted a version.
+  // The error response has the header too. There it gives the time at which the rules were removed, so a client knows
+  // that no lifecycle rule has deleted a version since then.
   if (lifecycle === undefined) throw new S3Error('NoSuchLifecycleConfiguration', undefined, { headers });
   return xmlResponse(lifecycleDocument(lifecycle), headers);
 };

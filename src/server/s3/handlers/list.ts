@@ -76,8 +76,9 @@ async function listPage(context: S3Context, request: S3Request, page: PageParame
   const text = new TextBytes();
   let objectCount = 0;
   /**
-   * The entries that must be serialized later: the first object that needs an encryption key or a permission check, and
-   * every entry after it.
+   * The entries that `addLate` appends after the listing. An object goes here if its entry may need asynchronous work:
+   * it is encrypted or compressed, or showing its metadata needs a permission check. To keep the order, all following
+   * entries go here too, as XML strings if they need no such work.
    */
   const late: (ObjectInfo | string)[] = [];
   const addEntry = (entry: string): void => {

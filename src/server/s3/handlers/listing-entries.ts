@@ -10,7 +10,7 @@ import { etagOf, metaValue, modTimeMs, storageClassOf, TAGGING_KEY, USER_METADAT
 import { trimKey } from '../parameters/values.js';
 import { encodePath } from '../request/query.js';
 
-/** Everything belongs to one owner; id and name are those that MinIO shows. */
+/** The owner that S3 responses show for every bucket and object. The ID and name are the same as in MinIO. */
 export const OWNER_ID = '02d6176db174dc93cb1b899f7c6078f08654445fe8cf1b6ce98d8855f66bdbf4';
 export const OWNER_NAME = 'minio';
 export const OWNER = wrap('Owner', element('ID', OWNER_ID) + element('DisplayName', OWNER_NAME));
@@ -20,7 +20,7 @@ const MINUTE_MS = 60_000;
 /** Caches the last formatted minute, without seconds: objects listed together were often written together. */
 let minute = { startMs: Number.NaN, text: '' };
 
-/** `2026-01-02T03:04:05.678Z`; year 1 for unknown times. */
+/** Formats a time as `2026-01-02T03:04:05.678Z`. A time outside the years 0 to 9999 is shown as the start of year 1. */
 export function isoTime(ms: number): string {
   const sinceMs = ms - minute.startMs;
   if (sinceMs >= 0 && sinceMs < MINUTE_MS)
@@ -34,9 +34,9 @@ export function isoTime(ms: number): string {
 /** A page of objects. */
 export interface Listed extends Pick<ObjectListing, 'prefixes' | 'isTruncated'> {
   readonly next?: string | undefined;
-  /** Objects and prefixes. */
+  /** The number of objects and common prefixes. */
   readonly count: number;
-  /** The objects' entries. */
+  /** The objects' `<Contents>` elements, as UTF-8. */
   readonly contents: Uint8Array;
 }
 
@@ -110,8 +110,8 @@ function describe({ etag, size, storageClass, checksum }: ObjectSummary): string
 }
 
 /**
- * The elements that `metadata=true` adds to an entry. Metadata needs GetObject on the object, and tags
- * GetObjectTagging.
+ * The elements that MinIO's `metadata=true` query parameter adds to an entry. The metadata is shown only if the
+ * requester has the GetObject permission for the object, and the tags only with GetObjectTagging.
  *
  * @param versionId undefined in a listing of current objects
  */

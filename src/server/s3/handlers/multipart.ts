@@ -174,7 +174,7 @@ export const listParts: Handler<PartsParameters> = async (
   return xmlResponse(xmlDocument('ListPartsResult', body));
 };
 
-/** MinIO leaves the initiator and owner of an upload empty, and its clients compare them. */
+/** In ListMultipartUploads, MinIO leaves the initiator and owner of each upload empty, and its clients expect that. */
 const NOBODY = ['Initiator', 'Owner']
   .map((role) => wrap(role, element('ID', '') + element('DisplayName', '')))
   .join('');
@@ -188,7 +188,7 @@ export const listMultipartUploads: Handler<UploadsParameters> = async (context, 
       : await context.store.listUploads(request.bucket, {
           prefix,
           delimiter,
-          // A marker equal to the prefix includes that key, as in MinIO.
+          // If the key marker equals the prefix, the uploads of that very key are listed too, as in MinIO.
           after: keyMarker === prefix && uploadIdMarker === '' ? '' : keyMarker,
           limit,
           ...(keyMarker === '' || uploadIdMarker === '' ? {} : { afterUploadId: uploadIdMarker }),

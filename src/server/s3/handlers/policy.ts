@@ -1,4 +1,8 @@
-/** PutBucketPolicy, GetBucketPolicy, GetBucketPolicyStatus: the permissions of anonymous users and services. */
+/**
+ * PutBucketPolicy, GetBucketPolicy and GetBucketPolicyStatus. A policy is stored as two documents: the statements for
+ * AWS service principals such as `logging.s3.amazonaws.com` (`ofServices`), which MinIO cannot load, and all other
+ * statements (`ofUsers`).
+ */
 import { errorMessage, isStorageError } from '../../../shared/base/index.js';
 import { publicAccessBlock, type BucketSettings } from '../../../shared/bucket/index.js';
 import { element, xmlDocument } from '../../../shared/encoding/index.js';
@@ -23,7 +27,8 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
   const settings = await store.bucketSettings(bucket);
   const bytes = await read();
   const document = validatePolicy(bytes, bucket);
-  // The limit applies to the shorter of two forms, because storing turns single values into lists and can lengthen it.
+  // The limit applies to the policy as sent or as normalized for storage, whichever is shorter. Normalizing turns
+  // single values into lists, which could push a policy over the limit.
   if (Math.min(compactLength(bytes), Buffer.byteLength(JSON.stringify(document))) > BUCKET_POLICY_BYTES_MAX)
     throw new S3Error(
       'PolicyTooLarge',
@@ -31,7 +36,8 @@ export const applyBucketPolicy: ApplyDocument = async ({ store, onPolicy, isImpo
     );
   requireVersion(document);
   const { ofUsers, ofServices } = policyParts(document);
-  // An imported policy is not refused for its principals, because a peer site may already hold it.
+  // `checkPrincipals` refuses a Deny whose principal can match no requester. Skip that check for an imported policy,
+  // because a peer site may already hold the policy.
   if (isImport !== true) checkPrincipals(parseBucketDenials(document));
   if (
     ofUsers !== undefined &&
@@ -69,7 +75,7 @@ export const getBucketPolicy: Handler = async ({ store }, { bucket }) => {
   return { status: 200, headers: { 'Content-Type': 'application/json' }, body };
 };
 
-/** The statements for users and services, joined into one document as they were sent. */
+/** The bucket's policy as one document, joined from its two stored parts; undefined if the bucket has no policy. */
 export function wholePolicy({ documents }: Pick<BucketSettings, 'documents'>): Uint8Array | string | undefined {
   const ofUsers = documents.get('PolicyConfigJSON');
   const ofServices = documents.get('ServicePolicyJSON');

@@ -25,7 +25,10 @@ export async function postObject(
   return { ...xmlResponse(plainXmlDocument('PostResponse', body), located), status: 201 };
 }
 
-/** Rejects a POST to a bucket that is not a form. Forms never get here, because their signature is in their fields. */
+/**
+ * Rejects a POST to a bucket whose body is not an HTML form. A form upload never gets here: its signature is in its
+ * form fields, so the request handler passes it to `postObject` before the usual authentication and routing.
+ */
 export function refuseSignedPost(): never {
   throw new S3Error('PreconditionFailed', undefined, {
     fields: { Condition: 'Bucket POST must be of the enclosure-type multipart/form-data' },

@@ -22,8 +22,9 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
     if (proxyHeader === 'true') await refuseOtherBucket(context, request);
     try {
       const response = await local(context, request);
-      // Name the null version's ID for a MinIO replication source. Without the header, MinIO takes the object for
-      // another version, and never sends changes of its tags or lock.
+      // A MinIO replication source sends `x-minio-source-proxy-request: false` when it checks a version here. If it
+      // asks for the null version, add `x-amz-version-id: null` to the response. Without that header, MinIO takes the
+      // object for another version, and never replicates changes of its tags or lock.
       if (proxyHeader !== 'false' || request.target.query.get('versionId') !== 'null') return response;
       return { ...response, headers: { ...response.headers, 'x-amz-version-id': 'null' } };
     } catch (error) {
@@ -36,8 +37,8 @@ export function proxied(operation: ProxiedOperation, local: Operation): Operatio
 }
 
 /**
- * Refuses a proxied request from a site that has an earlier, deleted bucket of this name. That site would serve the
- * object under the old bucket's policy.
+ * Refuses a request that another site proxies here if the bucket was deleted and created again, and only one of the two
+ * sites has the new bucket. The other site would serve the object under the policy of a different bucket.
  */
 async function refuseOtherBucket({ store }: S3Context, request: S3Request & RawRequest): Promise<void> {
   requireSameBucket(sourceBucket(request), await store.bucketSettings(request.bucket));
@@ -51,7 +52,11 @@ const targetOverloaded = (): S3Error =>
 
 export const isMissing = (error: unknown): boolean => isStorageError(error, 'object-not-found', 'version-not-found');
 
-/** Undefined if no target applied the change. @param document undefined removes the tags */
+/**
+ * Sends a tag change for an object that is missing here to the replication targets. Returns undefined if no target
+ * applied the change.
+ * @param document the Tagging XML; undefined removes the tags
+ */
 export async function proxyTagChange(
   context: S3Context,
   request: S3Request,
@@ -78,7 +83,7 @@ export async function proxyTagChange(
   };
 }
 
-/** Undefined if the request is not proxied. */
+/** The bucket's settings if the request may be proxied to a replication target, otherwise undefined. */
 async function proxyingSettings(
   { store }: S3Context,
   { bucket, permission }: S3Request,

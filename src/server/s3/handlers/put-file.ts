@@ -6,7 +6,10 @@ import type { FileTransfer } from '../request/file-transfer.js';
 import { effectiveEncryption } from '../request/new-content.js';
 import { putObject } from './put-object.js';
 
-/** SFTP clients ignore a failure at the end of a file, so each refusal must come as soon as its cause is known. */
+/**
+ * SFTP clients ignore an error that is reported only at the end of a file. So the KMS is checked before the first byte,
+ * and the permissions and the quota are checked while the file grows.
+ */
 export async function putFile(
   context: S3Context,
   request: S3Request,

@@ -74,7 +74,7 @@ export async function putObject(
     ...(isAdmitted && { ignoresQuota: true }),
     finalize,
   });
-  // As with MinIO, only the source of a replicated change sends notifications.
+  // A write that arrives by replication sends no bucket notification, as in MinIO: the source server sends it.
   if (claim?.isReplication !== true) await request.publish(event, info);
   return {
     status: 200,
@@ -89,7 +89,7 @@ export async function putObject(
   };
 }
 
-/** x-amz-version-id; the null version shows none, as with MinIO. */
+/** The x-amz-version-id header. It is omitted for the null version, as in MinIO. */
 export function versionHeader(versionId: string): Record<string, string> {
   return versionId === NULL_VERSION_ID ? {} : { 'x-amz-version-id': versionId };
 }

@@ -1,4 +1,7 @@
-/** DeleteObject from another server: creates a delete marker with its id and time, or deletes a version or a marker. */
+/**
+ * DeleteObject from another server. It either creates a delete marker with the version ID and time that the marker has
+ * on that server, or deletes a version or a delete marker.
+ */
 import { markedAsReplica, quarantineReasonOf } from '../../../shared/bucket/index.js';
 import { msToNs, NULL_VERSION_ID } from '../../../shared/format/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
@@ -16,12 +19,13 @@ class MarkerExists extends Error {
   }
 }
 
-/** Aborts a deletion, under the object's lock, if the null version was written after it. */
+/** Aborts a deletion, under the object's lock, if the null version here is newer than the deletion. */
 class Superseded extends Error {}
 
 /**
- * MinIO sends the same request for the creation of a marker and for its removal. For a marker that exists, the marker's
- * own time means a repeated creation, and any other time a removal.
+ * MinIO sends the same request for the creation of a delete marker and for its removal. If the marker already exists
+ * here, the time in the request decides: the marker's own time (or none) means a repeated creation, and any other time
+ * means a removal.
  */
 export async function receiveMarker(context: S3Context, request: S3Request, claim: OriginClaim): Promise<S3Response> {
   const { bucket, key } = request;

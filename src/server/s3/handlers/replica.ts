@@ -41,7 +41,10 @@ interface Import {
   readonly putOptions: (precondition: Precondition | undefined) => Promise<Partial<PutOptions>>;
 }
 
-/** Checks such a PUT before its body is read. @throws S3Error AccessDenied, InvalidArgument, PreconditionFailed */
+/**
+ * Checks a PUT that has a `claim`, before its body is read.
+ * @throws S3Error AccessDenied, InvalidArgument, PreconditionFailed
+ */
 export async function admitImport(
   context: S3Context,
   request: Pick<S3Request, 'bucket' | 'key' | 'permission'>,
@@ -106,8 +109,10 @@ export function sealedContent(
 
 /**
  * Refuses a write whose version ID exists here. Outside replication, as in a migration, such a write is always refused.
- * A replication source treats PreconditionFailed as success. It is refused if this server has the identical version, a
- * deletion of it that is still being replicated, or a later null version; otherwise its version replaces the one here.
+ *
+ * A replicated write is refused only if this server has the identical version, a deletion of that version that is still
+ * being replicated, or a later null version. The source treats this refusal as success. In all other cases, the
+ * replicated version replaces the one here.
  *
  * @throws S3Error PreconditionFailed
  */
@@ -145,7 +150,10 @@ export async function refuseExisting(
   throw versionExists();
 }
 
-/** True if a null version, or its deletion, is later here than the one that another server sends. */
+/**
+ * True if another server sends a write or deletion of the null version that must be ignored, because `existing`, the
+ * null version or its deletion on this server, is later.
+ */
 export async function isSuperseded(
   { store }: S3Context,
   bucket: string,
@@ -154,9 +162,9 @@ export async function isSuperseded(
 ): Promise<boolean> {
   if (versionId !== 'null' || modTimeNs === undefined || existing.modTimeNs <= modTimeNs) return false;
   const settings = await store.bucketSettings(bucket);
-  // Keep the later version only if it will reach the sender, or the two servers would never agree. A client's write
-  // does if the bucket has replication rules. A replica does only in site replication, where the third site that wrote
-  // it sends it to all sites.
+  // Keep `existing` only if it will be replicated to the sender, or the two servers would never agree. A version that a
+  // client wrote here reaches the sender if the bucket has replication rules. A version that is itself a replica
+  // reaches the sender only in site replication, where the site that first stored it sends it to all sites.
   return isReplica(existing) ? siteArns(settings).length > 0 : replicationRules(settings).length > 0;
 }
 
@@ -164,7 +172,7 @@ type Precondition = (current: ObjectInfo | undefined) => void | Promise<void>;
 
 /**
  * Adds `refuse` to the checks under the key's lock. Two sites can send the same version at once, and the second copy
- * must not replace the first, whose tags may be later.
+ * must not replace the first, which may have more recent tags.
  */
 export function withRefusal(precondition: Precondition | undefined, refuse: () => Promise<void>): Precondition {
   return async (current) => {
@@ -201,7 +209,10 @@ function keptEtag(claim: OriginClaim, encryption: Encryption | undefined): strin
   return isSealed ? undefined : claim.etag;
 }
 
-/** A source sends the ETag that clients see, or for SSE-C the stored one. */
+/**
+ * True if the version has the ETag that a replication source sent. A source sends the ETag that clients see, except for
+ * SSE-C, where it sends the encrypted ETag as it is stored.
+ */
 export async function hasEtag(context: S3Context, bucket: string, info: ObjectInfo, etag: string): Promise<boolean> {
   const compared = encryptionKind(info.metaSys) === 'SSE-C' ? info : await presented(context, bucket, info);
   return etagOf(compared) === etag;

@@ -37,7 +37,7 @@ export const putBucketReplication: Handler<DocumentParameters> = async (context,
   return { status: 200 };
 };
 
-/** 200 as in MinIO: its clients treat any other status as a failure. */
+/** Responds with 200 instead of S3's 204, as MinIO does: MinIO's clients treat any other status as a failure. */
 export const deleteBucketReplication: Handler = async (context, { bucket }) => {
   await context.store.bucketSettings(bucket);
   await protectSiteRules(context, bucket, []);

@@ -1,4 +1,4 @@
-/** RestoreObject: a temporary copy on the drives of a version whose data is on a tier. */
+/** RestoreObject: temporarily copies the data of a transitioned version from its tier back to the drives. */
 import { parseRestoreDays } from '../../../shared/bucket/index.js';
 import { S3Error } from '../errors.js';
 import type { Handler } from '../handler.js';

@@ -24,7 +24,7 @@ export const selectObjectContent: Handler<SelectParameters> = async (context, re
   };
 };
 
-/** Each read opens the object again, so a query that waits for a thread holds nothing open. */
+/** Each read opens the object again, so a query that waits for a free worker thread does not hold the object open. */
 async function openSource(
   context: S3Context,
   { bucket, key, permission }: S3Request,

@@ -67,8 +67,9 @@ async function setTags(
       await request.permission.confirm(request.bucket, current, tags && { tags }, action);
       const metaUser = new Map([...current.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
       if (text !== '') metaUser.set(TAGGING_KEY, text);
-      // Unchanged tags keep the time of their last change, because a request that changes nothing is not replicated.
-      // With a new time, only this site would reject a concurrent change from another site, and the sites would differ.
+      // Replication resolves conflicting tag changes by their times, and a request that changes nothing is not
+      // replicated. So unchanged tags keep the time of their last change. With a new time, this site alone would reject
+      // a slightly earlier change that arrives from another site, and the sites would end up with different tags.
       if (text === tagsOf(current)) return { metaUser, metaSys: current.metaSys };
       return { metaUser, metaSys: afterLocalChange(current, 'tags', msToNs(context.clock.now()), text) };
     })

@@ -93,7 +93,10 @@ async function stillMissing(
   return missing;
 }
 
-/** The time of the local version, delete marker or recorded deletion; undefined if there is none. */
+/**
+ * The time of the local version or delete marker, or of the version's deletion if the store still has a record of it
+ * for replication. Undefined if there is none of these.
+ */
 async function localTimeMs({ store }: S3Context, { bucket, key, versionId }: Subject): Promise<number | undefined> {
   try {
     return nsToMs((await store.stat(bucket, key, versionId === undefined ? {} : { versionId })).modTimeNs);

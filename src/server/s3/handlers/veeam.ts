@@ -7,12 +7,12 @@ import type { ReadParameters } from '../parameters/read.js';
 
 const SYSTEM = '.system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/system.xml';
 const CAPACITY = '.system-d26a9498-cb7c-4a87-a44a-8ae204f5ba6c/capacity.xml';
-/** Large blocks suit erasure coding. */
+/** The block size that the server recommends to Veeam. Large blocks suit erasure coding. */
 const BLOCK_KIB = 4096;
 
 export const isVeeamObject = (key: string): boolean => key === SYSTEM || key === CAPACITY;
 
-/** The response to a GET. */
+/** The response to a GET of one of the two virtual objects. A HEAD uses only its status and headers. */
 export async function readVeeamObject(
   { store, clock }: S3Context,
   { bucket, key }: S3Request,
@@ -36,7 +36,7 @@ export async function readVeeamObject(
   };
 }
 
-/** The protocol requires the quotes around both strings. */
+/** Veeam's protocol requires the literal double quotes in the values of ProtocolVersion and ModelName. */
 const systemInfo = (): string =>
   wrap(
     'SystemInfo',

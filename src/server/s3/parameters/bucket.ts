@@ -83,7 +83,7 @@ export function aclParameters(request: RawRequest): AclParameters {
 }
 
 export interface GetVersioningParameters {
-  /** A replication source asks for the deployment ID, to find out whether its target is its own bucket. */
+  /** A replication source asks for the deployment ID to detect a target that is really the source bucket itself. */
   readonly wantsDeploymentId: boolean;
 }
 

@@ -15,9 +15,9 @@ export type ChecksumScope = 'COMPOSITE' | 'FULL_OBJECT';
 interface Algorithm {
   readonly digest: DigestName;
   readonly header: string;
-  /** Element of XML documents. */
+  /** The name of the XML element that holds the checksum. */
   readonly element: string;
-  /** Bytes. */
+  /** The length of the checksum in bytes. */
   readonly length: number;
 }
 
@@ -75,7 +75,8 @@ function unknownChecksum(): S3Error {
 const isChecksumHeader = (name: string): boolean => name.startsWith(PREFIX) && !NO_CHECKSUMS.has(name);
 
 /**
- * A request without object data has nothing to verify, so it may name only the algorithms that are stored.
+ * For requests that carry no object data, such as CopyObject: refuses SHA512 and MD5 checksums. Those two can only be
+ * verified against a body, and cannot be stored with an object.
  *
  * @throws S3Error InvalidArgument
  */
@@ -88,7 +89,8 @@ export function refuseUnstoredChecksums(request: RawRequest): void {
 }
 
 /**
- * The checksums that a request declares for its body, besides the signed hash. Unvalidated until the body is checked.
+ * The checksums that a request declares for its body, besides x-amz-content-sha256. The values are as sent, and are
+ * validated only when the body is checked.
  */
 export interface BodyClaims {
   /** Content-MD5. */
@@ -180,7 +182,7 @@ function announcedChecksum(
   return found;
 }
 
-/** A well-formed value of an algorithm. @throws S3Error InvalidRequest */
+/** Returns `value` if it is base64 of the algorithm's checksum length. @throws S3Error InvalidRequest */
 function checkValue(name: VerifiableName, value: string): string {
   if (!isBase64(value) || Buffer.from(value, 'base64').length !== VERIFIABLE[name].length) {
     throw new S3Error('InvalidRequest', `Value for ${VERIFIABLE[name].header} header is invalid.`);
@@ -242,7 +244,7 @@ export function checksumScope(name: ChecksumName, requested: string | undefined)
 
 interface PartChecksum {
   readonly raw: Uint8Array;
-  /** In bytes. */
+  /** The size of the part in bytes. */
   readonly size: number;
 }
 

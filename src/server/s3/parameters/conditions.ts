@@ -1,4 +1,4 @@
-/** Conditional requests (RFC 9110, 13) as S3 reads them. Pure. */
+/** Parses and evaluates the headers of conditional requests (RFC 9110, section 13) as S3 does. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { clientSize } from '../../../engine/content/index.js';
 import type { ObjectInfo, VersionInfo } from '../../../engine/store/index.js';
@@ -28,7 +28,7 @@ export interface ReadConditions {
   readonly modifiedSinceMs: number | undefined;
 }
 
-/** Undefined if there are none, as with nearly all reads. */
+/** Undefined if the request has no conditional header, which is the case for nearly all reads. */
 export function readConditions(
   { message: { headers } }: RawRequest,
   of: 'object' | 'source' = 'object',

@@ -22,7 +22,7 @@ interface SourceParameters {
 /** CopyObject. */
 export interface CopyParameters extends RequestMetadata, SourceParameters {
   readonly replacesMetadata: boolean;
-  /** As sent. */
+  /** The value of x-amz-tagging-directive, not yet validated. */
   readonly taggingDirective: string | undefined;
   readonly checksumAlgorithm: string | undefined;
   /** True if x-amz-storage-class was sent. `storageClass` cannot tell, because it is undefined for STANDARD too. */
@@ -30,7 +30,7 @@ export interface CopyParameters extends RequestMetadata, SourceParameters {
   readonly conditions: WriteConditions | undefined;
 }
 
-/** @throws S3Error InvalidArgument, and those of the metadata */
+/** @throws S3Error InvalidArgument, and the errors of `requestMetadata` */
 export function copyParameters(request: RawRequest): CopyParameters {
   refuseUnstoredChecksums(request);
   return {
@@ -56,7 +56,7 @@ export interface PartCopyParameters extends SourceParameters {
   readonly uploadId: string;
   readonly number: number;
   readonly encryption: RequestedEncryption | undefined;
-  /** As sent: what it means depends on the source's size. */
+  /** The value of x-amz-copy-source-range. It is parsed later, when the size of the source object is known. */
   readonly range: string | undefined;
 }
 

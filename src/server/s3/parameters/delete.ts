@@ -12,7 +12,7 @@ export interface DeleteParameters {
   readonly versionId: string | undefined;
   readonly conditions: DeleteConditions;
   readonly origin: OriginClaim | undefined;
-  /** Also deletes all versions and everything under the key. */
+  /** MinIO's force delete: deletes all versions of the key, and every object under the prefix `KEY/`. */
   readonly force: boolean;
   readonly bypass: boolean;
 }

@@ -22,7 +22,7 @@ const KEY_BYTES = 32;
 
 export interface CustomerKey {
   readonly key: Uint8Array;
-  /** Its MD5, as it was sent. */
+  /** The base64 MD5 of the key, as the client sent it. */
   readonly md5: string;
 }
 
@@ -126,7 +126,10 @@ function hasHeaders(request: RawRequest, prefix: string): boolean {
   return false;
 }
 
-/** The encryption response headers for an object or upload. @param asked the SSE-C key, if the request had one */
+/**
+ * The encryption response headers for an object or upload.
+ * @param asked the request's encryption parameters. For SSE-C, their `md5` of the key is returned to the client.
+ */
 export function encryptionHeaders(
   info: Pick<ObjectInfo, 'metaSys'>,
   asked: object | undefined,

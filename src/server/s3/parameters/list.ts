@@ -48,7 +48,10 @@ function pageParameters(query: Query, withOwner: boolean): PageParameters {
   };
 }
 
-/** The key in a marker from either server. MinIO appends the location of its listing cache, which is removed. */
+/**
+ * The key in a listing marker. A marker that MinIO issued can end in `[minio_cache:...]`, the position in MinIO's
+ * listing cache. That suffix is removed.
+ */
 function markerKey(marker: string): string {
   return marker.replace(/\[minio_cache:[^\]]*\]$/, '');
 }
@@ -73,7 +76,7 @@ export interface ObjectsV2Parameters extends PageParameters {
   readonly isInArchive: boolean;
 }
 
-/** @throws S3Error InvalidArgument, and those of a key */
+/** @throws S3Error InvalidArgument, and the errors of `checkKey` for the key in the continuation token */
 export function objectsV2Parameters(request: RawRequest): ObjectsV2Parameters {
   const { query } = request.target;
   const page = pageParameters(query, query.get('fetch-owner') === 'true');

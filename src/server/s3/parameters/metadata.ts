@@ -1,4 +1,4 @@
-/** Headers of a request -> metadata of an object, and back. */
+/** Converts request headers to the stored metadata of an object, and that metadata to response headers. */
 import { findName, NULL_VERSION_ID, tierAloneOf, tierOf } from '../../../shared/format/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';
 import { encodeWords } from '../response/encoded-words.js';
@@ -12,7 +12,7 @@ import { checkTagText } from './tag-text.js';
 
 /** Amazon's limit for names and values of user metadata together. */
 const USER_METADATA_BYTES_MAX = 2048;
-/** Names of user metadata, in lower case; the second kind is MinIO's own. */
+/** Matches the lower-case names of user metadata: S3's `x-amz-meta-*` and MinIO's `x-minio-meta-*`. */
 export const USER_METADATA = /^x-(?:amz|minio)-meta-/;
 /** The metadata key for an object's tags, which are stored form-encoded. */
 export const TAGGING_KEY = 'X-Amz-Tagging';
@@ -55,8 +55,8 @@ export interface RequestMetadata {
 /**
  * The object metadata in a PUT, CopyObject or CreateMultipartUpload request.
  *
- * @throws S3Error MetadataTooLarge, InvalidStorageClass, InvalidTag, InvalidArgument, InvalidRedirectLocation, those of
- * encryption
+ * @throws S3Error MetadataTooLarge, InvalidStorageClass, InvalidTag, InvalidArgument, InvalidRedirectLocation, and the
+ * errors of `requestedEncryption`
  */
 export function requestMetadata(request: RawRequest): RequestMetadata {
   const metaUser = new Map<string, string>([['content-type', DEFAULT_CONTENT_TYPE]]);
@@ -96,7 +96,7 @@ export function requestMetadata(request: RawRequest): RequestMetadata {
   };
 }
 
-/** `aws-chunked` says how the request was sent, not what the object is. */
+/** Removes `aws-chunked` from Content-Encoding: it describes how the request was sent, not the object's content. */
 function standardValue(name: string, value: string): string {
   if (name !== 'content-encoding') return value;
   const kept = value.split(',').filter((coding) => coding.trim().toLowerCase() !== 'aws-chunked');
@@ -138,7 +138,7 @@ export function etagOf(info: ObjectInfo): string {
   return metaValue(info, 'etag') ?? '';
 }
 
-/** The tier's name if the object was transitioned to one. */
+/** The object's storage class, or the name of its tier if the object was transitioned. */
 export function storageClassOf(info: ObjectInfo): string {
   return tierOf(info) ?? metaValue(info, STORAGE_CLASS_KEY) ?? 'STANDARD';
 }
@@ -176,7 +176,10 @@ function addKept(headers: Record<string, string>, name: string, value: string): 
   } else if (ANSWERED_AS_KEPT.has(name) && value !== '') headers[name] = encodeHeaderText(value);
 }
 
-/** The metadata that a copy inherits: everything that is not specific to the source's data and location. */
+/**
+ * The metadata that a copy inherits. It omits what belongs to the source version alone (ETag, object lock, replication
+ * and restore state), and what CopyObject determines separately (tags, storage class and website redirect).
+ */
 export function copiedMetadata(source: ObjectInfo): Map<string, string> {
   const copied = new Map<string, string>();
   for (const [name, value] of source.metaUser) {

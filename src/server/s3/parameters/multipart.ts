@@ -39,7 +39,7 @@ export interface CreateParameters extends RequestMetadata {
   readonly origin: OriginClaim | undefined;
 }
 
-/** @throws S3Error of the metadata, InvalidArgument, InvalidRequest */
+/** @throws S3Error InvalidArgument, InvalidRequest, and the errors of `requestMetadata` */
 export function createParameters(request: RawRequest): CreateParameters {
   refuseUnstoredChecksums(request);
   return { ...requestMetadata(request), checksum: requestedChecksum(request), origin: originClaim(request) };
@@ -60,15 +60,19 @@ function requestedChecksum(request: RawRequest): UploadChecksum | undefined {
   return { name, scope: checksumScope(name, type ?? replicatedScope(request, name)) };
 }
 
-/** The algorithm of the checksum that a replication source sends. Older sources do not name it separately. */
+/**
+ * Older replication sources send the object's checksum, such as x-amz-checksum-crc32, without x-amz-checksum-algorithm.
+ * This infers the algorithm from the name of the checksum header.
+ */
 function replicatedAlgorithm(request: RawRequest): ChecksumName | undefined {
   if (!isReplicationRequest(request)) return undefined;
   return CHECKSUM_NAMES.find((name) => header(request, ALGORITHMS[name].header) !== undefined);
 }
 
 /**
- * The type of that checksum, which newer sources do not name. A CRC without a `-N` suffix for the part count covers the
- * full object. Otherwise this returns undefined, and the algorithm's default type applies.
+ * Newer replication sources send the object's checksum without x-amz-checksum-type, so this infers the type. A CRC
+ * without a `-N` suffix for the part count covers the full object. For any other checksum this returns undefined, and
+ * the algorithm's default type applies.
  */
 function replicatedScope(request: RawRequest, name: ChecksumName): ChecksumScope | undefined {
   const value = isReplicationRequest(request) ? header(request, ALGORITHMS[name].header) : undefined;

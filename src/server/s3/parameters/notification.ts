@@ -5,7 +5,10 @@ import type { RawRequest } from '../request/request.js';
 
 export interface ListenParameters extends KeyFilter {
   readonly events: readonly string[];
-  /** The keep-alive interval; if undefined, spaces are sent as keep-alives. */
+  /**
+   * The interval at which an empty JSON record is sent as a keep-alive. If undefined, the keep-alive is a space, sent
+   * at a fixed interval.
+   */
   readonly pingSeconds: number | undefined;
 }
 

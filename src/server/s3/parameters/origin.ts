@@ -1,6 +1,7 @@
 /**
- * What a version keeps from the server it came from. Replication sources and `mts convert` give the version id as the
- * `versionId` of a PUT, POST ?uploads or DELETE, and the rest in headers:
+ * The origin of a version: the ID, time, ETag and other properties that it keeps from the server it came from.
+ * Replication sources and `mts convert` give the version ID as the `versionId` query parameter of a PUT, POST ?uploads
+ * or DELETE, and the rest in headers:
  *
  * | header                               | meaning                                                          |
  * |---|---|
@@ -57,17 +58,20 @@ export interface OriginClaim {
   readonly modTimeNs: bigint | undefined;
   readonly etag: string | undefined;
   readonly isMarker: boolean;
-  /** Sent by another server; also true for the parts of a replica, and for MinIO's batch replication. */
+  /**
+   * True if another server sent the request. Unlike `isReplica`, it is also true for the part uploads of a replica and
+   * for MinIO's batch replication, which do not send `x-amz-replication-status: REPLICA`.
+   */
   readonly isReplication: boolean;
   readonly isReplica: boolean;
   readonly isPermissionCheck: boolean;
   readonly changeTimesNs: ReplicaUpdate['changeTimesNs'];
   readonly sealed: SealedReplica | undefined;
-  /** The sender's bucket, where the sender is an mts site. */
+  /** Tells the sender's bucket apart from an earlier or later one of the same name. Only mts sites send it. */
   readonly source: SourceBucket | undefined;
   /** Signed with the service account of site replication. */
   readonly isFromSite: boolean;
-  /** With the `Authorization` header, not with a presigned URL or a form. */
+  /** True if the request is signed in the `Authorization` header, not by a presigned URL or a form. */
   readonly isSigned: boolean;
 }
 
@@ -80,7 +84,10 @@ export function isReplicationRequest(request: RawRequest): boolean {
   return header(request, REPLICATION_REQUEST) !== undefined || namesReplica(request);
 }
 
-/** False for a request from another server. Proxying it could send it back to that server in a loop. */
+/**
+ * Whether a request for an object that is missing here may be forwarded to a replication target. False for a request
+ * from another server, because forwarding could send it back to that server in a loop.
+ */
 function mayBeProxied(request: RawRequest): boolean {
   return header(request, 'x-minio-source-proxy-request') === undefined && !isReplicationRequest(request);
 }
@@ -162,7 +169,7 @@ export function requireSameBucket(source: SourceBucket | undefined, settings: Bu
     throw new S3Error('NoSuchBucket', 'The bucket was deleted and created again, and one site still has the old one.');
 }
 
-/** 64 bits of nanoseconds, as xl.meta stores times, end in 2262. */
+/** xl.meta stores times as signed 64-bit nanoseconds, so the latest possible time is in 2262. */
 const TIME_MAX_NS = 2n ** 63n - 1n;
 
 function timeHeader(request: RawRequest, name: string): bigint | undefined {
@@ -189,7 +196,10 @@ export function requireSigned(claim: OriginClaim): void {
   if (claim.isPermissionCheck) throw new S3Error('ReplicationPermissionCheck');
 }
 
-/** The origin of a version that is to be created. @throws S3Error InvalidArgument, and as `requireSigned` */
+/**
+ * The origin of a version that is to be created.
+ * @throws S3Error InvalidArgument, and the errors of `requireSigned` and `requireSameBucket`
+ */
 export function originOf(claim: OriginClaim | undefined, settings: BucketSettings, key: string): Origin | undefined {
   if (claim === undefined) return undefined;
   const versionId = namedVersion(claim.versionId)?.toLowerCase();

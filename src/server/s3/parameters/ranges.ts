@@ -1,4 +1,4 @@
-/** The Range header and part-number reads, as offsets into an object. Pure. */
+/** Converts the Range header, the range of a copy and the partNumber parameter to byte ranges of an object. */
 import { clientSize } from '../../../engine/content/index.js';
 import type { ByteRange, ObjectInfo } from '../../../engine/store/index.js';
 import { S3Error } from '../errors.js';
@@ -35,7 +35,10 @@ function unsatisfiable(header: string | undefined, size: number): S3Error {
   });
 }
 
-/** `x-amz-copy-source-range`: both ends are required and must exist. @throws S3Error InvalidArgument */
+/**
+ * Parses `x-amz-copy-source-range`. The first and last offset are both required, and must lie within the source object.
+ * @throws S3Error InvalidArgument
+ */
 export function parseCopyRange(header: string, size: number): ByteRange {
   const match = /^bytes=(\d+)-(\d+)$/.exec(header);
   const start = Number(match?.[1]);
@@ -52,8 +55,10 @@ export function parseCopyRange(header: string, size: number): ByteRange {
 }
 
 /**
- * The index of the requested part; -1 if there is none. Clients that download by part count from 1 to the part count,
- * whatever the uploaded part numbers were; only a larger number is looked up as an uploaded part number.
+ * The index of the requested part in `parts`; -1 if there is none. Clients that download part by part ask for the
+ * numbers 1 to N, where N is the number of parts, even if the upload skipped numbers. So a number up to N is a
+ * position, and only a larger one is looked up among the uploaded part numbers. With the uploaded parts 1, 5 and 9,
+ * both 2 and 5 select the second part.
  */
 export const partIndex = ({ parts }: ObjectInfo, number: number): number =>
   number <= parts.length ? number - 1 : parts.findIndex((part) => part.number === number);

@@ -13,7 +13,7 @@ export interface ReadParameters {
   readonly customer: CustomerKey | undefined;
   readonly versionId: string | undefined;
   readonly conditions: ReadConditions | undefined;
-  /** As sent: what it means depends on the object's size. */
+  /** The Range header. It is parsed later, when the size of the object is known. */
   readonly range: string | undefined;
   /** The number of a part, as sent. */
   readonly part: string | undefined;
@@ -46,7 +46,7 @@ export function readParameters(request: RawRequest): ReadParameters {
   };
 }
 
-/** MinIO's header, for a path such as `a.zip/b`. */
+/** True if the request uses MinIO's x-minio-extract header to address a path inside a zip archive: `a.zip/b`. */
 export function wantsExtraction(request: RawRequest, path: string): boolean {
   return header(request, 'x-minio-extract') === 'true' && path.includes('.zip/');
 }
@@ -76,7 +76,7 @@ export interface AttributesParameters {
   readonly wanted: ReadonlySet<string>;
   readonly versionId: string | undefined;
   readonly conditions: ReadConditions | undefined;
-  /** As sent; used only if parts are returned. */
+  /** The unparsed x-amz-max-parts. It is used only if the response lists the object's parts. */
   readonly maxParts: string | undefined;
   readonly partNumberMarker: string | undefined;
 }

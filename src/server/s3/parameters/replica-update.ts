@@ -15,7 +15,7 @@ export interface ReplicaUpdateParameters {
   readonly update: ReplicaUpdate;
 }
 
-/** @throws S3Error InvalidRequest for any other copy, and those of the metadata */
+/** @throws S3Error InvalidRequest unless the request copies a version onto itself; the errors of `requestMetadata` */
 export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParameters {
   const { bucket, key, query } = request.target;
   const origin = originClaim(request);
@@ -32,7 +32,8 @@ export function replicaUpdateParameters(request: RawRequest): ReplicaUpdateParam
   const replacesTags = replaces('x-amz-tagging-directive', header(request, 'x-amz-tagging-directive'));
   const tags = replacesTags ? (metaUser.get(TAGGING_KEY) ?? '') : undefined;
   metaUser.delete(TAGGING_KEY);
-  // Ignore the source's storage class. Here it determines the parity of the stored data, which is not rewritten.
+  // Ignore the storage class that the replication source sends. On this server, the storage class determines the parity
+  // of the object's data, and this request does not rewrite the data.
   metaUser.delete('x-amz-storage-class');
   if (header(request, 'content-type') === undefined) metaUser.delete('content-type');
   const { retention, legalHold } = lock ?? {};

@@ -37,7 +37,7 @@ export function parseSelectDocument(bytes: Uint8Array): SelectDocument {
   };
 }
 
-/** The text of an element in upper case. The first value is the default. */
+/** The upper-case text of the child `name`, which must be one of `values`. The first of `values` is the default. */
 function choice<T extends string>(parent: XmlElement, name: string, values: readonly [T, ...T[]]): T {
   const value = (childText(parent, name)?.trim().toUpperCase() || values[0]) as T;
   if (!values.includes(value)) throw new S3Error('InvalidArgument', `${name} must be one of ${values.join(', ')}.`);
@@ -99,7 +99,10 @@ function syntaxText(parent: XmlElement, name: string): string | undefined {
   return text;
 }
 
-/** End alone means the last bytes of the object. A range that covers the whole object is no range. */
+/**
+ * Returns a function that resolves the ScanRange for an object's size. An End without a Start selects the last End
+ * bytes. The function returns undefined if the range covers the whole object.
+ */
 function scanRangeOf(element: XmlElement | undefined): (size: number) => ScanRange | undefined {
   if (element === undefined) return () => undefined;
   const [first, last] = ['Start', 'End'].map((name) => {
@@ -119,7 +122,10 @@ function scanRangeOf(element: XmlElement | undefined): (size: number) => ScanRan
   };
 }
 
-/** Records can be found from any offset only if every record delimiter ends a record. */
+/**
+ * Refuses a ScanRange for input in which a record boundary cannot be found from an arbitrary offset. Finding one needs
+ * uncompressed data in which every record delimiter ends a record.
+ */
 function checkSplittable(serialization: XmlElement, compression: Compression): void {
   const refuse = (what: string): never => {
     throw new S3Error('UnsupportedScanRangeInput', `ScanRange is not supported for ${what}.`);

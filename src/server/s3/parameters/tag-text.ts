@@ -2,7 +2,7 @@
 import { checkTags, type Tag } from '../../../shared/bucket/index.js';
 import { encodeUri, parseQuery } from '../request/query.js';
 
-/** Validates `x-amz-tagging` and returns its stored form. Throws tags-too-many, tag-invalid. */
+/** Validates `x-amz-tagging` and returns its stored form. @throws StorageError tags-too-many, tag-invalid */
 export function checkTagText(text: string): string {
   return formatTags(checkTags(parseQuery(text).pairs, 'object'));
 }

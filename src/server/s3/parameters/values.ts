@@ -11,7 +11,11 @@ export function integerParameter(query: Query, name: string, fallback: number): 
 
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** A 64-bit count from a parameter or header; at most the largest safe integer. @throws S3Error InvalidArgument */
+/**
+ * Parses a non-negative 64-bit integer from a parameter or header. A value above Number.MAX_SAFE_INTEGER is reduced to
+ * that number.
+ * @throws S3Error InvalidArgument
+ */
 export function integerOf(name: string, text: string | undefined, fallback: number): number {
   if (text === undefined || text === '') return fallback;
   if (!/^\d{1,19}$/.test(text) || BigInt(text) > INT64_MAX) {
@@ -22,7 +26,10 @@ export function integerOf(name: string, text: string | undefined, fallback: numb
   return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
 }
 
-/** The page size for buckets, uploads and parts. Applications written for MinIO expect all parts on one page. */
+/**
+ * The default and maximum page size in listings of buckets, uploads and parts. It is this large because applications
+ * written for MinIO expect all parts of an upload on one page.
+ */
 export const LONG_PAGE_MAX = 10_000;
 
 /** The requested page size of a listing. `max` is also the default. */
@@ -81,7 +88,10 @@ export function trimKey(key: string): string {
   return key.startsWith('/') ? key.replace(/^\/+/, '') : key;
 }
 
-/** A `.` or `..` path segment. MinIO treats backslashes as slashes here on all platforms, and cannot open such keys. */
+/**
+ * Matches a `.` or `..` segment in the text between two slashes of a key. Backslashes delimit segments too, because
+ * MinIO treats them as slashes in this check on all platforms, and cannot open such keys.
+ */
 const DOT_SEGMENT = /(?:^|\\)\s*\.\.?\s*(?:$|\\)/;
 
 /**

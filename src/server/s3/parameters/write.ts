@@ -67,14 +67,15 @@ export interface FormParameters extends WriteParameters {
   readonly location: string;
 }
 
-/** As writeParameters. */
+/** Like `writeParameters`, with the fields that select the response to a form upload. */
 export function formParameters(request: RawRequest): FormParameters {
-  // S3 ignores an invalid URL.
+  // An invalid redirect URL is ignored below, as in S3.
   const redirect = decodeHeaderText(header(request, 'success_action_redirect') ?? header(request, 'redirect') ?? '');
   const parameters = writeParameters(request);
   return {
     ...parameters,
-    // A field named Authorization is not a signature.
+    // The form's fields stand in for headers, so a field named Authorization would make the request count as signed
+    // with that header, which replication requests must be. Such a field is never verified, so it must not count.
     origin: parameters.origin && { ...parameters.origin, isSigned: false },
     redirect: URL.canParse(redirect) ? new URL(redirect) : undefined,
     successStatus: header(request, 'success_action_status'),

@@ -178,7 +178,10 @@ async function* decodeChunks(reader: AsyncIterable<Buffer>, parser: ChunkParser)
   parser.finish();
 }
 
-/** Moves the slices of a buffer over the chunk headers between them, which costs less than passing on each one. */
+/**
+ * Joins `slices`, the payload ranges within `bytes`, into one contiguous range by moving them over the chunk headers
+ * between them. That costs less than yielding each range separately.
+ */
 function joinInPlace(bytes: Buffer, slices: readonly Buffer[]): Uint8Array {
   const start = (slices[0] ?? bytes).byteOffset - bytes.byteOffset;
   let end = start;
@@ -208,7 +211,7 @@ const NOTHING: AsyncIterable<Uint8Array> = {
 function contentLength(message: IncomingMessage): number | undefined {
   const text = message.headers['content-length'];
   if (text !== undefined) return parseLength(text, 'Content-Length');
-  // Without either header a request has no body: `curl -X PUT` makes an empty object.
+  // A request with neither Content-Length nor Transfer-Encoding has no body: `curl -X PUT` creates an empty object.
   return message.headers['transfer-encoding'] === undefined ? 0 : undefined;
 }
 

@@ -1,4 +1,4 @@
-/** Bodies that are documents: read whole, compared with the checksum that came with them. */
+/** Reads a request body that is an XML or JSON document into memory, and verifies the checksums sent with it. */
 import { createHash } from 'node:crypto';
 import { fromDeclaration } from '../../../shared/encoding/index.js';
 import { S3Error } from '../errors.js';
@@ -12,10 +12,13 @@ import {
 } from '../parameters/checksums.js';
 import type { RequestBody } from './body.js';
 
-/** Holds 1,000 lifecycle rules with the longest IDs and prefixes. */
+/** Large enough for a lifecycle configuration of 1,000 rules with the longest IDs and prefixes. */
 export const DOCUMENT_BYTES_MAX = 2 * 1024 * 1024;
 
-/** The request's document, verified. @throws S3Error MissingRequestBodyError, BadDigest and those of the body */
+/**
+ * The request's document, verified.
+ * @throws S3Error MissingRequestBodyError, BadDigest, and the errors of `body.readAll`
+ */
 export async function readDocument(body: RequestBody, claims: BodyClaims): Promise<Buffer> {
   const bytes = await body.readAll(DOCUMENT_BYTES_MAX);
   if (bytes.length === 0) throw new S3Error('MissingRequestBodyError');

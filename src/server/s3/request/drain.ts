@@ -4,7 +4,8 @@ import { discardBody } from '../../../shared/http/index.js';
 
 /**
  * The rest of a rejected upload is drained up to this limit, so that the client sees the response and not a connection
- * reset: many read only after sending the last byte. Clients send parts of 5 to 16 MiB.
+ * reset: many clients read the response only after sending their last byte. The limit covers the usual part sizes of
+ * multipart uploads, 5 to 16 MiB.
  */
 const DRAIN_BYTES_MAX = 32 * 1024 * 1024;
 const DRAIN_MS_MAX = 5000;

@@ -1,7 +1,7 @@
 /**
- * Requests that the server makes for SFTP, which announces no sizes and has no parts. They differ from a client's in
- * three ways only: an upload needs no Content-Length, its size is checked piece by piece, and an upload or copy may be
- * as large as any object.
+ * The S3 requests that the server sends to itself for an SFTP client. SFTP does not announce the size of a file and has
+ * no multipart uploads. So these requests differ from an S3 client's in three ways: an upload needs no Content-Length,
+ * its size is checked chunk by chunk, and a single upload or copy may reach the maximum object size.
  */
 import type { IncomingMessage } from 'node:http';
 import { OBJECT_SIZE_MAX } from '../../../shared/base/index.js';
@@ -13,7 +13,7 @@ export class FileTransfer {
   #checking: Promise<void> | undefined;
   #refusal: Error | undefined;
 
-  /** Runs the upload. No check is in progress once it has ended. */
+  /** Runs `upload`, during which `admits` calls `check`. Settles only after the last call of `check` has finished. */
   async checkedBy<T>(check: (size: number) => Promise<void>, upload: () => Promise<T>): Promise<T> {
     this.#check = check;
     try {
@@ -25,8 +25,8 @@ export class FileTransfer {
   }
 
   /**
-   * Whether the upload can grow to this size. The sender asks before each piece, one at a time. After a refusal it ends
-   * the body, and the response has the reason.
+   * Whether the upload can grow to this size. The SFTP server calls this before it sends each chunk, one call at a
+   * time. If the result is false, it ends the request body, and the S3 response carries the reason.
    */
   async admits(size: number): Promise<boolean> {
     if (size > OBJECT_SIZE_MAX) this.#refusal ??= new S3Error('EntityTooLarge');

@@ -1,4 +1,7 @@
-/** Request headers as S3 reads them: repeated ones joined as signatures join them, text above ASCII as UTF-8. */
+/**
+ * Reads request headers as S3 does. Repeated headers are joined in the form that clients sign, and non-ASCII bytes are
+ * read as UTF-8.
+ */
 import { getOrInsert, shortened } from '../../../shared/base/index.js';
 import { S3Error } from '../errors.js';
 import type { RequestTarget } from './query.js';
@@ -113,7 +116,8 @@ export function restoreHoistedHeaders({
 }
 
 /**
- * Headers that describe the operation. Those that describe the connection or frame the body never come from the query.
+ * The headers that `restoreSignedHeaders` may take from the query string: those that describe the S3 operation. Headers
+ * that describe the connection or frame the body, such as Host and Content-Length, never come from the query.
  */
 const OF_THE_OPERATION =
   /^(?:x-amz-.+|x-minio-.+|if-.+|content-(?:type|md5|disposition|encoding|language)|cache-control|expires|range)$/;
@@ -131,9 +135,9 @@ export function restoreSignedHeaders({ message, target }: RawRequest, signedHead
 }
 
 /**
- * The value with which a header was signed; undefined if it is unknown. If the header is missing, a proxy may have
- * dropped it (Expect, Transfer-Encoding, Content-Length), so its usual value is assumed. Other headers are looked up in
- * the query.
+ * The value with which a header was signed; undefined if it is unknown. A proxy may have dropped Expect,
+ * Transfer-Encoding or Content-Length, so their usual values are assumed if they are missing. Any other missing header
+ * except Host is looked up in the query.
  */
 export function signedHeaderValue(request: RawRequest, name: string): string | undefined {
   const value = headerValue(request, name);

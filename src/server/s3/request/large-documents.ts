@@ -1,9 +1,12 @@
-/** What all large documents together may cost a process: memory while they arrive, and time while they are parsed. */
+/**
+ * Limits the total cost of large XML and JSON request bodies (documents) in a process: the memory that they hold while
+ * they arrive, and the time for which parsing them blocks the event loop.
+ */
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { Slots } from '../../../shared/base/index.js';
 import { S3Error } from '../errors.js';
 
-/** Smaller documents cost no more than their connections do, and are never refused or delayed. */
+/** A document up to this size costs no more than its connection does, and is never refused or delayed. */
 const SMALL_BYTES_MAX = 32 * 1024;
 const BUFFERED_BYTES_MAX = 256 * 1024 * 1024;
 /**
@@ -16,8 +19,8 @@ let bufferedBytes = 0;
 const parsers = new Slots(1);
 
 /**
- * Collects a document in one buffer, whatever the size of its pieces. A large one is returned in a turn of the event
- * loop that no other large document has, so that the caller may parse it at once.
+ * Collects a document in one buffer, whatever the size of its chunks. Large documents are returned one at a time, each
+ * in its own iteration of the event loop, so the caller may parse the result at once without starving other requests.
  *
  * @param sizeMax the stream must not exceed it
  * @throws S3Error SlowDown

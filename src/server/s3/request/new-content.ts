@@ -1,4 +1,7 @@
-/** The encryption and compression of new objects and parts: by the request, else the bucket, else the server. */
+/**
+ * Chooses the encryption and compression of new objects and parts. The encryption is the one in the request, else the
+ * bucket's default, else the server's. Compression follows the server's rules.
+ */
 import { isStorageError } from '../../../shared/base/index.js';
 import { defaultEncryption, replicationRules, type BucketSettings } from '../../../shared/bucket/index.js';
 import {
@@ -68,10 +71,11 @@ export function storedEncryption({ metaSys }: Pick<ObjectInfo, 'metaSys'>): Encr
 }
 
 /**
- * The encoding of an upload's parts is fixed when the upload is created.
+ * The encryption and compression for a new part of a multipart upload. Both were fixed when the upload was created.
  *
  * @param asked the encryption in the part's request
- * @throws S3Error InvalidRequest if it differs from the upload's, NotImplemented; StorageError kms-key-missing
+ * @throws S3Error InvalidRequest if `asked` conflicts with the upload's encryption, NotImplemented; StorageError
+ * kms-key-missing
  */
 export async function uploadContent(
   { kms }: S3Context,
@@ -98,7 +102,10 @@ export async function uploadContent(
   );
 }
 
-/** Continuing an upload with a different key is an invalid request, not a permission error. */
+/**
+ * Awaits `opening`, which unseals the key of a multipart upload. If the request has a different SSE-C key than the one
+ * that the upload was created with, this reports InvalidRequest instead of a permission error.
+ */
 export async function continued<T>(opening: Promise<T>): Promise<T> {
   try {
     return await opening;

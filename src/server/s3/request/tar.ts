@@ -12,12 +12,12 @@ export interface TarEntry {
   readonly header: Header;
   /** The records of its PAX extended header. */
   readonly pax: Readonly<Record<string, string>>;
-  /** To be read before the next entry. What is left of it is skipped. */
+  /** Must be read before the next entry is requested. Any unread content is then skipped. */
   readonly content: AsyncIterable<Uint8Array>;
 }
 
 const BLOCK_BYTES = 512;
-/** What may come between the contents of two files, including what the reader has buffered. */
+/** The most bytes of tar headers between the contents of two files, including bytes that the reader has read ahead. */
 const HEADERS_BYTES_MAX = 512 * 1024;
 /** Limits PAX records, because global ones are copied for every file. */
 const PAX_RECORDS_MAX = 1000;
@@ -34,8 +34,10 @@ const COMPRESSIONS = [
 ] as const;
 
 /**
- * @param body plain, or compressed with gzip or S2; its buffers must stay valid
- * @throws S3Error InvalidArgument, NotImplemented, and what `body` throws; so does the content of an entry
+ * @param body a tar archive: plain, or compressed with gzip or S2. Its buffers must not be reused, because the tar
+ * reader keeps them.
+ * @throws S3Error InvalidArgument, NotImplemented, and what `body` throws. Reading the content of an entry can throw
+ * the same errors.
  */
 export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerator<TarEntry, void> {
   const { extract } = await import('tar-stream');
@@ -59,7 +61,8 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
       if (Object.keys(pax).length > PAX_RECORDS_MAX)
         throw unreadable(new Error(`a file has more than ${PAX_RECORDS_MAX} PAX records`));
       const chunks = mapErrors(entry as AsyncIterable<Uint8Array>, explain);
-      // Without `return`, so that a reader that gives up does not destroy the whole archive.
+      // This iterator has no `return` method, so a consumer that stops early in one file does not destroy the stream of
+      // the whole archive.
       const content = { [Symbol.asyncIterator]: () => ({ next: () => chunks.next() }) };
       yield { header, pax, content };
       while ((await chunks.next()).done !== true);
@@ -73,7 +76,10 @@ export async function* tarEntries(body: AsyncIterable<Uint8Array>): AsyncGenerat
   }
 }
 
-/** The only checksum of gzip is at its end, so such an archive is read once before any file of it is used. */
+/**
+ * Reads a gzip archive to its end, and throws if it is corrupt. gzip has its only checksum at the end, so without this
+ * pass corrupt files could be stored before the error is found. Other archives are not checked.
+ */
 export async function verifyCompression(read: () => AsyncIterable<Uint8Array>): Promise<void> {
   let start = Buffer.alloc(0);
   for await (const chunk of read()) if ((start = Buffer.concat([start, chunk])).length >= BLOCK_BYTES) break;

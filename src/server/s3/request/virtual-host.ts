@@ -1,4 +1,7 @@
-/** Virtual-hosted-style requests (`photos.s3.example.com/cat.jpg`): the default of clients, enabled by MINIO_DOMAIN. */
+/**
+ * Virtual-hosted-style requests (`photos.s3.example.com/cat.jpg`), which many clients send by default. The server
+ * recognizes them only for the domains in MINIO_DOMAIN.
+ */
 
 /** The bucket in a Host header that ends with one of the domains; empty for a path-style request. */
 export function bucketOfHost(host: string | undefined, domains: readonly string[]): string {

@@ -29,7 +29,9 @@ export function corsHeaders(
 }
 
 /**
- * Handles a preflight. The headers that allow the origin are added as for any response. @throws S3Error AccessForbidden
+ * Responds to a preflight request. Access-Control-Allow-Origin is not set here: `corsHeaders` or `bucketCorsHeaders`
+ * adds it when the response is sent, as for any other response.
+ * @throws S3Error AccessForbidden
  */
 export function preflight(message: IncomingMessage, rules: readonly CorsRule[] | undefined): S3Response {
   if (rules !== undefined) {

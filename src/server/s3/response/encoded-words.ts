@@ -7,7 +7,7 @@ const PLAIN = /^[\t\u0020-\u007e]*$/;
 /** Maximum length of an encoded word, including its delimiters. */
 const WORD_LENGTH_MAX = 75;
 const FRAME_LENGTH = '=?UTF-8?q?'.length + '?='.length;
-/** A text with one of these is written in base64, others are quoted. */
+/** A text that needs encoding uses base64 (`b`) if it has one of these characters, else the `q` encoding. */
 const SPECIAL = /["#$%&'(),.:;<>@[\]^`{|}~]/;
 
 /** The text itself if it is printable ASCII, else encoded words separated by spaces. */
