@@ -6,14 +6,16 @@ import type { Peer, PeerService } from '../../shared/net/index.js';
 export type Cluster = { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
 
 export interface NodeResults<T> {
-  /** Without the nodes that returned null. */
+  /** One entry for each node on which the operation succeeded with a value other than null. */
   readonly results: readonly { readonly node: string; readonly value: T }[];
   readonly failures: readonly { readonly node: string; readonly reason: string }[];
 }
 
 /**
- * Serves `run` to the other nodes under the name `method`. The result runs it everywhere and never rejects.
- * @param self `host:port`
+ * Lets the other nodes call `run` on this node under the name `method`. Returns a function that calls `run` on every
+ * node, including this one, and never rejects.
+ *
+ * @param self this node's `host:port`
  */
 export function onAllNodes<Query, T>(
   { self, cluster }: { readonly self: string; readonly cluster: Cluster },

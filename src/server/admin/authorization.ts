@@ -2,7 +2,7 @@
 import { denial, type S3Error, type SignedRequest } from '../s3/index.js';
 import type { AuthorizeOptions } from './context.js';
 
-/** How soon a call that is waiting notices a revocation. */
+/** The interval at which `watch` repeats the checks, so that a long-running call notices revoked access. */
 const CHECK_MS = 1000;
 
 export class CallAuthorization {

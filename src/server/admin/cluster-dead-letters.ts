@@ -9,7 +9,7 @@ import {
 import { onAllNodes, type Cluster, type NodeResults } from './all-nodes.js';
 
 const LIST_MS = 10_000;
-/** The deadline for a replay or removal, which takes a while for a full store. */
+/** The deadline for a replay or removal, which takes a while if a node holds very many dead letters. */
 const CHANGE_MS = 110_000;
 
 interface ListQuery {
@@ -31,13 +31,20 @@ export interface ClusterDeadLetters {
   change(query: ChangeQuery): Promise<NodeResults<DeadLetterChange>>;
 }
 
-/** Also serves the requests of the other nodes. @param self `host:port` */
+/**
+ * Also registers the handlers through which the other nodes reach this node's dead letters.
+ *
+ * @param self this node's `host:port`
+ */
 export function clusterDeadLetters(
   self: string,
   cluster: Cluster,
   sources: () => readonly DeadLetterSource[],
 ): ClusterDeadLetters {
-  /** Nodes without the target return nothing. */
+  /**
+   * Runs an operation on every node for the targets that the query selects. A node without the named target returns
+   * null.
+   */
   const onTargets = <Query extends { readonly target: string }, T>(
     method: string,
     deadlineMs: number,

@@ -45,7 +45,7 @@ interface StoredDocument {
    * and nothing changes.
    */
   change(edit: (settings: StoredSettings) => StoredSettings | Promise<StoredSettings>, typed?: string): Promise<void>;
-  /** The latest changes, oldest first; 0 for all. `text` is undefined if it cannot be decrypted. */
+  /** The latest `countMax` changes, or all if it is 0, oldest first. `text` is undefined if it cannot be decrypted. */
   history(
     countMax: number,
   ): Promise<{ readonly id: string; readonly madeMs: number; readonly text: string | undefined }[]>;
@@ -83,13 +83,16 @@ export interface AdminContext {
   readonly adoptRoot: (former: RootUser) => Promise<{ readonly documents: number; readonly accessKeys: number }>;
   readonly sites: Sites;
   readonly settings: StoredDocument;
-  /** Overrides `settings`. */
+  /** The server's environment variables, which override the stored `settings`. */
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly retiredSecrets: RetiredSecrets;
   /** Undefined unless this node was started with a provisioning file. */
   readonly provisioning?:
     | {
-        /** The differences are undefined while they are not known. */
+        /**
+         * Compares the server with the buckets and identities that the file declares. `differences` is undefined while
+         * the result is not known.
+         */
         report(options: {
           readonly isFresh: boolean;
         }): Promise<{ readonly file: string; readonly differences: readonly object[] | undefined }>;
@@ -99,7 +102,7 @@ export interface AdminContext {
   readonly authorities: readonly string[];
   /** The server changes nothing outside its drives; see `mts server --isolated`. */
   readonly isIsolated: boolean;
-  /** undefined if there is no redundancy to heal from. */
+  /** The heals that clients start and poll. undefined on a single drive, which has no redundancy to heal from. */
   readonly sequences: HealSequences | undefined;
   readonly statuses: () => readonly DriveStatus[];
   readonly service: ServiceControl;
@@ -127,8 +130,8 @@ export interface AdminRequest {
   /** The signer's secret key, which encrypts bodies. undefined if bodies are unencrypted. */
   readonly secretKey: string | undefined;
   /**
-   * Throws AccessDenied unless one of these actions is allowed. `unlessDenied`: users may act on their own account
-   * unless a policy denies it.
+   * Throws AccessDenied unless one of these actions is allowed. With `unlessDenied`, no Allow is needed, and it throws
+   * only if a policy denies one of the actions. Calls pass that option when users act on their own account.
    */
   demand(actions: readonly string[], options?: AuthorizeOptions): void;
   /**
@@ -136,7 +139,7 @@ export interface AdminRequest {
    * for their own credentials, unless a Deny applies, the user is disabled, or the signing key has a narrower policy.
    */
   demandForKeysOf(user: string | undefined, action: string): void;
-  /** True if an action is allowed on a bucket or KMS key, or with an empty name on the server. */
+  /** True if the action is allowed on `resource`: a bucket or KMS key, or the server as a whole if it is empty. */
   readonly may: (action: ServerAction, resource: string) => boolean;
   readonly evaluate: (action: ServerAction, resource: string) => AccessResult;
   /** The requester's S3 permissions, for a call that has the effect of an S3 operation. */
@@ -153,7 +156,10 @@ export interface AdminRequest {
    * secret. With `unrecorded` the call gets no entry, for example because it is a dry run.
    */
   readonly note: (details: Readonly<Record<string, string | undefined>> | 'unrecorded') => void;
-  /** Adds an entry to the event history at once. For a call that changes several buckets, each of which can fail. */
+  /**
+   * Adds a separate entry to the event history at once. A call that changes several buckets uses it for each bucket
+   * that it has changed, because the others can still fail.
+   */
   readonly record: (details: Readonly<Record<string, string>>) => void;
   /** The whole body. Throws S3Errors. */
   body(sizeMax: number): Promise<Buffer>;

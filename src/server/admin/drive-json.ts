@@ -7,7 +7,7 @@ import type { DriveHealStatus } from '../../engine/store/index.js';
 import { deviceNumbers } from '../../shared/platform/index.js';
 import type { DriveReport } from './node-report.js';
 
-/** Go's zero time; clients subtract it from now without harm. */
+/** Go's zero time, sent when there is no time to report. Clients can safely subtract it from the current time. */
 export const ZERO_TIME = '0001-01-01T00:00:00Z';
 
 export function wireTime(ms: number | undefined): string {
@@ -29,8 +29,8 @@ export function wireDrive(drive: DriveReport, { withMetrics, heal }: DriveOption
     path: drive.path,
     state: drive.state,
     ...(drive.id !== '' && { uuid: drive.id }),
-    // Set `rootDisk` only for a drive that is not in use. Clients count such drives as lost, because MinIO never uses a
-    // drive on the root device.
+    // MinIO never uses a drive on the root device, so clients count every drive with `rootDisk` as lost. mts can use
+    // such a drive, and therefore sets the flag only if the drive is not in use.
     ...(space?.isRootDevice === true && drive.state !== 'ok' && { rootDisk: true }),
     ...(drive.isHealing && { healing: true }),
     ...(space !== undefined && {
@@ -134,7 +134,7 @@ function wireHealInfo(heal: DriveHealStatus): object {
     queued_buckets: heal.queuedBuckets,
     healed_buckets: heal.healedBuckets,
     finished: heal.isFinished,
-    // MinIO's number for "a fresh drive".
+    // In MinIO's numbering of heal reasons, 0 means a fresh drive.
     reason: 0,
     // Pass on the estimates of the job that rebuilds the drive, so that this view agrees with the list of jobs.
     ...(job !== undefined && {

@@ -1,4 +1,4 @@
-/** The request and the result of a deletion, for one version alone and for several together. */
+/** Request and result helpers that `delete.ts` (one deletion) and `delete-versions.ts` (several versions) share. */
 import { isPurged, type Version } from '../../../shared/format/index.js';
 import type { ObjectRef } from '../context.js';
 import type { DeleteOptions, DeleteResult } from '../types.js';
@@ -9,7 +9,10 @@ import type { KeyVersioning } from './versioning.js';
 export interface VersionedDelete extends DeleteOptions, RemovalObserver {
   readonly versioning: KeyVersioning;
   readonly recorder?: ChangeRecorder;
-  /** True for a key that is excluded from versioning: it needs a marker only where older versions must be hidden. */
+  /**
+   * Resolves to true if the key is excluded from the bucket's versioning. Deleting such a key writes a delete marker
+   * only if the key has versions other than the null version, which the marker must hide.
+   */
   readonly isLeftOut?: () => Promise<boolean>;
 }
 

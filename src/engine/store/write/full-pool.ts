@@ -1,4 +1,7 @@
-/** Places a new version of a key in another pool if its own pool is full. `superseded.ts` makes that safe. */
+/**
+ * Places a new version of a key in another pool if the pool that holds the key is full. `superseded.ts` flags the
+ * version that stays behind, so that it is not read as the latest while the other pool is offline.
+ */
 import { orUndefined } from '../../../shared/base/index.js';
 import { choosePool, halfOf, UNKNOWN_SIZE_BYTES, type ErasureSet, type PoolSpace } from '../../cluster/index.js';
 import { setForWrite, setWithSpace, type ObjectRef, type StoreContext } from '../context.js';
@@ -6,7 +9,10 @@ import { poolSpace } from '../pool-space.js';
 import type { FoundVersion } from '../read/read-version.js';
 import type { Origin } from '../types.js';
 
-/** As `setForWrite`. The write must call `supersedeOtherPools` before it commits. */
+/**
+ * The erasure set for a new version. Like `setForWrite`, but may choose another pool if the key's own pool is full. The
+ * caller must call `supersedeOtherPools` before it commits the version.
+ */
 export function setForNewVersion(
   context: StoreContext,
   ref: ObjectRef,
@@ -27,8 +33,8 @@ function becomesLatest({ versionId, modTimeNs }: Origin = {}, latest: FoundVersi
 }
 
 /**
- * If no pool has space, the key stays in its set. The write may still fit there, because the choice of a pool leaves 1%
- * free.
+ * Returns `own`, the set that holds the key, unless its pool is full and another pool has space. If all pools are full,
+ * the write may still fit in `own`, because a pool counts as full while 1% of its space is still free.
  */
 async function setWithRoom(
   context: StoreContext,

@@ -17,17 +17,18 @@ import { isSameVersion, overwrittenError, type VersionSource } from '../transfer
 export interface ImportOptions {
   readonly signal?: AbortSignal | undefined;
   /**
-   * Rewrites a version that the store already has, in its own pool: a restore from a tier. Called under the key's lock
-   * with the current record; returns the metadata to store, or throws to refuse. A retention or legal hold does not
-   * prevent the rewrite, and is kept.
+   * Set for a restore from a tier, which rewrites an existing version in the pool that holds it. Called under the key's
+   * lock with the version's current metadata; returns the metadata to store, or throws to refuse. A retention or legal
+   * hold does not prevent the rewrite, and is kept.
    */
   readonly inPlace?: (current: ObjectInfo) => VersionMetadata;
 }
 
 /**
- * The bytes are written and verified without the key's lock. If `source.version` says that its data is only on a tier,
- * only the record is written. A version with the same ID is replaced, unless it is locked. Throws what `put` and the
- * source throw, and with `inPlace` precondition-failed if the version was overwritten or deleted.
+ * Writes and verifies the data first, and takes the key's lock only for the commit. If `source.version` says that its
+ * data is only on a tier, only its record (its entry in xl.meta) is written. A version with the same ID is replaced,
+ * unless object lock protects it. Throws what PutObject and the source throw. With `inPlace`, also throws
+ * precondition-failed if the version was overwritten or deleted in the meantime.
  */
 export async function importVersion(
   context: StoreContext,

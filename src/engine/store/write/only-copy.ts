@@ -1,7 +1,8 @@
 /**
- * Ensures that a version has only one copy, in a pool that is not being decommissioned. Second copies arise when MinIO
- * overwrites an object in another pool, or when a move is interrupted. Reads return the newest copy, but MinIO's next
- * move would write the older one over it.
+ * Ensures that a version is stored in only one pool, and that this pool is not being decommissioned. A copy is what one
+ * pool stores under the version's ID. A second copy arises when MinIO overwrites an object in another pool, or when a
+ * move between pools (by a decommission or rebalance) is interrupted. Reads return the newest copy, but if MinIO later
+ * moved the older copy, it would overwrite the newer one.
  */
 import { isStorageError } from '../../../shared/base/index.js';
 import type { ErasureSet, Held } from '../../cluster/index.js';
@@ -20,14 +21,17 @@ import { removeFrom } from '../commit/remove-from.js';
 
 export interface Copy {
   readonly ref: ObjectRef;
-  /** Where it is written. */
+  /** The erasure set that the version is written to. */
   readonly set: ErasureSet;
   /** undefined for a new id, which no pool can have. */
   readonly versionId: string | undefined;
   readonly lock: Held;
-  /** The record that is written, if it can refer to data on a tier. */
+  /** The metadata of the version that is written. Required if the version can refer to data on a tier. */
   readonly record?: Version;
-  /** True if a decommission is certain to find this version: it was in the pool before, as a version or an upload. */
+  /**
+   * True if the version, or its multipart upload, was in the pool before this write. A decommission of the pool is then
+   * certain to find the version, so the write need not move it.
+   */
   readonly staysInPool?: boolean;
   /** True if the caller has seen, under the lock, that no other pool has the key. */
   readonly isAlone?: boolean;
@@ -40,7 +44,8 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   const looking = versionId === undefined || copy.isAlone === true ? [] : otherCopies(context, copy, versionId);
   const written = await write();
   const leaving = await context.leavingPools();
-  // If a decommission of the pool began during this write, it may be past the key already, so move the version now.
+  // If a decommission of the pool began during this write, its scan may have passed this key already and would leave
+  // the version behind. So move the version to another pool here.
   if (copy.staysInPool !== true && isClosedPool(leaving, copy.set.poolIndex)) {
     await moveWritten(context, copy, versionId);
     return written;
@@ -50,9 +55,9 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
   const isChangeInSource = copy.staysInPool === true && leaving.has(copy.set.poolIndex);
   for (const set of setsOf(context, ref)) {
     const other = copies.find(({ queried: requested }) => requested.poolIndex === set.poolIndex)?.version;
-    // After a change in a pool that objects are leaving, remove the ID from all other pools, even if the lookup found
-    // no copy. An interrupted move can leave a copy on too few drives to be found, and recovery would complete that
-    // copy with the old metadata.
+    // If an existing version was changed in a pool that is being decommissioned or rebalanced, remove its ID from all
+    // other pools, even if the lookup found no copy. An interrupted move can leave a copy on too few drives to be
+    // found, and crash recovery would complete that copy with the old metadata.
     const mayHaveCopy = other !== undefined || (isChangeInSource && set.poolIndex !== copy.set.poolIndex);
     if (!mayHaveCopy) continue;
     if (other !== undefined && isRemovedLater(other, record)) {
@@ -63,7 +68,8 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
       const keepsTierData = record !== undefined && sharesTierData(record, other ?? record);
       await removeFrom(context, ref, set, versionId, lock, { keepsTierData });
     } catch (error) {
-      // For a system document, fail if the older copy stays: it would be read whenever the new copy's pool is offline.
+      // For one of the server's own files in the system volume, such as an IAM document, fail if the older copy stays:
+      // that copy would be read whenever the new copy's pool is offline.
       const mayBeRead = ref.bucket === SYSTEM_VOLUME && other !== undefined && !leaving.has(set.poolIndex);
       if (!isStorageError(error) || mayBeRead) throw error;
       context.log.warn('an older copy in another pool could not be removed; reads return the newest copy', {
@@ -78,8 +84,9 @@ export async function writeOnlyCopy<T>(context: StoreContext, copy: Copy, write:
 }
 
 /**
- * True for an overwritten null version, which is removed in the background (pools/replaced-copies.ts). A running
- * listing may have missed the new copy, and would omit the key if the old one disappeared now.
+ * True if `other` is an overwritten null version that is flagged as superseded (see superseded.ts). It is removed
+ * later, in the background (pools/replaced-copies.ts): a running listing may have missed the new copy, and would omit
+ * the key if the old copy disappeared at once.
  */
 function isRemovedLater(other: Version, record: Version | undefined): boolean {
   const isOlder = record === undefined || other.modTimeNs < record.modTimeNs;

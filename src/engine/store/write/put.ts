@@ -40,10 +40,14 @@ type VersionedPut = PutOptions &
   RemovalObserver & { readonly versioning: KeyVersioning; readonly recorder?: ChangeRecorder };
 
 /**
- * How many times an inline object's size it takes in memory: as its shards, and again in the messages to the drives.
+ * An upload that is stored inline needs this multiple of its size in memory: the data is held as shards, and again in
+ * the messages to the drives.
  */
 const INLINE_COPIES = 4;
-/** Up to this size, the memory that was reserved for the request itself is enough. */
+/**
+ * An inline upload that needs at most this much memory does not reserve it with `chargeUpload`. The memory that was
+ * reserved for the request itself is enough.
+ */
 const UNCHARGED_BYTES_MAX = 128 * 1024;
 
 const INLINE_MARK = [INLINE_DATA_KEY, Buffer.from('true')] as const;
@@ -138,7 +142,8 @@ async function putStriped(put: Put, reader: BodyReader, body: Body): Promise<Obj
     return await commit(put, { size, dataDir, transaction, bodyMetadata, failures: writers.failures, onStaging });
   } finally {
     context.uploads.delete(writers);
-    // Remove the part files only if staging has not begun. From then on, the transaction removes or keeps them.
+    // Staging is the first phase of the transaction. Once it has begun, the transaction decides whether the part files
+    // are removed or kept, so they must not be removed here.
     if (!isStaging) await writers.abort();
   }
 }
@@ -174,7 +179,8 @@ async function commit(put: Put, written: Written): Promise<ObjectInfo> {
     if (options.recorder !== undefined) version = await options.recorder.created(version);
     const { dataShards, parityShards, distribution } = version.erasure;
     const changes = (newestModTimeNs: bigint | undefined): DriveChange[] => {
-      // A version from another source keeps its time, which determines its position among the versions.
+      // Make the new version later than the key's newest one. The exception is a version that brings its time from its
+      // origin, such as a replica: it keeps that time, which determines its position among the versions.
       if (newestModTimeNs !== undefined && options.origin?.modTimeNs === undefined)
         version = { ...version, modTimeNs: modTimeAfter(key, versionId, newestModTimeNs) };
       const entry = encodeVersion(version, { shardIndex: 1 });

@@ -6,7 +6,7 @@ import type { ObjectRef, StoreContext } from '../context.js';
 
 /** How long the response waits for missing shards to be rebuilt; the heal of a large object continues afterwards. */
 const HEAL_WAIT_MS = 2000;
-/** The longer wait for a version that one more lost drive would destroy. */
+/** Replaces `HEAL_WAIT_MS` for a version that would be unreadable after the loss of one more drive. */
 const NO_SPARE_WAIT_MS = 10_000;
 
 export interface WrittenVersion {

@@ -12,7 +12,10 @@ export async function storedBytes(context: StoreContext, ref: ObjectRef): Promis
   return version?.kind === 'object' ? version.size : 0;
 }
 
-/** Runs a change that deletes or overwrites the version with this id. The caller holds the object's lock. */
+/**
+ * Runs a change that deletes or overwrites the version with this ID, and then passes that version's size to
+ * `onRemoved`. The caller holds the object's lock.
+ */
 export function reportingRemoval<T>(
   context: StoreContext,
   { ref, versionId }: { readonly ref: ObjectRef; readonly versionId: string | undefined },

@@ -6,7 +6,7 @@ import type { ChangeRecorder } from './change-recorder.js';
 import type { ObjectInfo, SetLockOptions } from '../types.js';
 import { updateMetadata } from './update-metadata.js';
 
-/** Throws as `updateMetadata` does, retention-past, object-locked. */
+/** Throws what `updateMetadata` throws, and also retention-past and object-locked. */
 export function setLock(
   context: StoreContext,
   bucket: string,

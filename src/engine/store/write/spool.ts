@@ -1,6 +1,7 @@
 /**
- * Holds a body on the drives until its request has used it. It is written as the part files of a transaction that is
- * never staged, so it is never visible, and crash recovery removes it.
+ * Stores a request body on the drives temporarily, such as an archive that is to be extracted into objects. The body is
+ * written as the part files of a transaction that is never staged or committed. So it never appears as an object, and
+ * crash recovery removes any files that are left.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { freeMemory } from '../../../shared/base/index.js';
@@ -17,7 +18,10 @@ import { chargeUpload, stripedNeeds } from '../encode/upload-charge.js';
 import { ShardWriters } from '../encode/shard-writers.js';
 import { writeStripes } from '../encode/stripe-writer.js';
 
-/** The body may become encrypted objects, so it is encrypted with a key that exists only in memory. */
+/**
+ * The objects made from the body may require server-side encryption, so the body must not reach the drives unencrypted.
+ * Its key exists only in memory.
+ */
 const CIPHER = 'aes-256-ctr';
 
 /** Throws size-mismatch, aborted, write-quorum, storage-full, and what the body throws. */

@@ -22,17 +22,20 @@ import type { FoundVersion } from '../read/read-version.js';
 import { findIn, mark, markInSource, type LockedKey } from '../transfer/superseded-mark.js';
 
 interface OtherPools {
-  /** The time of the key's newest version in another pool. A transaction sees only those of its own set. */
+  /**
+   * The time of the key's newest version in another pool. The write's transaction cannot find this time itself, because
+   * it sees only the versions in its own erasure set.
+   */
   readonly newestNs: bigint | undefined;
   /** True if all other pools responded that they lack the key. */
   readonly areEmpty: boolean;
 }
 
 /**
- * Prepares the commit of a version in `copy.set`. Throws read-quorum if an unresponsive pool may have the key's latest
- * version, and what a metadata update throws.
+ * Call it before committing a version in `copy.set`: marks the versions in other pools that the new version supersedes.
+ * Throws read-quorum if an unresponsive pool may have the key's latest version, and what a metadata update throws.
  *
- * @param originNs the time of the version, if it comes from elsewhere
+ * @param originNs the new version's modification time, if it keeps the time of its source, as a replica does
  */
 export async function supersedeOtherPools(
   context: StoreContext,
@@ -40,8 +43,8 @@ export async function supersedeOtherPools(
   originNs: bigint | undefined,
 ): Promise<OtherPools> {
   const { ref, set, versionId } = copy;
-  // System documents need no marks: clients do not list them, and `writeOnlyCopy` fails unless their old copies are
-  // removed.
+  // The server's own files in the system volume need no marks: clients do not list them, and `writeOnlyCopy` fails
+  // unless their old copies are removed.
   if (context.deployment.pools.length === 1 || ref.bucket === SYSTEM_VOLUME)
     return { newestNs: undefined, areEmpty: false };
   const others = otherSets(context, ref, set);
@@ -63,7 +66,8 @@ export async function supersedeOtherPools(
   for (const { version, queried } of found) {
     const { modTimeNs } = version;
     if (newestNs === undefined || modTimeNs > newestNs) newestNs = modTimeNs;
-    // Equal times count as latest too, because an interrupted move leaves the latest version in both pools.
+    // A version with the same time as the newest one in the target set counts as the latest too, because an interrupted
+    // move between pools leaves the latest version in both.
     const wasLatest = ownNs === undefined || modTimeNs >= ownNs;
     if (!wasLatest || (originNs !== undefined && originNs <= modTimeNs)) continue;
     if (isClosedPool(leaving, queried.poolIndex)) {
@@ -95,8 +99,8 @@ export async function passMarkDown(context: StoreContext, key: LockedKey, found:
 }
 
 /**
- * Removes the marked copies that the null version `newest` has replaced. They would be read again after its deletion.
- * Throws read-quorum unless all pools respond.
+ * Removes from the other pools the older, marked null versions that the null version `newest` has overwritten.
+ * Otherwise they would be read again once `newest` is deleted. Throws read-quorum unless all pools respond.
  */
 export async function removeReplacedCopies(context: StoreContext, key: LockedKey, newest: FoundVersion): Promise<void> {
   for (const set of otherSets(context, key.ref, newest.set)) await removeReplacedCopy(context, key, set, newest);

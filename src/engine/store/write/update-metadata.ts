@@ -1,4 +1,7 @@
-/** Replaces a version's metadata in place. Its data stays where it is; inline data is written again with the record. */
+/**
+ * Replaces a version's record (its entry in xl.meta) with one that has new metadata. Part files are not touched; inline
+ * data is written again with the record.
+ */
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import { lockName, objectRef, requireLocated, withLock, type StoreContext } from '../context.js';
 import { objectInfo } from '../object-info.js';
@@ -7,7 +10,7 @@ import type { ObjectInfo, ObjectStore } from '../types.js';
 import { writeOnlyCopy } from './only-copy.js';
 import { writeInPlace, type LockedVersion } from '../repair/write-in-place.js';
 
-/** Throws as `stat` does, and write-quorum. */
+/** Throws what `ObjectStore.stat` throws, and also write-quorum. */
 export async function updateMetadata(
   context: StoreContext,
   bucket: string,

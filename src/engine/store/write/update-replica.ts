@@ -5,7 +5,7 @@ import type { ObjectInfo, ReplicaUpdateOptions } from '../types.js';
 import type { ChangeRecorder } from './change-recorder.js';
 import { updateMetadata } from './update-metadata.js';
 
-/** Throws as `updateMetadata` does, object-locked, and what the precondition throws. */
+/** Throws what `updateMetadata` and the precondition throw, and also object-locked. */
 export function updateReplica(
   context: StoreContext,
   bucket: string,

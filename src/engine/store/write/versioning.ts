@@ -2,8 +2,9 @@
 import type { Versioning } from '../../../shared/bucket/index.js';
 
 /**
- * A function if versioning can change during the request. It is called under the object's lock: a request that began
- * before versioning was enabled must not overwrite or delete a version afterwards.
+ * The versioning state, or a function that reads it if the state can change during the request. The function is called
+ * under the object's lock, so that a request that began before versioning was enabled does not overwrite or delete a
+ * version afterwards.
  */
 export type KeyVersioning = Versioning | (() => Promise<Versioning>);
 

@@ -134,7 +134,8 @@ export async function deleteAccessKey({ changes }: AdminContext, request: AdminR
     // The response must not reveal that another user's access key exists.
     else if (!isGranted(request, 'RemoveServiceAccount')) throw accessKeyNotFound(accessKey);
   };
-  // Authorize before taking the cluster-wide lock, and again under it, on the state that is being changed.
+  // Authorize twice: first before `changes.make` takes the cluster-wide IAM lock, and again under that lock, against
+  // the IAM state that is being changed.
   authorize(await changes.directory());
   await changes.make((draft) => {
     authorize(draft.directory);
@@ -268,15 +269,15 @@ export async function revokeTokens(context: AdminContext, request: AdminRequest)
   const isFull = query.get('fullRevoke') === 'true';
   const named = query.get('user') ?? '';
   const users = named === '' ? [who.user] : await sessionOwners(context, named, rest === 'ldap');
-  // An access key inherits the token type of the session that created it. Ignore that claim, or the key could revoke
-  // such sessions without permission.
+  // An access key inherits the claim `tokenRevokeType` from the temporary credentials that created it. Ignore that
+  // claim, or the key could revoke the temporary credentials of that token type without permission.
   const isAccessKey = 'sa-policy' in who.claims;
   const own = named === '' && !isFull && !isAccessKey ? who.claims['tokenRevokeType'] : undefined;
   const kind = query.get('tokenRevokeType') || (typeof own === 'string' ? own : '');
   if (rest !== 'builtin' && rest !== 'ldap' && rest !== 'openid')
     throw invalidArgument('The provider must be builtin, ldap or openid.');
   if (isFull === (kind !== '')) throw invalidArgument('Specify either a token type or a full revocation.');
-  // Temporary credentials may always end their own kind of session, however narrow their policy.
+  // Temporary credentials may always revoke their user's tokens of their own token type, whatever their policy says.
   if (own === undefined || own !== kind)
     for (const user of users) request.demandForKeysOf(user, 'RemoveServiceAccount');
   await changes.latestDependents();
@@ -290,7 +291,9 @@ export async function revokeTokens(context: AdminContext, request: AdminRequest)
   return { empty: 204 };
 }
 
-/** An access key may always see itself. */
+/**
+ * Throws unless the requester may view `account`. The credentials that signed the request may always view themselves.
+ */
 function demandToSee(request: AdminRequest, account: Account | undefined): void {
   if (account?.accessKey !== request.who.accessKey) request.demandForKeysOf(account?.parent, 'ListServiceAccounts');
 }
@@ -346,13 +349,13 @@ function factsIn(
     secretKey: textIn(options, names.secretKey),
     name: textIn(options, names.name),
     description: textIn(options, names.description),
-    // An expiration in 1970 or in the year 1 means that the key never expires.
+    // A time at or before the Unix epoch, such as `NEVER` or Go's zero time (year 1), means that the key never expires.
     ...(expires !== undefined && { expires: { ms: ms > 0 ? ms : undefined } }),
     ...(options[names.policy] !== undefined && { policy: options[names.policy] }),
   };
 }
 
-/** Policies may limit the lifetime of new access keys. */
+/** The key's remaining lifetime as a value for policy conditions, with which a policy can limit that lifetime. */
 const lastingSeconds = (ms: number | undefined, nowMs: number): RequestDetails =>
   ms === undefined ? {} : { durationSeconds: Math.floor((ms - nowMs) / 1000) };
 

@@ -28,7 +28,9 @@ export const questionSchema = defineSchema((v) =>
 
 const OF_ALL_BUCKETS = ['s3:ListAllMyBuckets', 's3:ListenNotification'];
 
-/** Throws XMinioAdminInvalidArgument for input that no request can have. */
+/**
+ * Throws XMinioAdminInvalidArgument if no real request could match the description, such as GetObject without a key.
+ */
 export function questionOf({
   action,
   bucket,

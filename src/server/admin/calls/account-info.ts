@@ -15,7 +15,8 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
   const usage = context.healing.usage();
   // Lets the console flag public buckets without one request per bucket.
   const withPolicies = request.query.get('mts-policies') === 'true';
-  // The console also needs the buckets that ListBuckets shows, and those in which the user has a folder.
+  // For the console, also include the buckets that ListBuckets would show, and those in which the user may access only
+  // certain folders (prefixes).
   const isForConsole = request.query.get('mts-console') === 'true';
   const paths = permission.grantedPaths();
   const seesAll = isForConsole && (await permission.may('ListAllMyBuckets', '', ''));
@@ -65,12 +66,15 @@ export async function accountInfo(context: AdminContext, request: AdminRequest):
   };
 }
 
-/** A page of the console asks for its own bucket only, so that it does not get slower with the number of buckets. */
+/**
+ * All buckets, or only the one that `mts-bucket` names. A console page about one bucket sends that parameter, so that
+ * the page does not get slower with the number of buckets.
+ */
 async function bucketsFor({ store }: AdminContext, { query }: AdminRequest): Promise<readonly BucketInfo[]> {
   const name = query.get('mts-bucket');
   if (name === undefined) return store.listBuckets();
   const { createdMs = 0 } = (await orUndefined(store.bucketSettings(name), 'bucket-not-found', 'read-quorum')) ?? {};
-  // Only the listing knows the creation time of a bucket without readable settings.
+  // If the bucket's settings are unreadable or have no creation time, take that time from the list of all buckets.
   return createdMs > 0 ? [{ name, createdMs }] : (await store.listBuckets()).filter((one) => one.name === name);
 }
 

@@ -11,8 +11,8 @@ const NAME_BYTES_MAX = 512;
 const WAITING_MAX = 8;
 
 /**
- * The limits of an import follow the size of the heap, because an archive is validated as a whole in memory. With a
- * heap of 4 GiB, 100,000 access keys with inline policies use half of each limit.
+ * The limits of an import are proportional to the heap limit, because an archive is validated as a whole in memory.
+ * With a heap of 4 GiB, an archive of 100,000 access keys with inline policies uses half of each limit.
  */
 export function archiveLimits(): Readonly<Record<'bodyBytes' | 'totalBytes' | 'files' | 'values', number>> {
   const share = (divisor: number): number => Math.floor(getHeapStatistics().heap_size_limit / divisor);

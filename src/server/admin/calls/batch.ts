@@ -15,7 +15,8 @@ async function withDefinition<T>(
   request: AdminRequest,
   use: (yaml: Uint8Array, by: Delegation) => Promise<T>,
 ): Promise<T> {
-  // A parameter such as dry-run must not be ignored by a call that deletes data.
+  // Refuse all query parameters. If one such as `dry-run` were ignored, a job could delete data although the client
+  // expected a test.
   const [[name] = []] = request.query.pairs;
   if (name !== undefined) throw invalidArgument('This call takes no query parameters.');
   try {
@@ -31,7 +32,9 @@ export async function startBatchJob({ batch }: AdminContext, request: AdminReque
   return { json: await listed(await withDefinition(request, (yaml, by) => startBatch(batch, yaml, by))) };
 }
 
-/** One JSON object per version, and a last one with `done` or `error`. */
+/**
+ * Streams one line of JSON for each object version that the job would process, and a last line with `done` or `error`.
+ */
 export async function dryRunBatchJob({ batch }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { dryRun } = await loadBatch();
   const plan = await withDefinition(request, (yaml, by) => dryRun(batch, yaml, by));
@@ -80,7 +83,7 @@ async function batchJob({ jobs }: AdminContext, id: string): Promise<JobStatus> 
   return status;
 }
 
-/** The members beside `LastMetric` are mts's own. */
+/** `LastMetric` is MinIO's field. The other fields of the response are extensions of mts. */
 export async function batchJobStatus(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const status = await batchJob(context, requiredParameter(request, 'jobId'));
   const { state, error, failures } = status;

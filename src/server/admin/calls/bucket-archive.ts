@@ -48,7 +48,8 @@ interface SettingActions {
   readonly read: string;
   readonly write: string;
   /**
-   * The setting's name in AWS's `Get` and `Put` actions, if mts authorizes it with the actions of the bucket policy.
+   * Set if AWS has actions of its own for the setting, while mts authorizes it with `s3:GetBucketPolicy` and
+   * `s3:PutBucketPolicy`. Holds the name in AWS's actions: `BucketWebsite` for `s3:GetBucketWebsite`.
    */
   readonly ofAws?: string;
 }
@@ -67,7 +68,8 @@ interface ArchivedFile {
   /** The file's field in the report. Without one, only failures are reported. */
   readonly reported?: ReportedPart;
   /**
-   * Refers to targets or keys that this server may lack. If it is refused, the bucket's other files are still imported.
+   * True if the file refers to something that this server may lack, such as a notification target or a KMS key. If such
+   * a file is refused, the bucket's other files are still imported.
    */
   readonly needsSetup?: true;
 }
@@ -92,9 +94,9 @@ const takeQuota: ApplyDocument = async ({ store }, bucket, read) =>
   store.updateBucket(bucket, quotaDocuments(parseMembers(await read())));
 
 /**
- * In dependency order. MinIO exports the first ten, imports those that have a field in its report, and ignores the
- * rest: replication rules are useless without their targets, which it does not import. Target secrets are not exported
- * here.
+ * The files of one bucket, in import order: a setting comes after those that it depends on. MinIO exports the first ten
+ * files. It imports only the files that have `reported` set, so it ignores the replication rules and their remote
+ * targets. mts does not export the secrets of remote targets: `bucket-targets.json` is always an empty list.
  */
 const FILES: readonly ArchivedFile[] = [
   {
@@ -322,7 +324,7 @@ class ImportReport {
     this.#buckets.set(bucket, status);
   }
 
-  /** Marks the valid files of a bucket as not imported either. */
+  /** Reports that nothing was imported for the bucket, and adds an error to those of its files that were valid. */
   noteUnchanged(bucket: string, reason: string): void {
     this.note(bucket, undefined, `No settings were imported for this bucket: ${reason}`);
     for (const part of REPORTED) {

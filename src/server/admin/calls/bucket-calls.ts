@@ -1,4 +1,4 @@
-/** The calls whose actions a policy can grant for single buckets. */
+/** The admin calls whose actions a policy can grant for individual buckets. */
 import type { AdminCall } from '../context.js';
 import { getBucketQuota, setBucketQuota } from './quota.js';
 import { listRemoteTargets, removeRemoteTarget, setRemoteTarget } from './remote-targets.js';

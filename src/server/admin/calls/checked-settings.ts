@@ -1,4 +1,7 @@
-/** Validation that needs a connection or the drive count: whether a provider works, whether a parity fits the sets. */
+/**
+ * Checks of server settings that need a connection or the drive count: whether an identity provider or a notification
+ * target works, and whether a storage class's parity fits the erasure sets.
+ */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import { poolClasses } from '../../../engine/cluster/index.js';
 import { nameOf, Settings, type ConfigTarget, type StoredSettings } from '../../../shared/config/index.js';
@@ -55,7 +58,7 @@ async function checkSource(context: AdminContext, settings: Settings, configTarg
   if (configTarget.subsystem.name === 'identity_openid') await providers.get(configTarget.target)?.check();
 }
 
-/** Tests the connection now, because missing events would go unnoticed later. */
+/** Tests the connection to a notification target before it is saved, because lost events would go unnoticed later. */
 async function checkTarget(
   { authorities }: AdminContext,
   settings: Settings,

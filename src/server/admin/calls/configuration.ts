@@ -48,7 +48,8 @@ export function describeSettings(_room: AdminContext, { query }: AdminRequest): 
       describe(setting),
       setting.isRequired !== true,
     ),
-    // Tells the console that a key missing from get-config-kv is set, not at its default.
+    // get-config-kv omits a secret that is set. This flag tells the console that the key's absence there means "set but
+    // hidden", not "at its default".
     ...(setting.isSecret === true && { mtsSecret: true }),
   }));
   return {

@@ -26,7 +26,10 @@ function duration({ query }: AdminRequest): number {
   return durationMs;
 }
 
-/** The locks of a node that does not respond expire with their lease, so they are left out. */
+/**
+ * Lists the locks that have been held longest. A node that does not respond is ignored rather than reported as an
+ * error, because its locks expire when their leases run out.
+ */
 export async function topLocks(context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const count = integer(request, 'count', 10, 1, LOCKS_MAX);
   const { results } = await context.diagnostics.locks(count);
@@ -53,7 +56,7 @@ export function driveSpeedTest(context: AdminContext, request: AdminRequest): Ad
   return jsonLines(async function* (signal) {
     const { results, failures } = await context.diagnostics.driveSpeed(query, signal);
     for (const { node, value } of results) yield { version: context.version, endpoint: node, drivePerf: value };
-    // MinIO's clients read a node's error from a member of this name.
+    // MinIO's clients read a node's error from the JSON field that is named `string`.
     for (const { node, reason } of failures) yield { version: context.version, endpoint: node, string: reason };
   });
 }

@@ -25,7 +25,10 @@ export async function groupInfo(context: AdminContext, request: AdminRequest): P
   return { json: { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt } };
 }
 
-/** Adds members, creating the group if needed, or removes them. Removing no members deletes an empty group. */
+/**
+ * Adds members, creating the group if needed, or removes them. A removal with an empty list of members deletes the
+ * group, provided that the group is empty.
+ */
 export async function updateMembers({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const update = await readPlain(request);
   const group = textIn(update, 'group');

@@ -23,7 +23,7 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
   }
   const target = parsePath(request.rest);
   const sequences = sequencesOf(context);
-  // A poll changes nothing.
+  // A request with a token only polls the status of a heal, so it gets no entry in the event history.
   if (token !== '') request.note('unrecorded');
   if (token !== '')
     return {
@@ -52,7 +52,10 @@ export async function heal(context: AdminContext, request: AdminRequest): Promis
   };
 }
 
-/** Falls back to the other nodes, so that any node can respond for any heal. */
+/**
+ * Runs `ask` on this node. If that throws an AdminError, for example because the heal runs on another node, sends
+ * `question` to the other nodes. So a client can poll or stop a heal through any node.
+ */
 async function here<T>(ask: () => Promise<T> | T, context: AdminContext, question: HealQuery): Promise<T> {
   try {
     return await ask();
@@ -73,7 +76,10 @@ function parsePath(rest: string): HealTarget {
 
 type Settings = Omit<SchemaOutput<typeof settingsSchema>, 'pool' | 'set'> & { pool?: number; set?: number };
 
-/** A misspelt or mistyped `dryRun` must not start a heal that removes data. */
+/**
+ * Refuses unknown fields and values of the wrong type. If a misspelt `dryRun` were ignored, a heal that was meant as a
+ * test could remove data.
+ */
 const settingsSchema = defineSchema((v) => {
   const flag = v.nullish(v.boolean(), false);
   const index = v.nullish(v.pipe(v.number(), v.integer()), -1);
@@ -127,7 +133,7 @@ function wireStatus(status: SequenceStatus): object {
 }
 
 const TYPES = { metadata: 'bucket-metadata', bucket: 'bucket', object: 'object' } as const;
-/** MinIO's drive states. It reports a version that differs from the quorum's as "missing". */
+/** Maps to MinIO's drive states. MinIO reports a drive whose version differs from the quorum's as "missing". */
 const STATES: Readonly<Record<HealDriveState, string>> = {
   ok: 'ok',
   offline: 'offline',

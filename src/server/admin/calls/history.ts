@@ -1,4 +1,4 @@
-/** `mts/history`: the events of all nodes. */
+/** `mts/history`: the cluster's event history, such as problems, jobs and admin changes, collected from all nodes. */
 import { EVENT_KINDS } from '../../../shared/history/index.js';
 import type { AdminCall, AdminRequest } from '../context.js';
 import { invalidArgument } from '../errors.js';

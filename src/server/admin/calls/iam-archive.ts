@@ -114,7 +114,8 @@ async function take({ changes, authority, sites }: AdminContext, request: AdminR
     importIdentities(draft, archive, grantorOf(authority, request, draft)),
   );
   const { ldap } = authority.sources();
-  // MinIO exports login names as they were typed. If the directory is unreachable, the hourly update corrects them.
+  // MinIO exports LDAP login names as the users typed them, so replace them with the names in the LDAP directory. If
+  // that directory is unreachable, an hourly background task corrects the names later.
   if (ldap !== undefined) await syncLdapNames(changes, ldap, request.signal).catch(() => undefined);
   return imported;
 }

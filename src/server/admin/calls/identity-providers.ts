@@ -25,7 +25,7 @@ interface ProviderQuery {
   readonly configTarget: ConfigTarget;
 }
 
-/** `openid/STAFF` -> its parts. */
+/** Parses the end of the request path, such as `openid/STAFF`, into the provider's type and name. */
 function askedBy({ rest }: AdminRequest): ProviderQuery {
   const [type = '', name = ''] = rest.split('/');
   if (type !== 'openid' && type !== 'ldap')

@@ -26,7 +26,7 @@ export async function serverInfo(context: AdminContext, { query, message }: Admi
   return { json: await describeCluster(context, context.nodes.reports(), view) };
 }
 
-/** The admin info, which is also the input of the health checks. */
+/** Builds the response of the `info` call. The cluster's health checks take the same document as their input. */
 export async function describeCluster(
   context: AdminContext,
   nodes: Promise<readonly NodeReport[]>,
@@ -103,8 +103,8 @@ export async function describeCluster(
 }
 
 /**
- * Undefined if a read of stored data fails or is late. The state of the drives must be reported even without a quorum,
- * and a read that needs a frozen drive would wait for half a minute.
+ * Resolves to undefined if `read` fails or takes longer than `READ_MS`. `info` must report the state of the drives even
+ * without a read quorum, and a read that needs an unresponsive drive would wait for half a minute.
  */
 async function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
   let value: T | undefined;
@@ -148,7 +148,7 @@ function targetStatuses(reports: readonly NodeReport[], of: 'eventTargets' | 're
   });
 }
 
-/** As MinIO groups them: by kind. */
+/** The bucket notification targets, grouped by kind (such as `webhook`) as in MinIO's response. */
 function notifications(reports: readonly NodeReport[]): object {
   const all = targetStatuses(reports, 'eventTargets');
   if (all.length === 0) return {};
@@ -239,7 +239,7 @@ function wireResources({ resources, process }: NodeReport): object | undefined {
   };
 }
 
-/** The nodes as this node sees them. A node that is offline reports only itself. */
+/** The state of each node as seen by the node of `report`. The result for an offline node has only that node. */
 function networkOf(context: AdminContext, view: InfoView, report: NodeReport): object {
   const others = Object.entries(report.connections ?? {}).map(([node, isUp]) => [node, isUp ? 'online' : 'offline']);
   return Object.fromEntries([[nameOf(context, view, report.endpoint), report.state], ...others]) as object;
@@ -256,7 +256,7 @@ export function parities(context: AdminContext): { standardSCParity: number; rrS
 }
 
 function pools({ deployment }: AdminContext, drives: readonly DriveReport[], usage: Totals): object {
-  // The usage count covers the whole deployment, so it is a set's only if there is just one.
+  // Usage is counted only for the whole deployment, so it is reported for an erasure set only if there is just one set.
   const isOneSet = allSets(deployment).length === 1;
   const ofSet = (set: ErasureSet): object => {
     const own = drives.filter(({ poolIndex, setIndex }) => poolIndex === set.poolIndex && setIndex === set.setIndex);

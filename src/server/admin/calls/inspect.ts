@@ -60,7 +60,10 @@ async function wantedFile(request: AdminRequest): Promise<{ readonly volume: str
   return { volume: value('volume'), file: value('file').replace(/^\//, '') };
 }
 
-/** All configured drives, including those without a slot, whose `format.json` is of particular interest. */
+/**
+ * All configured drives, including those that have no position in an erasure set. The `format.json` of such a drive is
+ * of particular interest, because it may show why.
+ */
 function drivesOf({ statuses, deployment }: AdminContext): Drive[] {
   const all = [
     ...statuses().flatMap(({ drive }) => drive ?? []),

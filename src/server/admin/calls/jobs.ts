@@ -13,7 +13,10 @@ interface Permissions {
 
 const all = (action: string): Permissions => ({ view: [action], cancel: action, resume: action });
 
-/** By the start of the kind's name: the actions that the job's own commands require. */
+/**
+ * The permissions for each kind of job, found by a pattern for the kind's name. They are the actions that the job's own
+ * commands require, such as `Rebalance` for a rebalance. Any other kind requires `ConfigUpdate`.
+ */
 const PERMISSIONS: readonly (readonly [RegExp, Permissions])[] = [
   [/^(scanner|heal)$/, { ...all('Heal'), view: ['Heal', 'ServerInfo'] }],
   [/^upgrade-parity$/, all('Heal')],

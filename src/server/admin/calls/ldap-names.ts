@@ -16,8 +16,9 @@ export async function ldapHolders(context: AdminContext, kind: Kind): Promise<Re
 }
 
 /**
- * Takes a DN in any spelling, or a user's login name. An entry that has left the directory is found while it has
- * policies. Throws outsider-refused if the directory is needed and unreachable.
+ * Returns the normalized DN of a user or group, or undefined if there is none. `name` is a DN in any spelling, or a
+ * user's login name. A user or group that was removed from the LDAP directory is still found by DN, as long as policies
+ * are attached to that DN. Throws outsider-refused if the LDAP directory is needed and unreachable.
  */
 export async function ldapName(context: AdminContext, kind: Kind, name: string): Promise<string | undefined> {
   const attachments = await attachmentsOf(context, kind);
@@ -26,7 +27,8 @@ export async function ldapName(context: AdminContext, kind: Kind, name: string):
   if (normal !== undefined && attachments.has(normal)) return normal;
   const found = await (kind === 'user' ? ldap?.userNamed(name) : ldap?.groupNamed(name));
   if (found !== undefined || !name.includes('=')) return found;
-  // `policy-entities` prints DNs without their escapes.
+  // The name may have been copied from the output of `policy-entities`, which prints DNs without their escapes. So
+  // compare it with the stored DNs in that form.
   const spellings = [name, readableName(normal ?? name)].map((one) => one.toLowerCase());
   const stored = [...attachments.keys()].filter((one) => spellings.includes(readableName(one).toLowerCase()));
   return stored.length === 1 ? stored[0] : undefined;

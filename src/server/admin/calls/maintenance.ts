@@ -26,7 +26,7 @@ import { lockMaintenance } from './service.js';
 
 type Kind = MaintenanceSubject['kind'];
 
-/** `offline` and `cordon`. */
+/** Takes a drive offline or cordons a node. */
 async function takeOut(kind: Kind, context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { maintenance, deployment, clock } = context;
   const { view } = maintenance;
@@ -43,8 +43,10 @@ async function takeOut(kind: Kind, context: AdminContext, request: AdminRequest)
     if (plan.isUnchanged && kind === 'drive')
       return { json: resultOf(plan, await maintenance.exchange(apply), 'files') };
 
-    // First raise the generation on most nodes. If the next step is interrupted and leaves its entry on a node that
-    // goes down, every later command then has a higher generation, so that entry cannot return with the node.
+    // First raise the generation on a majority of the nodes, without the new entry. The next step, which adds the
+    // entry, may be interrupted and leave the entry only on a node that then goes down. Because of this first step, the
+    // state of every later command has a higher generation than that node's, so the stale entry does not take effect
+    // when the node returns.
     const before = view.stateOf(deployment.id);
     const kept = before.entries.filter((entry) => isInLayout(context, entry));
     view.adopt([{ ...before, generation: before.generation + 1, entries: kept }]);
@@ -61,7 +63,8 @@ async function takeOut(kind: Kind, context: AdminContext, request: AdminRequest)
     try {
       requireStored(outcomes);
     } catch (error) {
-      // The next command might not learn of the entry, and then take another drive of the same set.
+      // The entry was not stored safely, so withdraw it if it is new. Otherwise the next command might not see the
+      // entry, and take another drive of the same erasure set out of service.
       if (!plan.isUnchanged) view.end(subject);
       await maintenance.exchange(stepFor('save', subject));
       throw error;
@@ -90,8 +93,9 @@ async function planTakingOut(context: AdminContext, subject: MaintenanceSubject)
 }
 
 /**
- * The reasons to refuse that lie with the nodes. Every running node must run a release that obeys the maintenance
- * state. Most nodes must have reported their state, or this node could miss an entry.
+ * The reasons to refuse the command that follow from the nodes' responses. Every running node must run a release that
+ * obeys the maintenance state. A majority of the nodes must have reported their maintenance state, or this node could
+ * miss an entry.
  */
 function nodeObstacles(outcomes: readonly NodeOutcome[]): Obstacle[] {
   return outcomes.flatMap(({ node, failure }): Obstacle | [] => {
@@ -112,7 +116,7 @@ function requireStored(outcomes: readonly NodeOutcome[]): void {
   throw new StorageError('write-quorum', `Nothing was taken out of service: ${cause}. Run \`mts cluster status\`.`);
 }
 
-/** `online` and `uncordon`. They take no lock and need no quorum. */
+/** Brings a drive online or uncordons a node. Unlike `takeOut`, it takes no lock and needs no quorum. */
 async function bringBack(kind: Kind, context: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { maintenance, health } = context;
   const subject = subjectOf(kind, context, request);
@@ -125,7 +129,10 @@ async function bringBack(kind: Kind, context: AdminContext, request: AdminReques
   return { json: { ...plan, sets: toleranceAfter(facts, subject.name, 'back') } };
 }
 
-/** Also serves a node that waits for drives in order to start, which knows no erasure sets yet. */
+/**
+ * Removes the subject's entry from the maintenance state. This is also called on a node that is still waiting for its
+ * drives at start-up and knows no erasure sets yet, so the result's `sets` is empty.
+ */
 export async function endMaintenance(
   maintenance: MaintenanceNodes,
   subject: MaintenanceSubject,
@@ -163,7 +170,7 @@ const stepFor = (step: MaintenanceStep['step'], { kind, name }: MaintenanceSubje
 
 function subjectOf(kind: Kind, context: AdminContext, { query, message }: AdminRequest): MaintenanceSubject {
   const given = query.get(kind) ?? '';
-  // The information of a single-node server names it as the client did.
+  // The `info` call names a single-node server by the request's Host header, so accept that name for this node.
   const isSelf = kind === 'node' && !context.nodes.isDistributed && given === message.headers.host;
   const subject = { kind, name: isSelf ? context.nodes.self : given };
   if (!isInLayout(context, subject)) throw invalidArgument(`The cluster has no ${kind} "${given.slice(0, 300)}".`);
@@ -181,7 +188,7 @@ function cordonMs({ query }: AdminRequest): number {
   return Number(text);
 }
 
-/** Also keeps a dry run out of the history. */
+/** Reads the parameter `dry-run`. As a side effect, keeps a dry run out of the cluster's event history. */
 function isDryRun({ query, note }: AdminRequest): boolean {
   const text = query.get('dry-run') ?? 'false';
   if (text !== 'true' && text !== 'false') throw invalidArgument('dry-run must be true or false.');

@@ -7,8 +7,9 @@ import type { AdminContext, AdminRequest, AdminResponse } from '../context.js';
 const NAMED_MAX = 5;
 
 /**
- * `count` includes the directories that are not named. A bucket is named only to a requester who may list it.
- * `unchecked` has the online drives that returned an error.
+ * For each drive, `count` is the number of directories that any local user can enter, and `names` lists up to
+ * `NAMED_MAX` of them. A bucket appears in `names` only if the requester may list it. `unchecked` has the online drives
+ * that returned an error.
  */
 export async function listOpenDirectories(
   { statuses }: AdminContext,

@@ -1,4 +1,7 @@
-/** Access keys and temporary credentials of OpenID users. Their tokens hold the provider's claims. */
+/**
+ * Lists the access keys and temporary credentials of OpenID users. The session token of each holds the claims from the
+ * provider, which identify the provider and the user.
+ */
 import { MAIN_TARGET } from '../../../shared/config/index.js';
 import { tokenClaims, type Account, type Claims, type OpenIdSource } from '../../iam/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';

@@ -27,7 +27,10 @@ import { readPlain, requiredParameter, validMembers } from '../sealed.js';
 import { questionOf, questionSchema } from './access-question.js';
 
 const QUESTIONS_MAX = 200;
-/** The most sample names that are tried for all questions of one call together. */
+/**
+ * A question with `isAnyName` is answered by trying sample names for a key or bucket. This limits the sample names of
+ * all questions in one call together.
+ */
 const SAMPLES_MAX = 2000;
 
 const bodySchema = defineSchema((v) =>
@@ -53,8 +56,9 @@ const bodySchema = defineSchema((v) =>
 type Described = SchemaOutput<typeof questionSchema>;
 
 /**
- * The console asks about these actions before the user has entered tags or a lock, so the values of FORM_KEYS are not
- * known yet.
+ * The console asks about these actions before the user has filled in the form with tags or object lock settings, so the
+ * values of the condition keys in FORM_KEYS are not known yet. A refusal that depends on those keys therefore counts as
+ * possibly allowed.
  */
 const FORM_ACTIONS = /^s3:PutObject(?:Tagging|Retention|LegalHold)$/;
 const FORM_KEYS = /^s3:(?:RequestObjectTag|object-lock-)/;
@@ -108,7 +112,8 @@ export async function ownPermissions(context: AdminContext, request: AdminReques
   const allowed: boolean[] = [];
   const samplesEach = Math.floor(SAMPLES_MAX / questions.length);
   for (const { request: described, isAnyName } of questions) {
-    // Refuse other condition keys, with which a user could explore policies that they may not read.
+    // Accept only the condition keys whose values a client chooses in a real request, such as `s3:prefix`. With others,
+    // such as `aws:SourceIp`, a user could probe the conditions of policies that they may not read.
     for (const key of described.conditions?.keys() ?? [])
       if (originOfKey(keyName(key)) !== 'request') throw invalidArgument('Only the keys of a request can be given.');
     let isFound = false;

@@ -1,6 +1,7 @@
 /**
- * Maps the calls of a peer site to the actions that they amount to. The sites' service account needs no Allow for
- * those, but a Deny in its owner's policies applies. Removing or disabling an identity is never refused, so that
+ * Authorizes the calls of a peer site in site replication, by mapping each call to the S3 and admin actions that have
+ * the same effect. Peers sign with a service account that all sites share. It needs no Allow for those actions, but a
+ * Deny in the policies of its parent user applies. Removing or disabling an identity is never refused, so that
  * revocations always arrive.
  */
 import { explain } from '../../../shared/policy/index.js';
@@ -33,14 +34,17 @@ const REMOVALS: Readonly<Record<string, string>> = {
   'cors-config': 's3:DeleteBucketCors',
 };
 
-/** The value at a path. The sites module validates the message; a malformed one stands for no action here. */
+/**
+ * The value at a path in a peer's message, or undefined. The message is not validated here: a malformed one maps to no
+ * action, and the sites module rejects it afterwards.
+ */
 const at = (value: unknown, ...path: readonly string[]): unknown =>
   path.reduce((outer, name) => (outer as Members | null | undefined)?.[name], value);
 
 const entryOf = <T>(table: Readonly<Record<string, T>>, name: unknown): T | undefined =>
   typeof name === 'string' && Object.hasOwn(table, name) ? table[name] : undefined;
 
-/** For each kind of identity, the action that stands for a change which grants something. */
+/** For each kind of identity, the action that corresponds to a change other than removing or disabling it. */
 const GRANTS: Readonly<Record<string, string>> = {
   policy: 'admin:CreatePolicy',
   user: 'admin:CreateUser',

@@ -1,4 +1,7 @@
-/** Pool decommission, rebalance, resize and parity upgrade. `jobId` and the `mts/` calls are additions to MinIO's. */
+/**
+ * Pool decommission, rebalance, resize and parity upgrade. The response field `jobId` and the calls under `mts/` are
+ * additions to MinIO's API.
+ */
 import { estimatedTimeLeftMs } from '../../../shared/base/index.js';
 import { ZERO_TIME_NS, msToNs, nsToRfc3339, type PoolRebalance } from '../../../shared/format/index.js';
 import type { PoolStatus } from '../../../engine/store/index.js';

@@ -21,7 +21,10 @@ const retiredSchema = defineSchema((v) =>
   v.openFields({ accounts: v.array(retiredAccountSchema(v)), unknown: v.array(v.string()) }),
 );
 
-/** Entries have the names of users and access keys, so they are only counted for a caller who may not export those. */
+/**
+ * The differences contain the names of users and access keys. A caller without `admin:ExportIAM` therefore gets only
+ * their number, in `hidden`.
+ */
 const listDifferences: AdminCall = async ({ provisioning }, { may }) => {
   const { file = '', differences = [] } = (await provisioning?.report({ isFresh: true })) ?? {};
   const isShown = may('admin:ExportIAM', '');
@@ -37,9 +40,10 @@ async function namesIn(request: AdminRequest): Promise<readonly string[]> {
 }
 
 /**
- * The retired secret keys of the peer sites. A site records only keys that it has had itself, so it misses one that was
- * set and removed while it was offline. Every key was first set on the primary site, so only that site's response is
- * required.
+ * The retired secret keys that the peer sites have recorded. A site records only keys that it has had itself, so this
+ * site misses a key that was set and removed while it was offline. In site replication, every identity change is made
+ * first on one site, the primary, so only that site's response is required. If the primary does not respond, all
+ * `names` are returned as `unknown`.
  */
 async function retiredOnPeers(sites: Sites, names: readonly string[]): Promise<RetiredAccounts[]> {
   const call = { body: Buffer.from(JSON.stringify(names)), timeoutMs: PEER_TIMEOUT_MS };
@@ -62,7 +66,10 @@ const listRetiredSecrets: AdminCall = async ({ retiredSecrets, sites }, request)
   return { json: { accounts: all.flatMap((one) => one.accounts), unknown: all.flatMap((one) => one.unknown) } };
 };
 
-/** `pendingChanges` is only for a site of release 0.6, which waits at its start until the field is 0. */
+/**
+ * Responds to a peer site's `retiredOnPeers`. `pendingChanges` is only for a peer that runs mts 0.6, which waits at
+ * start-up until the field is 0.
+ */
 const listOwnRetiredSecrets: AdminCall = async ({ retiredSecrets }, request) => ({
   json: { pendingChanges: 0, ...(await retiredSecrets.of(await namesIn(request))) },
 });

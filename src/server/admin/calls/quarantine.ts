@@ -30,7 +30,7 @@ async function restore(context: AdminContext, request: AdminRequest): Promise<Ad
   const id = request.query.get('id') ?? '';
   const { store, healing, replication } = context;
   const hooks: RestoreHooks = {
-    // Create the bucket again if it was deleted together with the quarantined version.
+    // The version's bucket may have been deleted. Create it again, so that the version can be restored into it.
     async before(bucket) {
       if ((await orUndefined(store.bucketSettings(bucket), 'bucket-not-found')) === undefined)
         await orUndefined(store.makeBucket(bucket, { versioning: 'enabled', objectLock: false }), 'bucket-exists');

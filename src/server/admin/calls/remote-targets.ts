@@ -10,7 +10,8 @@ const targetSchema = defineSchema((v) => {
   const text = v.nullish(v.pipe(v.string(), v.maxLength(8192)), '');
   const flag = v.nullish(v.boolean(), false);
   const amount = v.nullish(v.pipe(v.number(), v.safeInteger(), v.minValue(0)), 0);
-  // Clients send back what a listing reported.
+  // For the fields that are accepted but ignored. To update a target, clients send back the whole entry from the list
+  // of targets, including its read-only fields.
   const reported = v.optional(v.unknown());
   const options = { ignoreCase: true };
   return v.fields(
@@ -74,7 +75,7 @@ export async function setRemoteTarget({ replication }: AdminContext, request: Ad
 function addressOf(sent: SentTarget): Pick<NewTarget, 'endpoint' | 'secure' | 'targetbucket' | 'credentials'> {
   const { endpoint, secure, targetbucket } = sent;
   const { accessKey = '', secretKey = '', sessionToken = '' } = sent.credentials ?? {};
-  // The value is not repeated: a mistyped URL may contain the secret.
+  // The error message does not quote the endpoint, because a mistyped URL may contain the secret key.
   if (!/^[\w.:[\]-]+$/.test(endpoint) || !URL.canParse(`http://${endpoint}`))
     throw invalidArgument('The endpoint of a remote target must be HOST or HOST:PORT.');
   if (!/^[a-zA-Z0-9][\w.-]{1,254}$/.test(targetbucket)) throw invalidArgument('The target bucket name is not valid.');

@@ -19,7 +19,7 @@ import { jsonLines } from '../json-lines.js';
 import { requiredParameter } from '../sealed.js';
 import { wireTime } from '../drive-json.js';
 
-/** Applies a Deny of listing the bucket, because the calls of this file show the names of its versions. */
+/** Throws if a policy explicitly denies listing the bucket's versions. Calls that reveal object keys use it. */
 const refuseDeniedListing = ({ permission }: AdminRequest, bucket: string, prefix: string): Promise<void> =>
   refuseDenied(permission, 'ListBucketVersions', bucket, '', { given: new Map([['prefix', [prefix]]]) });
 
@@ -89,7 +89,10 @@ export async function replicationFailures(context: AdminContext, request: AdminR
   });
 }
 
-/** The differences from each target, then its totals or its error, and a last line that marks a complete response. */
+/**
+ * Compares a bucket with its replication targets. For each target, streams the differences, followed by the totals or
+ * an error. A last line with `isComplete` shows that the response was not cut off.
+ */
 export async function verifyReplication({ replication }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const { query } = request;
   const bucket = requiredParameter(request, 'bucket');

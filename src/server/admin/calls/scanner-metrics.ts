@@ -3,7 +3,7 @@ import type { ScanOperation } from '../../../engine/store/index.js';
 import type { NodeReport } from '../node-report.js';
 import { nanoseconds, wireTime } from '../drive-json.js';
 
-/** MinIO's names. */
+/** Maps MinIO's names of scanner operations to those of mts. */
 const OPERATIONS: Readonly<Record<string, ScanOperation>> = {
   ScanObject: 'keys',
   ApplyVersion: 'versions',

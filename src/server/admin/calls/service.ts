@@ -1,4 +1,7 @@
-/** `service`: restart, stop, freeze and unfreeze, and the restart of one node. The response is sent first. */
+/**
+ * `service`: restart, stop, freeze and unfreeze of all nodes, and the restart of one node. The node that handles the
+ * request sends its response before it performs the action itself.
+ */
 import type { Held } from '../../../engine/cluster/index.js';
 import { StorageError } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
@@ -40,7 +43,10 @@ export async function service(context: AdminContext, request: AdminRequest): Pro
 const RESTART_LOCK = `${SYSTEM_VOLUME}/mts/restart-node`;
 const LOCK_TIMEOUT_MS = 10_000;
 
-/** The one lock of restarts, cordons and drives taken offline. Two operators cannot each take the last spare drive. */
+/**
+ * The cluster-wide lock for restarting a node, cordoning a node (draining it before a stop) and taking a drive offline.
+ * Without it, two operators could each find that the cluster can spare one more drive, and together break its quorum.
+ */
 export const lockMaintenance = ({ locker }: AdminContext): Promise<Held> =>
   locker.acquire([RESTART_LOCK], 'write', { timeoutMs: LOCK_TIMEOUT_MS });
 

@@ -35,10 +35,12 @@ export async function simulatePolicy(context: AdminContext, request: AdminReques
   const { request: described, ...subject } = validMembers(bodySchema, await readPlain(request));
   if (Object.values(subject).filter(Boolean).length !== 1)
     throw invalidArgument('Specify exactly one of user, group, accessKey and anonymous.');
-  // Only an LDAP group, which is named by a DN, gives its members a value for the key aws:groups.
+  // Membership of an LDAP group, whose name is a DN and so contains `=`, gives a request the condition key aws:groups.
+  // Membership of a built-in group does not, so simulate a request without that key, unless the caller has given values
+  // for it.
   if (subject.group?.includes('=') === false)
     described.conditions = new Map([['aws:groups', []], ...(described.conditions ?? [])]);
-  // Policies name a resource by its ARN.
+  // Accept an ARN in place of the name of the bucket or KMS key, because that is how policies name a resource.
   const arn = described.action.startsWith('kms:') ? /^arn:minio:kms:::/ : /^arn:aws:s3:::/;
   const question = questionOf({ ...described, bucket: described.bucket.replace(arn, '') });
   const { action, bucket, key } = question;
@@ -95,7 +97,10 @@ async function requesterOf(
   throw accessKeyNotFound(name);
 }
 
-/** The request comes from the caller's address unless the question says otherwise, and has no optional headers. */
+/**
+ * Evaluates the simulated request. It comes from the caller's IP address, unless the conditions in `question` give
+ * another one, and has no optional headers.
+ */
 async function resultOn(
   { authority, store, clock }: AdminContext,
   { message }: AdminRequest,

@@ -12,7 +12,7 @@ import { readLargeJson, readSealedText } from '../sealed.js';
 import { authorizeAlignment, authorizePeerBucketOperation, authorizePeerChange } from './peer-actions.js';
 import { metricsStream } from './streams.js';
 
-/** A group with some ten thousand members, or the largest bucket setting in base64. */
+/** Large enough for a group with about ten thousand members, or for the largest bucket setting in base64. */
 const BODY_BYTES_MAX = 4 * 1024 * 1024;
 
 type SiteCall = (sites: SiteApi, request: AdminRequest) => Promise<object | void> | object;
@@ -22,7 +22,8 @@ const bodyOf = (request: AdminRequest): Promise<Buffer> => readLargeJson(request
 const isSet = ({ query }: AdminRequest, name: string): boolean => query.get(name) === 'true';
 
 /**
- * A peer receives all secret keys and can create any user with any policy, so choosing one requires those permissions.
+ * A peer site receives all secret keys and can create any user with any policy. So a requester who adds or changes a
+ * peer needs the permissions to export and import IAM and to attach policies.
  */
 function demandAllIdentities(request: AdminRequest): void {
   if (request.who.accessKey === SITE_ACCESS_KEY) return;
@@ -99,8 +100,8 @@ const metainfo: SiteCall = async (sites, request) => {
   if (isSet(request, 'mts-history'))
     return { mtsHistory: await (await loadJoinCalls()).siteHistory(sites.service.context) };
   const isMinio = request.message.headers['user-agent']?.startsWith('MinIO') === true;
-  // Do not check the membership of a site that sends one of these queries. The check itself sends them, so two sites
-  // would check each other without end.
+  // `requireMembers` checks that the sender is still one of the replicated sites. Skip it for the queries `peer-state`
+  // and `mts-sender`: the check itself sends those queries, so two sites would check each other without end.
   const isProbe = !isMinio && (isSet(request, 'peer-state') || request.query.has('mts-sender'));
   if (request.who.accessKey === SITE_ACCESS_KEY && !isProbe)
     await sites.service.senders.requireMembers(String(request.message.headers[SENDER_HEADER] ?? ''));
@@ -118,7 +119,10 @@ const receiving =
     return sites.peer[method](request.who, body);
   };
 
-/** The type of real-time metrics that shows a site's resync. Clients ask for it alone. */
+/**
+ * The value of the parameter `types` that selects the real-time metrics of a site's resync. Clients never combine it
+ * with other types.
+ */
 const SITE_RESYNC = '16';
 const PROGRESS_MS = 1000;
 
@@ -138,7 +142,8 @@ export function withSiteResync(otherMetrics: AdminCall): AdminCall {
 function row(method: string, path: string, name: string, action: string, siteCall: SiteCall) {
   const call: AdminCall = async (context, request) => {
     if (context.isIsolated && !['info', 'status'].includes(path)) throw isolatedError('take part in site replication');
-    // `peer/edit` is accepted from an unreachable sender: a site that has moved uses it to announce its new endpoint.
+    // Accept `peer/edit` even if the sender cannot be reached at its known endpoint: a site that has moved uses this
+    // call to announce its new endpoint.
     if (request.who.accessKey === SITE_ACCESS_KEY)
       await requireMemberSite(context.sites, request.message, {
         mayBeUnreachable: path === 'peer/edit',

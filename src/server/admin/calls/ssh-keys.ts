@@ -17,7 +17,10 @@ async function listSshKeys({ changes }: AdminContext, request: AdminRequest): Pr
   return { json: { keys: sshKeys.map(wireKey) } };
 }
 
-/** A key logs in as the user, so adding one has the limits of setting the user's secret key. */
+/**
+ * An SSH key lets its holder log in as the user, so adding one is subject to the same checks as setting the user's
+ * secret key.
+ */
 async function putSshKey({ changes, authority }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   refuseParentsCredentials(request, name, 'SSH keys');

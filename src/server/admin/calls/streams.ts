@@ -184,7 +184,7 @@ export function logEntry(deploymentId: string, node: string, record: LogRecord):
   };
 }
 
-/** MinIO's bits of realtime metrics. */
+/** The bits of the parameter `types`, with which MinIO's clients select the kinds of realtime metrics. */
 const SCANNER = 1;
 const DISK = 2;
 const BATCH_JOBS = 8;
@@ -319,6 +319,9 @@ async function pushed(
   }
 }
 
-/** `1m30s`, `5ms`; 0 if the text is not a duration. A sign is ignored; `+` arrives as a space. */
+/**
+ * Parses a duration such as `1m30s` or `5ms`; 0 if the text is not a duration. A sign is ignored. The text is trimmed
+ * because query decoding turns a leading `+` into a space.
+ */
 export const queryDurationMs = (text: string): number =>
   Math.abs(parseGoDurationMs(text.trim()) ?? parseDurationMs(text.trim()) ?? 0);

@@ -13,7 +13,7 @@ const SAMPLE_KEYS = 200;
  */
 const WITHOUT_KMS_MS = 1000;
 
-/** Each problem is a sentence. It names an object only to a requester who may list its bucket. */
+/** Responds with one sentence for each problem. An object is named only if the requester may list its bucket. */
 export async function listUndecryptable(
   context: AdminContext,
   { permission, signal }: AdminRequest,
@@ -41,7 +41,11 @@ export async function listUndecryptable(
   return { json: { problems } };
 }
 
-/** Tries the oldest and the newest object of each KMS key, because a key can have been replaced under its name. */
+/**
+ * Returns the key of an object that cannot be decrypted, if it finds one among the bucket's first `SAMPLE_KEYS`. For
+ * each KMS key name, it tries the oldest and the newest object, because the KMS key may have been replaced by another
+ * one of the same name between those two writes.
+ */
 async function undecryptableKey({ store, kms }: AdminContext, bucket: string): Promise<string | undefined> {
   const listing = store.list(bucket, { prefix: '', delimiter: '', after: '', limit: SAMPLE_KEYS });
   const { objects = [] } = (await orUndefined(listing, 'bucket-not-found')) ?? {};

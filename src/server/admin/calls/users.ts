@@ -62,7 +62,8 @@ export async function setStatusOfUser({ changes }: AdminContext, request: AdminR
 export async function deleteUser({ changes }: AdminContext, request: AdminRequest): Promise<AdminResponse> {
   const name = requiredParameter(request, 'accessKey');
   refuseOneself(request, name);
-  // The user's temporary credentials are removed too, and other processes do not announce those that they issue.
+  // The user's temporary credentials are removed too. Read them from the drives first, because other nodes and worker
+  // processes do not notify this process of the temporary credentials that they issue.
   await changes.prepareRemoval(name);
   await changes.make((draft) => removeUser(draft, name));
   // Temporary credentials are issued without a lock, so more may have been stored meanwhile.

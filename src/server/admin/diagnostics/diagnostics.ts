@@ -41,7 +41,7 @@ export interface DiagnosticsOptions {
 
 export const loadCpuProfile = () => import('./cpu-profile.js');
 
-/** Also serves the requests of the other nodes. */
+/** Also registers the handlers through which the other nodes run these diagnostics on this node. */
 export function clusterDiagnostics(options: DiagnosticsOptions): Diagnostics {
   const { cluster, locker, statuses, isReadOnly, workers } = options;
   cluster?.service.handle(NETWORK_SINK, () => null);
