@@ -89,8 +89,9 @@ const NOT_FOUND: Readonly<Partial<Record<StorageErrorCode, string>>> = {
 /**
  * The error response for any failure.
  *
- * @param method of the admin call. GET and DELETE name one user, group or policy, and get MinIO's fixed message if it
- * is missing. Other calls may name several, so they keep the message that says which one.
+ * @param method the HTTP method of the admin call. GET and DELETE name one user, group or policy, and get MinIO's fixed
+ * message if that entity does not exist. Other calls may name several, so they keep the message that says which one is
+ * missing. A missing access key gets the fixed message with any method.
  */
 export function describeError(
   error: unknown,

@@ -1,6 +1,6 @@
 /**
  * The admin API: everything below `/minio/admin/`, `/minio/kms/` and the metrics paths. Each request is routed,
- * authenticated and passed to its call. Errors are returned as JSON.
+ * authenticated and passed to the function that implements the admin call. Errors are returned as JSON.
  */
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
@@ -46,7 +46,10 @@ const METRICS_V2 = '/minio/v2/metrics/';
 const METRICS_V3 = '/minio/metrics/v3';
 /** Smaller responses gain nothing from compression. */
 const GZIP_SIZE_MIN = 1024;
-/** Bytes buffered for a slow client before events are dropped. */
+/**
+ * While more bytes than this are buffered for a slow client, `write` of a streamed response drops its text and returns
+ * false.
+ */
 const STREAM_BUFFER_MAX = 4 * 1024 * 1024;
 /** How long the rest of a rejected request's body is drained. */
 const LINGER_MS = 1000;
@@ -57,7 +60,10 @@ export function isAdminPath(url: string): boolean {
   return [ADMIN, KMS, METRICS_V2, METRICS_V3].some((start) => url.startsWith(start));
 }
 
-/** `isUnsealed`: secrets in bodies are not encrypted. For the web console, whose browser holds no secret key. */
+/**
+ * Bodies that contain secrets are normally encrypted with the caller's secret key. `isUnsealed` turns that off for the
+ * web console, because the browser holds no secret key.
+ */
 export type AdminHandler = (
   message: IncomingMessage,
   response: ServerResponse,
@@ -98,7 +104,8 @@ class AdminApi {
     const { context } = this.#options;
     message.on('error', ignore);
     response.on('error', ignore);
-    // Once a header is set, the response also remembers those given to writeHead, which the audit record reads.
+    // Node.js's `getHeader` returns the headers given to `writeHead` only if `setHeader` was called before. The audit
+    // record reads the response's headers that way.
     response.setHeader('Server', this.#options.serverName);
     const startedMs = context.clock.monotonicMs();
     let name = 'Unknown';
@@ -165,7 +172,7 @@ class AdminApi {
       run: async () => {
         const signed = await this.#authenticate(message, response);
         const { context } = this.#options;
-        // KMS policies name keys where other policies name buckets.
+        // The resource of a KMS policy statement is a KMS key, so the key's name is checked in place of a bucket name.
         const key = isAboutKey === true ? target.query.get('key-id') || context.kms?.defaultKey : undefined;
         const authorization = new CallAuthorization(
           signed,
@@ -253,7 +260,8 @@ class AdminApi {
         return true;
       };
       await answer.stream(write, AbortSignal.any([ended.signal, this.#options.closing]));
-      // Only a broken connection shows a client whose access was revoked that the response is incomplete.
+      // If the client's access was revoked, throw so that the connection is destroyed. After a normal end, the client
+      // would take the response for complete.
       if (!response.destroyed) ended.signal.throwIfAborted();
       endResponse(response);
       return;

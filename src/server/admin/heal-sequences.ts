@@ -1,6 +1,6 @@
 /**
- * Heals started by admin clients. Each runs in the background, buffers its results until they are fetched, and pauses
- * if they are not. Only one sequence heals a path at a time.
+ * Heals started by admin clients, which MinIO calls heal sequences. Each runs in the background, buffers its results
+ * until the client fetches them, and pauses if too many are unread. Only one sequence heals a path at a time.
  */
 import { errorMessage, type Clock, type Log, type Random } from '../../shared/base/index.js';
 import type { HealItem, HealOptions, HealTarget, Healing } from '../../engine/store/index.js';
@@ -8,7 +8,7 @@ import { AdminError } from './errors.js';
 
 /** A sequence pauses at this many unread results, as in MinIO. */
 const UNREAD_MAX = 1000;
-/** A sequence aborts if its results stay unread for this long. */
+/** A paused sequence aborts if its results stay unread for this long. */
 const UNREAD_LIMIT_MS = 24 * 3_600_000;
 /** An ended sequence is remembered this long. */
 const KEPT_MS = 10 * 60_000;
@@ -145,7 +145,7 @@ class HealSequence implements SequenceStart {
   #lastId = 0;
   #detail = '';
   #wasStopped = false;
-  /** Wakes the sequence that waits for a reader. */
+  /** Resumes the sequence while it is paused because of unread results. */
   #wake: (() => void) | undefined;
   #ended: Promise<void> = Promise.resolve();
   readonly #abort = new AbortController();

@@ -1,4 +1,4 @@
-/** Responses that take long to produce. */
+/** Streams a response that takes long to produce as JSON lines. */
 import { setMaxListeners } from 'node:events';
 import { pause } from '../../shared/base/index.js';
 import type { AdminResponse } from './context.js';

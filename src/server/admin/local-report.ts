@@ -35,7 +35,7 @@ export interface LocalNodeInfo {
   readonly resources: ResourceMeter;
   /** Requests that wait in this process while the service is frozen. */
   readonly waiting: () => number;
-  /** The rest of the report. */
+  /** Returns the report fields that other modules provide. */
   readonly more: () => Pick<
     NodeReport,
     'certificateExpiresMs' | 'identitySync' | 'locks' | 'problems' | 'tiering' | 'tierReads'
@@ -96,11 +96,15 @@ export async function driveReport(status: DriveStatus): Promise<DriveReport> {
   let failure = `drive ${drive.endpoint} is not responding`;
   const asked = drive.info().catch((error: unknown) => void (failure = errorMessage(error)));
   const report = describeDrive(status, await withDriveTimeout(asked));
-  // A drive that has just failed has no remark until the next check of its pool, so the query's result names the cause.
+  // A drive that has just failed has no `remark` until the next periodic check of its pool. Until then, use the error
+  // of this query as the remark.
   return report.state === 'faulty' && report.remark === '' ? { ...report, remark: failure } : report;
 }
 
-/** From what is already known of the drive, and its response if it was queried. */
+/**
+ * Builds a drive's report without querying the drive. `answer` is the result of the caller's own query, if any; `late`
+ * means that it timed out.
+ */
 export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'): DriveReport {
   const { drive, condition } = status;
   const info = answer === 'late' ? undefined : answer;
@@ -123,8 +127,8 @@ export function describeDrive(status: DriveStatus, answer?: DriveInfo | 'late'):
     ...(answer === 'late' && { unansweredMs: DRIVE_ANSWER_MS }),
     space: info === undefined ? undefined : spaceOf(info),
     calls: drive?.calls,
-    // Omit the record and hardware if the drive is unformatted or foreign: they describe the disk that was there
-    // before.
+    // Omit the error counts (`record`) and the hardware if the drive is unformatted or belongs to another deployment
+    // (`foreign`). They describe the disk that was mounted there before.
     ...(drive?.state !== 'unformatted' &&
       drive?.state !== 'foreign' && { record: drive?.record, hardware: drive?.hardware }),
   };

@@ -7,8 +7,9 @@ import type { MaintenanceResult } from '../../shared/health/index.js';
 import type { DriveReport, HealthReport } from './node-report.js';
 
 /**
- * In every step, two nodes exchange and merge their states. `save` also writes the state to the node's drives. `apply`
- * does so too, and waits until the node's processes obey it.
+ * In every step, the node that runs the command and each other node exchange and merge their maintenance states. `read`
+ * does only that. With `save`, each node also writes the state to its drives before it responds. `apply` is like
+ * `save`, and the node that has `drive` also waits until the change of that drive has taken effect.
  */
 export interface MaintenanceStep {
   readonly step: 'read' | 'save' | 'apply';
@@ -16,9 +17,12 @@ export interface MaintenanceStep {
   readonly drive?: string | undefined;
 }
 
-/** `files` and `found` come from the drive's own node, in the step `apply`. */
+/**
+ * Only the node that has the drive sets `files` and `found`, in the step `apply`. `files` says whether a drive that was
+ * taken offline still has open files. `found` says what is mounted at the path of a drive that was brought back.
+ */
 export interface StepOutcome extends Pick<MaintenanceResult, 'files' | 'found'> {
-  /** At least one of the node's drives has the state. */
+  /** The maintenance state is stored on at least one of the node's drives. */
   readonly isSaved?: boolean;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Collects the state of drives and nodes from which the cluster's health is computed. Health probes use this node's own
- * view. Decisions about stopping a node or drive use every node's, including the "journal": the writes that a drive has
- * missed and that are not healed yet.
+ * view. Decisions about stopping a node or drive use the reports of all nodes. Those include the "journal": the writes
+ * that a drive has missed and that are not healed yet.
  */
 import { errorMessage, withLimit } from '../../shared/base/index.js';
 import {
@@ -50,7 +50,7 @@ export class NodeHealth {
   /** The last response of each drive. */
   readonly #infos = new WeakMap<Drive, DriveInfo>();
   #looking: Promise<void> | undefined;
-  /** The latest query of all nodes, and one that has not begun. */
+  /** `#last` settles when the latest `gather` ends. `#next` is the `gather` that waits for its turn, if any. */
   #last: Promise<unknown> = Promise.resolve();
   #next: Promise<ClusterFacts> | undefined;
   #isStopping = false;
@@ -77,8 +77,9 @@ export class NodeHealth {
     const { self, statuses, store, cluster } = this.options;
     const { healing } = store;
     const own = statuses().filter(({ drive }) => drive?.isLocal !== false);
-    // Read the unused drives, then the uploads, then the journal. In this order, a write that skips a drive is always
-    // seen: before it begins, while it runs, or after it has ended.
+    // Read the remote drives that this node does not use, then the running uploads, then the journal. In this order, a
+    // write that skips a drive is always seen: as an unused drive before the write begins, as an upload while it runs,
+    // or as a journal entry after it has ended.
     const unusedBefore = this.#unusedDrives();
     const pending = this.#uploads();
     const [drives, { lagging, ...uploads }, journal] = await Promise.all([
@@ -111,7 +112,10 @@ export class NodeHealth {
     };
   }
 
-  /** The drives as this node's requests find them. Concurrent callers share one call to each drive. */
+  /**
+   * The state of all drives as this node sees it, without the other nodes' reports. Concurrent callers share one call
+   * to each drive.
+   */
   async ownView(): Promise<ClusterFacts> {
     await (this.#looking ??= this.#lookAtDrives().finally(() => (this.#looking = undefined)));
     const sets = this.#sets((set, slot) => {
@@ -144,9 +148,11 @@ export class NodeHealth {
   }
 
   /**
-   * Like `gather`, but at once, for a caller that has just learned from the other nodes what is out of service.
+   * Like `gather`, but does not wait for a running query, and does not ask the other nodes which drives and nodes are
+   * out of service. It is for a caller that has just asked them.
    * @param leaving a drive that is about to be taken offline. It is not queried, because if it hangs, its node could
-   * not report in time. Its journal entries are not needed: the other drives that took those writes have them too.
+   * not report in time. The journal entries stored on it are not needed: the other drives that took those writes have
+   * them too.
    */
   async gatherNow(leaving?: string): Promise<ClusterFacts> {
     return this.factsOf(await this.#reports(leaving));
@@ -201,7 +207,10 @@ export class NodeHealth {
       );
   }
 
-  /** `lagging`: the drives that are back, but that a request worker does not use yet. */
+  /**
+   * The drives that this node's running uploads skip. `lagging`: the drives that are online again, but that a request
+   * worker (a process of this node that serves S3 requests) still considers offline.
+   */
   async #uploads(): Promise<Pick<HealthReport, 'skippedDrives' | 'hasUnknownUploads'> & { lagging: string[] }> {
     const { store, workers, statuses } = this.options;
     const own = store.runningUploads.skippedDrives();

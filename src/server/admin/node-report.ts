@@ -57,7 +57,10 @@ export interface DriveReport {
   readonly setIndex: number;
   readonly slot: number;
   readonly state: WireDriveState;
-  /** More detailed than `state`, where another deployment's drive and a duplicate drive ID are both `unknown`. */
+  /**
+   * More detailed than `state`. For example, another deployment's drive and a duplicate drive ID differ here, but both
+   * have the state `unknown`.
+   */
   readonly condition: DriveCondition;
   /** What is wrong and what to do; empty for a healthy drive. */
   readonly remark: string;
@@ -75,10 +78,16 @@ export interface DriveReport {
   /** undefined if the drive did not respond. */
   readonly space: DriveSpace | undefined;
   readonly calls: DriveCalls | undefined;
-  /** Error counts. Only the drive's own node knows them and `hardware`. Nodes of release 0.6 report neither. */
+  /**
+   * The drive's error counts. Only the drive's own node knows this field and `hardware`. Nodes that run mts 0.6 report
+   * neither.
+   */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
-  /** Set if an operator took it offline. The requesting node adds it, so it is there even if the owner is down. */
+  /**
+   * Set if an operator took the drive offline. The node that collects the reports adds this field, so it is present
+   * even if the drive's node is down.
+   */
   readonly takenOffline?: MaintenanceEntry;
 }
 
@@ -91,10 +100,10 @@ export interface ProcessReport extends MachineInfo {
   readonly heapUsedBytes: number;
   readonly openFiles: number | undefined;
   readonly openFilesMax: number | undefined;
-  /** All read and write system calls, on files and sockets. */
+  /** Bytes of all read and write system calls, on files and sockets. */
   readonly readBytes: number | undefined;
   readonly writtenBytes: number | undefined;
-  /** From and to block devices. */
+  /** Bytes read from and written to block devices. */
   readonly deviceReadBytes: number | undefined;
   readonly deviceWrittenBytes: number | undefined;
   readonly readCalls: number | undefined;
@@ -103,7 +112,7 @@ export interface ProcessReport extends MachineInfo {
   readonly internode: InternodeTraffic;
 }
 
-/** What a request worker adds to its node's report. */
+/** What a request worker, an additional process that serves S3 requests, adds to its node's report. */
 export interface WorkerReport {
   readonly traffic: TrafficReport;
   readonly process: ProcessReport;
@@ -113,20 +122,20 @@ export interface WorkerReport {
 
 /** The endpoints of the drives that a node's worker processes are not using. */
 export interface DriveUse {
-  /** Their running uploads are not writing to these. */
+  /** The drives that the workers' running uploads do not write to. */
   readonly skipped: readonly string[];
-  /** The workers consider these offline. */
+  /** The drives that the workers consider offline. */
   readonly offline: readonly string[];
 }
 
-/** Loads of all IAM data from the drives. */
+/** Statistics on the node's full reloads of the IAM data from the drives. */
 export interface IdentitySync {
   readonly successes: number;
   readonly failures: number;
   readonly last: { readonly endedMs: number; readonly durationMs: number } | undefined;
 }
 
-/** The part of a node's report that the health model needs. */
+/** The part of a node's report from which the cluster's health is computed. */
 export interface HealthReport {
   /** `host:port`. */
   readonly endpoint: string;
@@ -135,7 +144,10 @@ export interface HealthReport {
   readonly reason: string;
   /** It is about to stop or restart. */
   readonly isStopping?: true;
-  /** Set if an operator marked it for maintenance. The requesting node adds it, so it is there even if this is down. */
+  /**
+   * Set if an operator marked the node for maintenance. The node that collects the reports adds this field, so it is
+   * present even if the marked node is down.
+   */
   readonly cordon?: MaintenanceEntry;
   /** Its own drives. If the node did not respond, they are as the requesting node sees them. */
   readonly drives: readonly DriveReport[];
@@ -143,9 +155,11 @@ export interface HealthReport {
   readonly journal: readonly JournalStatus[];
   /** Whether it is connected to each of the other nodes. Absent on a single node. */
   readonly connections?: Readonly<Record<string, boolean>>;
-  /** Endpoints of the other nodes' drives that it takes for offline or rebuilding. */
+  /**
+   * Endpoints of the other nodes' drives that this node does not use, because it considers them offline or rebuilding.
+   */
   readonly unusedDrives?: readonly string[];
-  /** Endpoints of the drives that its running uploads are written without. */
+  /** Endpoints of the drives that this node's running uploads do not write to. */
   readonly skippedDrives?: readonly string[];
   /** A request worker did not report its uploads. */
   readonly hasUnknownUploads?: true;
@@ -160,7 +174,9 @@ export interface NodeReport extends HealthReport {
   readonly clockOffsetMs: number | undefined;
   /** The lowest recent round-trip time; undefined if not measured. */
   readonly roundTripMs: number | undefined;
-  /** The time since the connection to it was lost; absent if there never was one. */
+  /**
+   * The time since the requesting node lost its connection to this node; absent if the two are connected or never were.
+   */
   readonly offlineMs?: number;
   /** The earliest expiry of the TLS certificates that it serves. Nodes of release 0.6 do not report it. */
   readonly certificateExpiresMs?: number | undefined;
@@ -182,7 +198,10 @@ export interface NodeReport extends HealthReport {
   readonly process: ProcessReport | undefined;
   readonly background: BackgroundHealStatus | undefined;
   readonly scanner: ScannerStatus | undefined;
-  /** Lost versions that this node has found, but could not add to the cluster's stored list of losses yet. */
+  /**
+   * Object versions that this node has found to be unrecoverable, but could not yet add to the cluster's stored list of
+   * such versions.
+   */
   readonly unreadable?: readonly LostVersion[];
   readonly peerTraffic: InternodeTraffic;
   /** The problems in its event history that are still open, or ended within the last day. */
@@ -194,7 +213,7 @@ export type ServiceAction = 'restart' | 'stop' | 'freeze' | 'unfreeze';
 /** The live streams that a node offers. */
 export type StreamKind = 'trace' | 'log';
 
-/** A request to the node that runs a heal. `overlap` finds its heal that overlaps the target. */
+/** A request to the node that runs a heal. `overlap` asks for a running heal whose path overlaps `target`. */
 export interface HealQuery {
   readonly kind: 'poll' | 'stop' | 'overlap';
   readonly target: HealTarget;
@@ -206,7 +225,7 @@ export interface HealQuery {
 export interface Nodes {
   /** `host:port` of this node. */
   readonly self: string;
-  /** False for a single-node server, which uses the host name that the client used. */
+  /** False for a single-node server. Responses then name the node by the host name that the client used. */
   readonly isDistributed: boolean;
   ownReport(): Promise<NodeReport>;
   reports(): Promise<readonly NodeReport[]>;
@@ -262,7 +281,10 @@ export function soleNode(self: string, report: () => Promise<NodeReport>): Nodes
   };
 }
 
-/** A report waits for drives for at most a second, so a slower node is unhealthy. */
+/**
+ * How long to wait for another node's report. That node waits for its drives for at most a second, so a node that
+ * misses this deadline is unhealthy.
+ */
 export const REPORT_MS = 3000;
 
 /** `host:port` of a drive's node; undefined for a plain path. */
@@ -272,7 +294,10 @@ export function hostOf(endpoint: string): string | undefined {
   return url.port === '' ? `${url.hostname}:${url.protocol === 'https:' ? 443 : 80}` : url.host;
 }
 
-/** The drives whose space adds up to that of the deployment. */
+/**
+ * The drives to include in the deployment's total space. A disk that serves several pools, as during a resize, is
+ * included only for the last of those pools.
+ */
 export function countedDrives(reports: readonly NodeReport[]): DriveReport[] {
   return reports.flatMap(({ drives }) =>
     withoutSharedDisks(drives, ({ poolIndex, space }) => [poolIndex, space && String(space.diskId ?? space.deviceId)]),

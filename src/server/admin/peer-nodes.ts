@@ -28,7 +28,7 @@ const ANNOUNCE_MS = 3000;
 export const ANSWERED_MS = 100;
 const HEAL_MS = 10_000;
 const FOLLOW_AGAIN_MS = 2000;
-/** Events that may wait for a slow connection; further ones are lost. */
+/** How many trace or log events are queued for a slow connection to another node. Further events are dropped. */
 const FOLLOWED_MAX = 10_000;
 
 interface ServedFacts {
@@ -127,7 +127,8 @@ export function peerNodes({ self, report, peers, statuses, now }: PeerNodesFacts
       );
       // Querying the drives of a node that hangs would only add to the wait.
       const drives = own.map((status) => describeDrive(status));
-      // Every release serves this call, but only at the end of its start. So "unsupported" means that it is starting.
+      // Every release serves `admin.report`, but only once the node has finished starting. So "unsupported" means that
+      // the peer is still starting.
       const isStarting = error instanceof PeerError && error.fault === 'unsupported';
       const why = isStarting ? STARTING_REASON : peer.state.reason || errorMessage(error);
       const remark = isStarting ? 'its node is starting' : `its node is not responding: ${why}`;

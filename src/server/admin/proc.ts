@@ -17,12 +17,12 @@ export interface MachineInfo {
   }[];
 }
 
-/** Empty where there is no /proc. */
+/** The text of a file below /proc; empty if it cannot be read, as on a system without /proc. */
 export async function readProc(name: string): Promise<string> {
   return readFile(`/proc/${name}`, 'utf8').catch(() => '');
 }
 
-/** The number after `name:`; sizes in bytes. */
+/** The number after `name:` at the start of a line. A value in kB is converted to bytes. */
 export function procField(text: string, name: string): number | undefined {
   const [, number, unit] = new RegExp(`^${name}:\\s+(\\d+)( kB)?`, 'm').exec(text) ?? [];
   return number === undefined ? undefined : Number(number) * (unit === undefined ? 1 : 1024);

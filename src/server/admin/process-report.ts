@@ -45,7 +45,7 @@ export async function processReport(): Promise<ProcessReport> {
   };
 }
 
-/** Sums a node's processes. The machine's values come from the first. */
+/** Sums the reports of a node's processes. Limits and machine-wide values, such as load, come from the first. */
 export function sumProcesses([first, ...others]: readonly [ProcessReport, ...ProcessReport[]]): ProcessReport {
   const sum = { ...first };
   const internode = { ...first.internode };
@@ -56,7 +56,10 @@ export function sumProcesses([first, ...others]: readonly [ProcessReport, ...Pro
   return { ...sum, internode };
 }
 
-/** What still counts of a process that has exited. */
+/**
+ * The report of a process that has exited. Its counters, such as CPU time, stay in the node's totals, but it holds no
+ * memory, files or threads.
+ */
 export function endedProcess(last: ProcessReport): ProcessReport {
   return { ...last, residentBytes: 0, virtualBytes: 0, heapUsedBytes: 0, openFiles: 0, threads: 0 };
 }

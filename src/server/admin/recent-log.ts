@@ -9,7 +9,7 @@ export interface LogRecord {
   readonly fields: Readonly<Record<string, unknown>>;
 }
 
-/** Lines kept; as many as a person scrolls back. */
+/** How many records are kept: about as many as a person would scroll back through. */
 const RECORDS_MAX = 1000;
 
 export class RecentLog implements Log {

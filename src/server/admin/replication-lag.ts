@@ -1,4 +1,7 @@
-/** The replication backlog by remote server, for `info`. Its size does not depend on the number of buckets. */
+/**
+ * The replication backlog for the admin API's `info` response. It is summed by remote server, so that the response does
+ * not grow with the number of buckets.
+ */
 import { groupBy } from '../../shared/base/index.js';
 import type { TargetStatus } from '../replication/index.js';
 

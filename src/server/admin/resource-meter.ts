@@ -111,7 +111,10 @@ function track<Q extends string>(
   return tracked;
 }
 
-/** The increase of each number on the line that matches; empty if there is no such line. */
+/**
+ * How much each number on the line that matches `line` has grown from the text `before` to the text `now`. Empty if
+ * `now` has no such line.
+ */
 function increase(line: RegExp, now: string, before = ''): number[] {
   const numbers = (text: string): number[] => line.exec(text)?.[1]?.trim().split(/ +/).map(Number) ?? [];
   const earlier = numbers(before);

@@ -100,12 +100,15 @@ interface Row {
   /** A path that ends in a slash matches as a prefix. */
   readonly path: string;
   readonly name: string;
-  /** One of these actions must be allowed. If empty, the handler authorizes, because it depends on the request. */
+  /**
+   * One of these policy actions must be allowed. If the list is empty, `call` does its own authorization, because the
+   * required action depends on the request.
+   */
   readonly needs: readonly string[];
   readonly call: AdminCall;
-  /** The actions must be allowed on the KMS key that the request names. */
+  /** `needs` is checked against the KMS key that the request names, or else against the default key. */
   readonly isAboutKey?: true;
-  /** It suffices that the actions are allowed on the bucket that the request names. */
+  /** `needs` is checked against the bucket that the request names, so a policy for that bucket alone suffices. */
   readonly isAboutBucket?: true;
 }
 
@@ -432,7 +435,9 @@ export const ADMIN_CALLS: readonly Row[] = [
   },
 ];
 
-/** The calls below `/minio/kms/v1/`, which have actions of their own: `kms:CreateKey`. */
+/**
+ * The calls below `/minio/kms/v1/`. Their policy actions start with `kms:` instead of `admin:`, as in `kms:CreateKey`.
+ */
 export const KMS_CALLS: readonly Row[] = [
   { method: 'GET', path: 'status', name: 'KMSStatus', needs: ['Status'], call: kmsStatus },
   { method: 'GET', path: 'key/list', name: 'KMSListKeys', needs: ['ListKeys'], call: listKeys },
@@ -452,7 +457,7 @@ interface Route {
   readonly rest: string;
 }
 
-/** @param path decoded, below the version, without a leading slash */
+/** @param path the decoded URL path after the API version, without a leading slash, such as `heal/bucket` */
 export function routeCall(rows: readonly Row[], method: string, path: string): Route | undefined {
   for (const row of rows) {
     if (row.method !== method) continue;

@@ -1,4 +1,7 @@
-/** Bodies that contain secrets: JSON or text, encrypted with the requester's secret key. */
+/**
+ * Reads and writes the bodies of admin calls. A body that contains secrets is "sealed": encrypted with a key that is
+ * derived from the requester's secret key. That derivation is slow by design, so it is queued.
+ */
 import { isRecord, Slots } from '../../shared/base/index.js';
 import { ownTurn, S3Error } from '../s3/index.js';
 import {
@@ -21,9 +24,12 @@ const PLAIN_BYTES_MAX = 256 * 1024;
 /** How many calls of one user may wait for a key derivation. */
 const WAITING_MAX = 64;
 
-/** The key derivations of each user. A user runs one at a time, so that no user can delay the others much. */
+/** The queue of key derivations of each user. A user runs one at a time, so that no user can delay other users much. */
 const derivations = new Map<string, Slots>();
-/** Calls that have had one key derivation. They skip the queue for their response, as they may have changed data. */
+/**
+ * Calls that have already been queued once, to decrypt their request. They skip the queue when they encrypt their
+ * response, because a call that may have changed data must not fail with SlowDown.
+ */
 const admitted = new WeakSet<AdminRequest>();
 
 /** Throws SlowDown. */

@@ -1,7 +1,8 @@
 /**
- * The admin API of a node that waits for other nodes or drives: `info`, and `inspect-data` for format.json and object
- * metadata, which `format rebuild` compares. Both use the drives that the last attempt to start found, and change
- * nothing. It also serves `drive online`, because the drive that the node waits for may have been taken offline.
+ * The admin API of a node that cannot start yet, because it waits for other nodes or drives. It serves `info`, and
+ * `inspect-data` for format.json and object metadata, which the command `mts format rebuild` compares across drives.
+ * Both calls use the drives that the last attempt to start found, and change nothing. It also serves `mts drive
+ * online`, because an operator may have taken offline the drive that the node waits for.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { StorageError, type Clock, type Random } from '../../shared/base/index.js';
@@ -41,7 +42,10 @@ export class WaitingApi {
     this.#authenticate = createAuthenticator(new Authority(root, identities, clock, unread), clock);
   }
 
-  /** Returns false, with the request untouched, if it needs a started server. */
+  /**
+   * Serves the request and returns true. Returns false, with the request untouched, for a call that only a started
+   * server can serve.
+   */
   handle(message: IncomingMessage, response: ServerResponse, state: WaitingState): boolean {
     const call = callOf(message);
     if (call !== undefined) void this.#respond(call, message, response, state);

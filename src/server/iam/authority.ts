@@ -41,15 +41,18 @@ export interface RootUser {
 }
 
 export interface RootSettings extends RootUser {
-  /** The previous root credentials: tokens that they signed stay valid until they expire. */
+  /** The previous root credentials: session tokens that they signed stay valid until they expire. */
   readonly former?: RootUser | undefined;
-  /** No root credentials were configured, so the published default ones work only for clients on this machine. */
+  /**
+   * True if no root credentials were configured. The publicly known default credentials then work only for clients on
+   * this machine.
+   */
   readonly isRootLocalOnly?: boolean | undefined;
   /** True if access is disabled for the root user and its access keys. */
   readonly isDisabled?: (() => boolean) | undefined;
   /** Throws while no credentials other than the root user's may be used. */
   readonly checkNonRoot?: (() => void) | undefined;
-  /** `minio` evaluates policies by MinIO's rules alone. */
+  /** Whose rules of policy evaluation apply where AWS and MinIO differ. Defaults to `aws`. */
   readonly policyRules?: Rules | undefined;
 }
 
@@ -107,7 +110,7 @@ export class Authority {
     return account.secretKey;
   }
 
-  /** Like `secretOf`, but also looks on the drives. */
+  /** Like `secretOf`, but looks on the drives for an access key that is not in memory. */
   async findSecret(accessKey: string): Promise<string | undefined> {
     if (accessKey !== this.root.accessKey) await this.identities.ready();
     return this.secretOf(accessKey) ?? ((await this.look(accessKey)) ? this.secretOf(accessKey) : undefined);
@@ -179,7 +182,8 @@ export class Authority {
 
   /**
    * The current state of a requester whose signature was verified earlier. Throws account-disabled if the credentials
-   * have expired or were removed, disabled or replaced since, and as `requester` does.
+   * have expired or were removed, disabled or replaced since. It can also throw the other errors of `requester`, except
+   * root-local-only.
    */
   confirm(before: Requester, secretKey: string, token: string): Requester {
     const { accessKey, user, userCreatedAt } = before;
@@ -188,7 +192,10 @@ export class Authority {
     return now;
   }
 
-  /** Gives the server's own work root permissions, even if root access is disabled. The keys stay in this process. */
+  /**
+   * Runs `work` with generated credentials that have root permissions, even if root access is disabled. They are valid
+   * only in this process, and only until `work` ends.
+   */
   async withOwnCredentials(work: (credentials: RootUser) => Promise<void>): Promise<void> {
     await this.ready();
     const credentials = { accessKey: newAccessKey(), secretKey: newSecretKey() };
@@ -201,12 +208,18 @@ export class Authority {
     return this.identities.directory().account(accessKey)?.parent;
   }
 
-  /** The parent user, or else the name itself. Does not throw while the identities are not loaded. */
+  /**
+   * The parent user of an access key or temporary credentials; empty for a built-in user. Returns `accessKey` itself if
+   * the account is unknown, or the identities are not loaded yet.
+   */
   ownerOf(accessKey: string): string {
     return this.#loadedDirectory()?.account(accessKey)?.parent ?? accessKey;
   }
 
-  /** `own`: credentials of `withOwnCredentials`. `other`: those of a user, temporary ones, or unknown ones. */
+  /**
+   * `own`: credentials of `withOwnCredentials`. `access-key`: a service account. `other`: a user's credentials,
+   * temporary ones, or unknown ones.
+   */
   kindOf(accessKey: string): 'own' | 'access-key' | 'other' {
     if (this.#ownSecrets.has(accessKey)) return 'own';
     return this.#loadedDirectory()?.accessKeys.has(accessKey) === true ? 'access-key' : 'other';
@@ -217,12 +230,15 @@ export class Authority {
     return user === this.root.accessKey ? [] : (this.identities.directory().users.get(user)?.sshKeys ?? []);
   }
 
-  /** Differs after any change of a built-in user's document, and is equal on all nodes. Empty for the root user. */
+  /**
+   * A value that changes whenever the built-in user's stored `identity.json` does, and is equal on all nodes. Empty for
+   * the root user.
+   */
   revisionOf(user: string): string {
     return user === this.root.accessKey ? '' : (this.#loadedDirectory()?.users.get(user)?.updatedAt ?? '');
   }
 
-  /** Differs after any change of users, groups, policies or credentials. */
+  /** A number that changes whenever users, groups, policies or credentials do. */
   get revision(): number {
     return this.#loadedDirectory()?.revision ?? -1;
   }
@@ -250,8 +266,8 @@ export class Authority {
     if (isExplicitDenial(ofSession)) return ofSession;
     const ofUser = this.#evaluateUser(requester, options);
     if (isExplicitDenial(ofUser)) return ofUser;
-    // Return `denied`, not `open` (no statement matches). Self-service calls treat `open` as allowed, so a restricted
-    // access key could otherwise create an unrestricted one.
+    // If the session policy has no matching statement, return `denied` instead of `open`. Calls that manage a user's
+    // own access keys treat `open` as allowed, so a restricted access key could otherwise create an unrestricted one.
     if (ofSession.decision !== 'allowed') return { ...ofSession, decision: 'denied', cause: 'session' };
     return requester.isRoot ? ofSession : ofUser;
   }
@@ -272,8 +288,9 @@ export class Authority {
   }
 
   /**
-   * The policies of a user who is not suspended, without a session policy. An OpenID role has only its own policies.
-   * Otherwise the attached policies apply or, if there are none, those named in the claims.
+   * The policies that apply to a user, not counting a session policy. Credentials for an OpenID role get only the
+   * role's policies. Otherwise the attached policies apply or, if there are none, those named in the claims. The result
+   * is meaningful only if the user is not suspended (disabled, or in a disabled group).
    */
   policiesOf(who: Pick<Requester, 'user' | 'groups' | 'claims'>): readonly Policy[] {
     return this.identities.directory().policies(this.#policyNamesOf(who));
@@ -290,7 +307,10 @@ export class Authority {
     return attached.length > 0 ? attached : namesIn(claims[this.#policyClaim]);
   }
 
-  /** Whether the requester may act on the access keys of their own user, which needs no policy that allows it. */
+  /**
+   * Whether the requester may act on the access keys of their own user. That needs no Allow in the user's policies, but
+   * a Deny or a session policy can forbid it.
+   */
   mayManageOwnKeys(requester: Requester, options: AccessRequest): boolean {
     const { decision, cause } = this.evaluate(requester, options);
     return decision !== 'denied' || cause === 'no-policy';
@@ -336,7 +356,8 @@ export class Authority {
     const directory = this.identities.directory();
     if (user === this.root.accessKey || directory.account(user) !== undefined)
       refuseExternalUser(`The name ${JSON.stringify(user)} of this identity belongs to a built-in account`);
-    // Refuse if one of the user's policies is lost: credentials issued without it would escape its Deny statements.
+    // Refuse if one of the user's policies is lost, which means that too few drives hold it to read it. Credentials
+    // issued without that policy would escape its Deny statements.
     const lost = directory.lossAffecting(user, who.groups, who.policies ?? this.#policyNamesOf(who));
     if (lost !== undefined) throw new StorageError('outsider-denied', lostDocumentMessage(lost));
     const names = who.policies?.filter((name) => directory.policies([name]).length > 0);

@@ -7,7 +7,7 @@ import type { Recorder, Requested } from '../../../shared/history/index.js';
 import type { Query } from '../../s3/index.js';
 import type { AdminRequest, AdminResponse } from '../context.js';
 
-/** They use POST or PUT, but change nothing that an operator would ask about. */
+/** These calls use POST or PUT, but change nothing that an operator would look for in the history. */
 export const UNRECORDED_CALLS: ReadonlySet<string> = new Set([
   'BackgroundHealStatus',
   'DryRunBatchJob',
@@ -26,7 +26,10 @@ export const UNRECORDED_CALLS: ReadonlySet<string> = new Set([
   'SRPeerStartup',
 ]);
 
-/** The query parameters that are recorded, and their names as details. No other is, so that no secret can slip in. */
+/**
+ * Maps each query parameter that is recorded to its name in the event's details. Other parameters are not recorded, so
+ * that no secret can get into the history.
+ */
 const PARAMETERS: Readonly<Record<string, string>> = {
   accessKey: 'accessKey',
   action: 'action',
@@ -79,7 +82,10 @@ export class PendingChange {
     this.recorder.changed(by, name, bucket || undefined, details);
   }
 
-  /** A call that streams its response does its work meanwhile, so it is recorded at the end of the stream. */
+  /**
+   * Records the change. A call that streams its response works while it streams, so it is recorded when the stream
+   * ends.
+   */
   succeeded(answer: AdminResponse): AdminResponse {
     if (!this.#isChange) return answer;
     const record = (): void => this.record(this.#noted);
@@ -89,7 +95,7 @@ export class PendingChange {
   }
 }
 
-/** @param rest the path after the call's own, such as the name of a tier */
+/** @param rest the part of the URL path after the route, such as the name of a tier */
 function detailsOf(name: string, query: Query, rest: string): Record<string, string> {
   const renamed = {
     ...PARAMETERS,

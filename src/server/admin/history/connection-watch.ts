@@ -1,7 +1,7 @@
 /**
- * Records in the event history the nodes to which this node has lost its connection. It first asks the others, to tell
- * three cases apart: that node is offline, only the link to it is broken, or this node itself is cut off from most of
- * the cluster.
+ * Records in the event history the nodes to which this node has lost its connection ("lost" nodes). It first asks the
+ * nodes that are still connected, to tell three cases apart: the lost node is offline, only the link to it is broken,
+ * or this node itself is cut off from most of the cluster.
  */
 import type { Clock } from '../../../shared/base/index.js';
 import type { ProblemFacts } from '../../../shared/history/index.js';
@@ -10,23 +10,26 @@ import type { History } from '../../history/index.js';
 import type { Gossip } from './gossip.js';
 import type { Finding, OpenProblems } from './open-problems.js';
 
-/** For this long after the start, a node that has not been seen yet is not recorded as offline. */
+/** For this long after this node starts, a node that it has not seen yet is not recorded as offline. */
 const START_MS = 30_000;
 /**
  * A broken link, or this node being cut off from the majority, is recorded only if it lasts this long. After an outage,
  * connections return one by one, which briefly looks like either.
  */
 const SETTLED_MS = 8000;
-/** While a node is lost, the others are asked again at this interval. */
+/** While a node is lost, the connected nodes are asked at this interval whether they reach it. */
 const RECHECK_MS = 60_000;
 const DETAIL_LENGTH_MAX = 300;
 
 interface Loss {
   readonly startMs: number;
-  /** Undefined if the node has not been seen since this node's start. */
+  /**
+   * The ID of the lost node's process, which changes with each restart. Undefined if that node has not been seen since
+   * this node started.
+   */
   readonly processId: string | undefined;
   reason: string;
-  /** By the monotonic clock: since when other nodes are known to reach it. */
+  /** Since when other nodes are known to reach the lost node, by the monotonic clock. */
   reachedMs?: number | undefined;
 }
 
@@ -49,7 +52,10 @@ export class ConnectionWatch {
     }
   }
 
-  /** The node reaches fewer than half of the cluster, so what it sees of the others says little about them. */
+  /**
+   * True if this node reaches fewer than half of the cluster, counting itself. The nodes that it has lost may then be
+   * healthy.
+   */
   get isCutOff(): boolean {
     return this.#minorityMs !== undefined;
   }
@@ -59,8 +65,8 @@ export class ConnectionWatch {
     const { clock } = this.tools;
     if (clock.monotonicMs() < this.#dueMs) return;
     this.#dueMs = Infinity;
-    // Take both lists before the exchange. A node that returns during it gets no message about the open problems, so
-    // it counts as lost until the next call.
+    // Build both lists before `gossip.exchange`, which sends this node's open problems to the connected nodes. A node
+    // that reconnects during the exchange does not get that message, so it counts as lost until the next `look`.
     const down = [...this.#losses].filter(([peer]) => peer.state.kind !== 'connected');
     const back = [...this.#losses].filter(([peer]) => peer.state.kind === 'connected');
     const { answered, reached } = await this.gossip.exchange(down.flatMap(([, { processId }]) => processId ?? []));
@@ -124,8 +130,9 @@ export class ConnectionWatch {
   }
 
   /**
-   * The problem that this node is cut off, if that has lasted long enough. It has the same key as the problem that the
-   * other nodes record about this node, so that the two become one event.
+   * Returns the finding "this node is cut off", once that has lasted SETTLED_MS. It has the same check, severity and
+   * subject as the "offline" finding that the other nodes record about this node, so the history merges the two into
+   * one event.
    */
   #ownFindings(down: readonly (readonly [Peer, Loss])[]): Finding[] {
     const { self } = this.tools;

@@ -20,7 +20,7 @@ export class DriveWatch {
   #evaluatedMs = -Infinity;
   /**
    * Whether each recorded rebuild has finished, by drive ID and start time. A drive still reports its last rebuild long
-   * afterwards, so those that ended before this node started are not recorded.
+   * afterwards, so rebuilds that ended before this node started are not recorded.
    */
   readonly #rebuilds = new Map<string, boolean>();
   readonly #startedMs: number;
@@ -60,7 +60,10 @@ export class DriveWatch {
     this.#recordRebuilds();
   }
 
-  /** A drive is slow by comparison, so the other drives of its set are described too, from what this node knows. */
+  /**
+   * Describes this node's drives for the health checks. A drive counts as slow by comparison with the rest of its
+   * erasure set, so the set's remote drives are included, from what this node already knows of them.
+   */
   async #describe(all: readonly DriveStatus[]): Promise<ServerInfo> {
     const { healing, deployment, nodes } = this.tools;
     const setOf = ({ poolIndex, setIndex }: DriveStatus): string => `${poolIndex} ${setIndex}`;

@@ -1,6 +1,6 @@
 /**
  * Runs the health checks that need the reports of all nodes, and takes the sample of used space that the event history
- * stores once a day. One node does this for all.
+ * stores once a day. One node does this for the whole cluster.
  */
 import { sum } from '../../../shared/base/index.js';
 import type { ServerInfo } from '../../../shared/client/admin/types.js';

@@ -6,13 +6,17 @@ import { evaluateChecks, type CheckedProblem } from '../../../shared/health/stat
 import type { ProblemFacts } from '../../../shared/history/index.js';
 
 /**
- * The checks that a drive's own node records. Only that node knows the cause, and it can record while it is cut off.
+ * The checks whose problems are recorded by the node that has the drive. Only that node knows the cause, and it can
+ * record the problem even while it is cut off from the cluster.
  */
 export const DRIVE_CHECKS: readonly string[] = ['drives', 'drive-errors', 'space', 'inodes'];
 const NODE_CHECKS: readonly string[] = ['nodes', 'clock', 'certificate'];
 const DETAIL_LENGTH_MAX = 300;
 
-/** Healing is left out: a rebuild is a job, and missed writes follow from an outage that has its own entry. */
+/**
+ * Returns the problems that the health checks find, except that a drive is being healed. The history already records a
+ * drive's rebuild as a job, and the outage that made a drive miss writes as a problem.
+ */
 export function findingsIn(info: ServerInfo, nowMs: number): ProblemFacts[] {
   const state = clusterState({ info, nowMs });
   const drives = new Map(
@@ -26,7 +30,8 @@ export function findingsIn(info: ServerInfo, nowMs: number): ProblemFacts[] {
       const drive = DRIVE_CHECKS.includes(check) ? drives.get(subject) : undefined;
       const condition = conditionOf(problem);
       const isSlow = condition === 'slow' && drive?.latencyMs !== undefined;
-      // Cut the advice after the semicolon from a drive's detail. The history outlives the problem, and so the advice.
+      // In a drive's detail, the text after the semicolon is advice on what to do. Remove it, because the history is
+      // still read after the problem has ended, when the advice is wrong.
       const reason = drive === undefined ? problem.detail : problem.detail.replace(/; .*/s, '');
       const detail = isSlow ? `${Math.round(drive.latencyMs)} ms per call` : reason.slice(0, DETAIL_LENGTH_MAX);
       const about = drive ? { drive: subject, node: drive.node } : NODE_CHECKS.includes(check) && { node: subject };

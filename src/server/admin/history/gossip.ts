@@ -15,7 +15,7 @@ const PING_MS = 2000;
 /** The result of the checks that need the reports of all nodes. */
 export interface Evaluation {
   readonly findings: readonly ProblemFacts[];
-  /** The nodes that did not report, whose problems neither begin nor end. */
+  /** The nodes that did not report. Their open problems stay open, because their state is unknown. */
   readonly silent: readonly string[];
   readonly sample: DailySample | undefined;
 }
@@ -23,20 +23,23 @@ export interface Evaluation {
 interface Message {
   readonly claims: Claims;
   readonly inheritedIds: readonly string[];
-  /** The processes of other nodes that the sender has lost. */
+  /** The process IDs of the nodes to which the sender has lost its connection. A restart changes a node's ID. */
   readonly lost: readonly string[];
   readonly evaluation?: Evaluation | undefined;
 }
 
 interface Reply {
   readonly endedIds: readonly string[];
-  /** Those of `lost` that have just answered the receiver. */
+  /** The IDs in the message's `lost` whose processes have just answered a ping from the replying node. */
   readonly reached: readonly string[];
 }
 
 export class Gossip {
   readonly peers: readonly Peer[];
-  /** The processes that take part. A node that is starting, or runs release 0.6, does not. */
+  /**
+   * The process ID, by node name, of each peer that has sent or answered an EXCHANGE message. A node that is still
+   * starting, or runs mts 0.6, does neither.
+   */
   readonly #members = new Map<string, string | undefined>();
 
   constructor(
@@ -56,7 +59,10 @@ export class Gossip {
     });
   }
 
-  /** The node that evaluates the checks of the whole cluster: the first by name among those that this node reaches. */
+  /**
+   * The node that evaluates the checks of the whole cluster: the first by name among this node and the connected peers
+   * in `#members`.
+   */
   get evaluator(): string {
     const members = this.peers.filter(
       ({ node, state, processId }) => state.kind === 'connected' && this.#members.get(node) === processId,
@@ -64,7 +70,10 @@ export class Gossip {
     return members.reduce((first, { node }) => (node < first ? node : first), this.self);
   }
 
-  /** Tells all connected nodes. Returns how many have answered, and which of the lost processes they reach. */
+  /**
+   * Sends this node's open problems, and `evaluation` if given, to all connected nodes. Returns how many have answered,
+   * and which of the process IDs in `lost` they reach.
+   */
   async exchange(
     lost: readonly string[],
     evaluation?: Evaluation,
@@ -88,8 +97,8 @@ export class Gossip {
   }
 
   /**
-   * The processes that answer a ping now. A connection's state is not enough: one to a dead machine looks intact for
-   * seconds.
+   * Returns the IDs of the given processes that answer a ping. The connection's state is not enough, because a
+   * connection to a dead machine looks intact for seconds.
    */
   async #reach(processIds: readonly string[]): Promise<string[]> {
     const pings = processIds.map(async (id) => {

@@ -1,8 +1,9 @@
 /**
- * The problems that this node currently observes, each with an entry in its event history. Several nodes observe a node
- * that is down, or a set without a quorum. They tell each other which problems they have open ("claims"), and an entry
- * links to that of another node if both are open for the same check and subject at that moment. This link, not a
- * comparison of times, makes them one event.
+ * The problems that this node currently observes, each with an entry in its event history. Several nodes can observe
+ * the same problem, such as a node that is down or an erasure set without a quorum. They tell each other which problems
+ * they have open ("claims"). If two nodes have a problem with the same check, severity and subject open at that moment,
+ * the receiver's entry stores the ID of the sender's entry (a "link"). This link, not a comparison of times, makes the
+ * two entries one event.
  */
 import type { Entry, ProblemFacts } from '../../../shared/history/index.js';
 import type { History } from '../../history/index.js';
@@ -15,9 +16,12 @@ export type Claims = readonly (readonly [key: string, id: string])[];
 
 interface Open {
   readonly entry: Entry;
-  /** The facts of this problem. They equal `entry.facts`, unless that entry sums up several problems. */
+  /**
+   * The facts of this problem. They equal `entry.facts`, unless the entry is a sum (`entry.sum`): on a day with too
+   * many entries, the history merges several problems into one entry.
+   */
   facts: ProblemFacts;
-  /** It was open when the node stopped, and has not been observed since. */
+  /** The problem was open when this node last stopped, and has not been observed since the restart. */
   isInherited: boolean;
 }
 
@@ -54,8 +58,9 @@ export class OpenProblems {
   }
 
   /**
-   * Begins the problems that are new, and ends those of the scope that are gone. True if one has begun.
-   * @param isUnknown keeps a problem open that could not be evaluated
+   * Opens a problem for each new finding, and ends the scope's problems that are not among the findings. Returns true
+   * if a problem was opened, or an inherited one was observed again.
+   * @param isUnknown true for a problem that could not be evaluated, which then stays open
    */
   update(scope: Scope, findings: readonly Finding[], isUnknown: (facts: ProblemFacts) => boolean): boolean {
     const found = new Map(findings.map((finding) => [keyOf(finding.facts), finding]));
@@ -87,7 +92,7 @@ export class OpenProblems {
     return this.#shared().flatMap(([key, { entry, isInherited }]) => (isInherited ? [] : [[key, entry.id] as const]));
   }
 
-  /** Links to the problems that another node has open too. */
+  /** For each claim of another node, links this node's entry for the same problem, unless that entry is inherited. */
   adopt(claims: Claims): void {
     for (const [key, id] of claims) {
       const open = this.#open.get(key);
@@ -104,7 +109,7 @@ export class OpenProblems {
     return this.#shared().flatMap(([, { entry, isInherited }]) => (isInherited ? idsOf(entry) : []));
   }
 
-  /** Those of the IDs whose problem this node has seen end. */
+  /** Returns the given entry IDs whose problem this node has seen end. */
   endedAmong(ids: readonly string[]): string[] {
     if (ids.length === 0) return [];
     const ended = this.history.own('problem').filter(({ endMs }) => endMs !== undefined);

@@ -19,7 +19,7 @@ const EVALUATION_MS = 60_000;
 const CHANGED_EVALUATION_MS = 5000;
 const CLOSE_MS = 500;
 
-/** Returns the function that stops it. */
+/** Starts the loops, and returns a function that stops them. */
 export function watchProblems(context: AdminContext, history: History, cluster: Cluster): () => Promise<void> {
   const { clock, nodes, log, statuses } = context;
   const problems = new OpenProblems(history);
@@ -37,7 +37,8 @@ export function watchProblems(context: AdminContext, history: History, cluster: 
 
   let evaluated = { states: '', atMs: clock.monotonicMs() };
   const evaluate = async (signal: AbortSignal): Promise<void> => {
-    // Read the time before any early return, because each read lets the history notice that this node's clock was set.
+    // Read the time before any early return. The history detects a jump of this node's clock only when its time is
+    // read.
     const nowMs = history.now();
     const ageMs = clock.monotonicMs() - evaluated.atMs;
     if (ageMs < CHANGED_EVALUATION_MS) return;

@@ -5,7 +5,7 @@ import type { Family } from './group.js';
 /** Other requests are served between batches of this many samples. */
 const SAMPLES_PER_TURN = 2000;
 
-/** Omits families without samples. */
+/** Omits a metric that has no samples, including its HELP and TYPE lines. */
 export async function renderMetrics(families: readonly Family[]): Promise<Buffer> {
   const chunks: Buffer[] = [];
   let lines: string[] = [];

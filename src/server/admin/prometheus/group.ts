@@ -1,4 +1,7 @@
-/** How metrics are declared. One declaration serves both API versions, `?list` and docs/reference/metrics.md. */
+/**
+ * How metrics are declared. One declaration is the source for MinIO's metrics APIs v2 and v3, for the `?list` response
+ * of v3, and for docs/reference/metrics.md.
+ */
 import type { ClusterFacts } from '../../../shared/health/index.js';
 import type { AdminContext } from '../context.js';
 import type { NodeReport } from '../node-report.js';
@@ -25,7 +28,10 @@ export type Labels<S> = Readonly<Record<string, (subject: S, context: AdminConte
 
 /** The name after the group's prefix: the same in both versions, or by version. */
 type Names = string | { readonly v2?: string; readonly v3?: string };
-/** undefined, where the quantity was not measured, omits the sample. A boolean is 1 or 0. */
+/**
+ * Returns a sample's value. A boolean becomes 1 or 0. undefined means that the quantity was not measured, and omits the
+ * sample.
+ */
 type Measure<S> = (subject: S) => number | boolean | undefined;
 
 export interface Metric<S> {
@@ -49,7 +55,7 @@ interface Declaration<S> {
     readonly prefix: string;
     readonly labels: Labels<S>;
   };
-  /** The prefix follows from the path: `/system/drive` gives `minio_system_drive_`. */
+  /** `prefix` defaults to one that is derived from the path: `/system/drive` gives `minio_system_drive_`. */
   readonly v3?: { readonly path: string; readonly prefix?: string; readonly labels: Labels<S> };
   readonly metrics: readonly Metric<S>[];
 }
@@ -74,8 +80,8 @@ export interface MetricGroup {
 }
 
 /**
- * Declares metrics that have one sample for each subject, such as a node, a drive or a bucket. It takes two calls so
- * that the type of the subjects is known in the declaration.
+ * Declares metrics that have one sample for each subject, such as a node, a drive or a bucket. It is curried, so that
+ * TypeScript infers the subject type `S` from the first call before it checks the declaration.
  */
 export const metricGroup =
   <S>(subjects: Subjects<S>) =>
@@ -118,7 +124,10 @@ export interface OfNode {
   readonly node: NodeReport;
 }
 
-/** The `server` label of a node's own quantities, and of those of the whole cluster. */
+/**
+ * The `server` label. NODE_LABEL names the node that a quantity belongs to. CLUSTER_LABEL, for quantities of the whole
+ * cluster, names the node that serves the scrape.
+ */
 export const NODE_LABEL: Labels<OfNode> = { server: ({ node }) => node.endpoint };
 export const CLUSTER_LABEL: Labels<unknown> = { server: (_, { nodes }) => nodes.self };
 

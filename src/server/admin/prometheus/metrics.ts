@@ -5,7 +5,10 @@ import { METRIC_GROUPS } from './catalog.js';
 import { renderMetrics } from './exposition.js';
 import { V2_ENDPOINTS, type ApiVersion, type Descriptor, type MetricGroup, type Scrape } from './group.js';
 
-/** Existing scrape jobs for these paths succeed even if mts has no metrics there. */
+/**
+ * Paths of MinIO for which mts has no metrics. They return an empty response instead of 404, so that existing scrape
+ * jobs succeed.
+ */
 const OTHER_V3_PATHS = ['/debug/go'];
 
 /** @param name `cluster`, `node`, `bucket` or `resource`. Returns undefined for any other. */
@@ -17,10 +20,11 @@ export function metricsV2(context: AdminContext, name: string): Promise<AdminRes
 }
 
 /**
- * Serves the groups at and below a path. Those below `/bucket` are served only for a bucket named at the end of the
- * path.
+ * Serves the metric groups at and below a path. The groups below `/bucket` are measured only if the path ends with a
+ * bucket's name, as in `/bucket/api/photos`.
  *
- * @param list describes the metrics instead of measuring them
+ * @param given the URL path after `/minio/metrics/v3`
+ * @param list if set, the metrics are described in this format instead of being measured
  */
 export async function metricsV3(
   context: AdminContext,

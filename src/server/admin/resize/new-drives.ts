@@ -1,5 +1,6 @@
 /**
- * Examines and reserves this node's directories to which `mts cluster resize` would move the data. They need not exist.
+ * Examines and reserves this node's new drives: the directories to which `mts cluster resize` would move the data. The
+ * directories need not exist yet.
  */
 import { access, constants, mkdir, opendir, readFile, realpath, stat, statfs, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -27,8 +28,8 @@ export interface NewDrivesQuery {
   /** The IDs of the erasure sets that are being served. */
   readonly setIds: readonly string[];
   /**
-   * If set, it is written to a file on each usable new drive. That keeps a server from formatting it as a new
-   * deployment.
+   * If set, this text is written to a marker file on each usable new drive that is not formatted yet. The file reserves
+   * the drive: it keeps a server from formatting the drive as a new deployment.
    */
   readonly mark?: string;
 }
@@ -61,7 +62,7 @@ async function examine(
       throw new Error(`it is inside the drive ${dirname(inner)}, where it would appear as a bucket`);
   const format = await formatOf(real);
   if (format === undefined && existing === real) await checkEmpty(real);
-  // A formatted drive is accepted only if an earlier attempt at this resize can have formatted it.
+  // Accept a formatted drive only if an earlier attempt at this resize could have formatted it.
   if (format !== undefined) {
     if (format.deploymentId !== query.deploymentId) throw new Error('it belongs to another deployment');
     if (query.setIds.includes(format.sets[0]?.[0] ?? '')) throw new Error('it is one of the current drives');

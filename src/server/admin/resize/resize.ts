@@ -1,6 +1,7 @@
 /**
  * The admin calls of `mts cluster resize`, which moves all data to a new layout of drives. They combine the store's
- * plan with the server arguments for each step, and with a check of the new drives on every node.
+ * plan for the move with a check of the new drives on every node, and with the server's command-line arguments for each
+ * step: `from` (the old drives), `both` (old and new drives, during the move) and `to` (the new drives).
  */
 import { plural, UsageError } from '../../../shared/base/index.js';
 import {
@@ -67,7 +68,10 @@ async function takeStep(context: AdminContext, request: AdminRequest, action: 'p
 const targetPools = ({ layout, isReversed }: ResizeArguments): typeof layout.pools =>
   layout.pools.filter(({ isAdded = false }) => isAdded !== isReversed);
 
-/** Throws a UsageError if the wanted layout could not start with the settings. */
+/**
+ * The standard parity of the new layout. Throws a UsageError if the configured storage classes do not fit its erasure
+ * set sizes.
+ */
 async function targetParity({ environment, settings }: AdminContext, steps: ResizeArguments): Promise<number> {
   const current = new Settings(environment, await settings.read());
   return storageClasses({
@@ -77,7 +81,10 @@ async function targetParity({ environment, settings }: AdminContext, steps: Resi
   }).standard;
 }
 
-/** Has each node check its new drives. With `mark`, the nodes also reserve them by writing it to a file there. */
+/**
+ * Has each node check its new drives. If `mark` is given, the nodes also reserve the drives by writing that text to a
+ * marker file on each.
+ */
 async function examine(
   { layout, deployment, health, nodes }: AdminContext,
   steps: ResizeArguments,

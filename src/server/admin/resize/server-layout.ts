@@ -14,13 +14,16 @@ export interface LayoutSettings extends PlanOptions {
   readonly listen: ListenAddress;
   readonly scheme: 'http' | 'https';
   readonly setDriveCount: string | undefined;
-  /** What this node found on the old drives, if its start has completed a resize. */
+  /**
+   * What is left on this node's old drives, which a resize has emptied. Set only if this start of the node completed
+   * the resize.
+   */
   readonly ownOldDrives?: Promise<readonly OldDrive[]> | undefined;
 }
 
 export interface ServerLayout extends LayoutSettings {
   readonly examine: (query: NewDrivesQuery) => Promise<NodeResults<NewDrive[]>>;
-  /** Each old drive, as the node that has it reports it. */
+  /** Asks all nodes what is left on the old drives, and returns one entry for each drive. */
   readonly oldDrives: () => Promise<OldDrive[]>;
 }
 

@@ -23,7 +23,7 @@ import { isTombstone } from './silo-records.js';
 
 const BUILT_IN = builtInPolicies();
 
-/** A named policy with its source document. */
+/** A named policy. `document` is the JSON that it was parsed from. */
 export interface StoredPolicy {
   readonly policy: Policy;
   readonly document: unknown;
@@ -132,7 +132,8 @@ export class Directory {
 
   /**
    * By path: the policies, attachments and groups that the drives have lost. `doubtful`: the drives hold remains of the
-   * document that either a loss or a deletion could explain.
+   * document that are probably from a deletion, but could be from a loss. Such a document counts as deleted, with the
+   * exceptions in `lossAffecting`.
    */
   readonly #losses = new Map<string, 'lost' | 'doubtful'>();
   readonly losses: ReadonlyMap<string, 'lost' | 'doubtful'> = this.#losses;
@@ -154,8 +155,9 @@ export class Directory {
 
   /**
    * Records whether the drives have lost a document.
-   * @param loss undefined if the document is intact or counts as deleted. `ambiguous`: lost, unless MinIO deleted it,
-   * which leaves the same remains. It is treated as `lost`, except for a group (see `#lostGroupOf`).
+   * @param loss undefined if the document is intact or counts as deleted. `doubtful`: see `#losses`. `ambiguous`: the
+   * document looks lost, but a deletion by MinIO leaves the same remains. An `ambiguous` document is treated as `lost`,
+   * except for a group (see `#lostGroupOf`).
    */
   setLoss(path: string, loss: 'lost' | 'ambiguous' | 'doubtful' | undefined): void {
     if (loss === undefined && !this.#losses.has(path)) return;
@@ -251,7 +253,7 @@ export class Directory {
     return [...new Set(names)].flatMap((name) => this.#policies.get(name)?.policy ?? BUILT_IN.get(name) ?? []);
   }
 
-  /** Includes the source document. */
+  /** A stored or built-in policy, with the JSON that it was parsed from. */
   policy(name: string): StoredPolicy | undefined {
     const policy = BUILT_IN.get(name);
     const builtIn = policy && {

@@ -25,7 +25,7 @@ export interface Account {
   /** The display name and description of an access key. */
   readonly name: string;
   readonly description: string;
-  /** The lines of a user's SSH public keys; absent if the user never had one. Only mts stores them. */
+  /** A user's SSH public keys, as `authorized_keys` lines; absent if the user never had one. Only mts stores them. */
   readonly sshKeys?: readonly string[];
   /** Distinguishes a user from earlier ones with the same name. Only mts stores it. */
   readonly createdAt?: string | undefined;
@@ -75,7 +75,7 @@ export function identityAt(path: string): { readonly kind: IdentityKind; readonl
 /** The service account that all sites of a site replication share. Its secret key signs their session tokens. */
 export const SITE_ACCESS_KEY = 'site-replicator-0';
 
-/** The default for a document without a timestamp: the zero time of the servers that write them. */
+/** The default for a document without a timestamp: Go's zero time, which MinIO writes for an unset time. */
 const NO_TIME = '0001-01-01T00:00:00Z';
 
 /** Returns undefined unless the bytes are a JSON object, and for a tombstone (a document that marks a deletion). */
@@ -98,7 +98,7 @@ const textsOf = (value: unknown): readonly string[] =>
   Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
 export const isOff = (status: unknown): boolean => status === 'off' || status === 'disabled';
 
-/** `identity.json`. Returns undefined if it has no credentials. */
+/** Parses an `identity.json`. Returns undefined if it has no credentials. */
 export function accountOf(document: Document, name: string): Account | undefined {
   const credentials = objectOf(document['credentials']);
   const secretKey = textOf(credentials?.['secretKey']);
@@ -123,7 +123,7 @@ export function accountOf(document: Document, name: string): Account | undefined
   };
 }
 
-/** `members.json`. */
+/** Parses a group's `members.json`. */
 export function groupOf(document: Document): Group {
   return {
     isEnabled: !isOff(document['status']),
@@ -133,12 +133,12 @@ export function groupOf(document: Document): Group {
   };
 }
 
-/** The document in `policy.json`, which had no wrapper until 2022. */
+/** The policy in a `policy.json`. It is in the field `Policy`, or is the whole file if MinIO wrote it before 2022. */
 export function policyDocumentOf(document: Document): unknown {
   return document['Policy'] ?? document;
 }
 
-/** `policydb/.../<name>.json`. */
+/** Parses a `policydb/.../<name>.json`. */
 export function attachmentOf(document: Document): Attachment {
   return { policies: namesIn(document['policy']), updatedAt: timeOf(document['updatedAt']) };
 }

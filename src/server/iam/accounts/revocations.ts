@@ -1,11 +1,12 @@
 /**
  * Silo, a fork of MinIO, records when a user or group was deleted, which revokes its older access keys, memberships and
- * policy attachments. This file keeps those out of the in-memory directory, in whatever order documents are loaded.
+ * policy attachments. This file keeps the revoked entries out of the directory (the in-memory index of identities), in
+ * whatever order the stored IAM files (documents) are loaded.
  */
 import { identityAt, pathOf, type Account, type Attachment, type Document, type Group } from './documents.js';
 import { isGrantedAfter, isIssuedAfter, revokedUntil } from './silo-records.js';
 
-/** The part of the in-memory index of identities (the directory) that revocations concern. */
+/** The part of the directory that revocations concern. */
 interface Entries {
   readonly accessKeys: ReadonlyMap<string, Account>;
   readonly temporary: ReadonlyMap<string, Account>;

@@ -7,7 +7,10 @@ export { decodeJwt as tokenClaims, signJwt as signToken } from '../../../shared/
 
 export type Claims = JwtClaims;
 
-/** Returns the claims; undefined if the token is malformed or has another secret. Older tokens use shorter hashes. */
+/**
+ * Returns the claims; undefined if the token is malformed or was not signed with `secret`. HS384 and HS256 are accepted
+ * because older tokens use them.
+ */
 export const openToken = (token: string, secret: string): Claims | undefined =>
   verifyJwt(token, secret, ['HS512', 'HS384', 'HS256']);
 

@@ -12,7 +12,10 @@ const RECORD_FIELDS = new Set(['deleted', 'revokedbefore', 'membergrants']);
 /** Revokes everything: for an identity that is deleted, or whose revocation time cannot be parsed. */
 const END_OF_TIME_NS = 2n ** 80n;
 
-/** Go matches JSON names without regard to case, and Silo's document types spell them differently. */
+/**
+ * Finds a field regardless of case, as Go's JSON decoder does. Silo's document types capitalize the same field
+ * differently.
+ */
 function fieldOf(document: Fields, lowerCaseName: string): unknown {
   for (const name in document) if (name.toLowerCase() === lowerCaseName) return document[name];
   return undefined;
@@ -41,8 +44,9 @@ export const isGrantedAfter = (time: unknown, revokedNs: bigint | undefined): bo
   revokedNs === undefined || (timeOf(time) ?? ZERO_TIME_NS) > revokedNs;
 
 /**
- * True if credentials were issued after their user's revocation. This is read from the session token, because the time
- * of the document changes with every edit.
+ * True if credentials were issued after their user's revocation. Their session token names the user's latest revocation
+ * at the time they were issued (`siloParentRevocation`), which must not be older than `revokedNs`. The time of their
+ * document is of no use, because it changes with every edit.
  */
 export const isIssuedAfter = (sessionToken: string, revokedNs: bigint | undefined): boolean =>
   revokedNs === undefined || (timeOf(tokenClaims(sessionToken)['siloParentRevocation']) ?? ZERO_TIME_NS) >= revokedNs;

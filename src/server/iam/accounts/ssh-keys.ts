@@ -9,10 +9,13 @@ export interface SshKeyLine {
   readonly comment: string;
 }
 
-/** 0 unless the name is that of an ECDSA key or signature. */
+/** The curve's size in bits for an ECDSA key or signature type, such as `ecdsa-sha2-nistp256`; otherwise 0. */
 export const curveBits = (name: string): number => Number(/^ecdsa-sha2-nistp(256|384|521)$/.exec(name)?.[1] ?? 0);
 
-/** Reads the fields that follow the type. Throws if they are invalid or the type is not supported. */
+/**
+ * Reads the fields that follow the key type in a key's binary encoding. Throws if they are invalid or the type is not
+ * supported.
+ */
 export const readSshKey = (type: string, nextField: () => Buffer): KeyObject =>
   createPublicKey({ format: 'jwk', key: readJwk(type, nextField) });
 
@@ -27,7 +30,10 @@ function readJwk(type: string, nextField: () => Buffer): JsonWebKey {
   return { kty: 'EC', crv: `P-${bits}`, x: point.toString('base64url', 0, half), y: point.toString('base64url', half) };
 }
 
-/** `TYPE BASE64 [COMMENT]`. Undefined for any other line, such as one with options, which would not be enforced. */
+/**
+ * Parses `TYPE BASE64 [COMMENT]`. Returns undefined for any other line. That includes a line with options such as
+ * `from=`, because the server would not enforce them.
+ */
 export function parseKeyLine(line: string): SshKeyLine | undefined {
   const [type = '', encoded = '', ...words] = line.trim().split(/\s+/);
   const blob = Buffer.from(encoded, 'base64');

@@ -37,7 +37,10 @@ export interface TemporaryCredentials extends Pick<Account, 'accessKey' | 'secre
   readonly expiresMs: number;
 }
 
-/** `signer`: the root user's secret key. Throws duration-invalid, policy-invalid. */
+/**
+ * `signer` is the secret key that signs the session token: the root user's, or the one that replicated sites share.
+ * Throws duration-invalid, policy-invalid.
+ */
 export function newTemporary(
   { user, claims: sourceClaims, endsMs, endsLatestMs = Infinity }: CredentialOwner,
   { seconds, policy, revokeType }: TemporaryCredentialOptions,
@@ -66,7 +69,7 @@ export function newTemporary(
   };
 }
 
-/** In base64, as tokens carry it. */
+/** Validates a session policy, and returns it in base64, as a session token carries it. */
 function checkedPolicy(text: string): string {
   if (text.length > POLICY_LENGTH_MAX)
     throw new StorageError('policy-invalid', `A session policy must not exceed ${POLICY_LENGTH_MAX} characters`);

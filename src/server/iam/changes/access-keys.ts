@@ -45,8 +45,9 @@ export async function addAccessKey(draft: Draft, options: NewAccessKey): Promise
 }
 
 /**
- * Creates or replaces an access key from an export in one write, so a refused one leaves the existing key as it is. The
- * limits on the name, description and lifetime of new keys do not apply: the exporting server may have had others.
+ * Creates or replaces an access key from an export. It takes one write, so if the import is refused, the existing key
+ * stays as it is. The limits on the name, description and lifetime of new keys do not apply, because the exporting
+ * server may have had different limits.
  */
 export function importAccessKey(draft: Draft, options: NewAccessKey): Promise<Account> {
   return putAccessKey(draft, options, true);
@@ -106,7 +107,8 @@ async function write(draft: Draft, accessKey: string, credentials: Document): Pr
 }
 
 /**
- * The document with changed attributes. The session token holds the key's policy, and is signed again with its secret.
+ * Returns a key's stored credentials with `attributes` applied. The session token holds the key's policy, and is signed
+ * again with the key's secret key.
  */
 function changed(before: Document, claims: Claims, attributes: AccessKeyInfo): Document {
   const { name, description, expires, isEnabled } = attributes;

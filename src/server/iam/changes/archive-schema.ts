@@ -30,7 +30,7 @@ const text = defineSchema((v) => v.nullish(v.string(), ''));
 const texts = defineSchema((v) => v.nullish(v.array(v.string()), []));
 const version = defineSchema((v) => v.nullish(v.number()));
 
-/** True if enabled. */
+/** Parses a status to true if it means enabled. An empty status means enabled. */
 const status = defineSchema((v) =>
   v.pipe(
     text(),

@@ -15,7 +15,10 @@ import { putUser } from './users.js';
 
 const MAPPINGS = ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const;
 const isMapping = (kind: ArchiveKind): kind is (typeof MAPPINGS)[number] => kind.endsWith('_mappings');
-/** Documents per notification to the other processes, which must be able to load them within one second. */
+/**
+ * After this many imported entries, the other server processes are told to load them. A batch must be small enough for
+ * them to load within one second.
+ */
 const PUBLISHED_AT_ONCE = 256;
 
 export interface Imported {
@@ -91,8 +94,8 @@ export async function importIdentities(
     const problem = `${missing} was not imported and may restrict the user; correct it and import again`;
     throw new StorageError('identity-refused', `The user ${name} is stored but disabled, because ${problem}`);
   });
-  // An access key cannot own another access key. Keys that name one as their owner are imported last, so that the check
-  // finds that owner and refuses them.
+  // An access key cannot own another access key. A key whose parent is another key of the archive is imported last, so
+  // that the parent already exists and `importAccessKey` refuses the key.
   const keys = [...(archive.svcaccts ?? [])];
   const isOfKey = ([, { parent }]: (typeof keys)[number]): boolean => archive.svcaccts?.has(parent) === true;
   for (const some of [keys.filter((key) => !isOfKey(key)), ...keys.filter(isOfKey).map((key) => [key])])
@@ -186,8 +189,9 @@ function outcomesOf(archive: IdentityArchive, entries: Entries): Imported[] {
 
 function holderOf(draft: Draft, kind: ArchiveKind, name: string): PolicyHolder {
   if (kind !== 'group_mappings') return kind === 'user_mappings' ? { user: name } : { externalUser: name };
-  // Return `externalGroup` even for a built-in group: that form skips the check that would refuse a disabled group. The
-  // group's existence is checked here instead, except for an LDAP group, where that is not possible.
+  // Return `externalGroup` even for a built-in group, because `setPolicies` refuses a disabled `group`, but does not
+  // check an `externalGroup` at all. So check here that the group exists, except for an LDAP group, where that is not
+  // possible.
   if (!isExternalGroup(name)) knownGroup(draft, name);
   return { externalGroup: name };
 }
@@ -218,7 +222,8 @@ function keyIn(accessKey: string, key: ArchivedKey): NewAccessKey {
   refuseSiteKey(accessKey);
   if (key.accessKey !== '' && key.accessKey !== accessKey)
     throw new StorageError('access-key-invalid', 'The field accessKey differs from the name of its entry');
-  // MinIO also exports the policy as plain text; that copy would outlive a change of the policy.
+  // MinIO also exports the key's policy as plain text in this claim. Drop it, because it would keep the old text after
+  // a change of the policy.
   const { 'sessionPolicy-extracted': _, ...claims } = Object.fromEntries(key.claims);
   return {
     accessKey,

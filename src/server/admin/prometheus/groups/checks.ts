@@ -1,4 +1,4 @@
-/** The results of the health checks. They are evaluated for a scrape, so a server that nobody scrapes does no work. */
+/** The results of the health checks. This module evaluates them on each scrape, and does no work between scrapes. */
 import { withLimit } from '../../../../shared/base/index.js';
 import type { ServerInfo } from '../../../../shared/client/admin/types.js';
 import { HEALTH_CHECKS } from '../../../../shared/health/status/checks/list.js';
@@ -46,7 +46,10 @@ async function maintenanceOf(scrape: Scrape): Promise<{ pool: number; set: numbe
   return state.sets.map((view) => ({ pool: view.pool, set: view.set, isAnnounced: announced.has(view) }));
 }
 
-/** Without the state, the checks have no samples, because 0 would say that they passed. */
+/**
+ * If the cluster's state could not be read in time, the only sample is that of the check `nodes` with the severity
+ * `unknown`. The others are omitted, because a value of 0 would say that the checks passed.
+ */
 async function resultsOf(scrape: Scrape): Promise<Result[]> {
   const problems = await problemsOf(scrape);
   const unknown = { check: 'nodes', severity: 'unknown', isFailing: problems === undefined };

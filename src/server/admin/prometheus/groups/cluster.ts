@@ -22,7 +22,9 @@ const inState = (items: readonly { readonly state: string }[], state: string): n
 
 interface Storage {
   readonly drives: NodeReport['drives'];
-  /** The drives whose space is summed. */
+  /**
+   * The drives whose space is summed. A disk that serves several pools, as during a resize, is included for only one.
+   */
   readonly counted: NodeReport['drives'];
   readonly sets: readonly ErasureSet[];
 }

@@ -10,7 +10,7 @@ import { percentOf } from '../../../../engine/jobs/index.js';
 import { CLUSTER_LABEL, gauge, metricGroup, NODE_LABEL, perNode, type Labels, type Scrape } from '../group.js';
 
 interface SetHealth extends SetFacts, SetTolerance {
-  /** Also true for a full set, as long as another pool takes the new objects. */
+  /** True if the set has write quorum. Also true if the set is full, as long as another pool takes the new objects. */
   readonly takesWrites: boolean;
 }
 

@@ -1,4 +1,7 @@
-/** Bucket and site replication. Counters start when a node begins to send for a bucket. */
+/**
+ * Bucket and site replication. One node replicates each bucket, and the bucket's counters start when that node takes on
+ * this task.
+ */
 import { getOrInsert } from '../../../../shared/base/index.js';
 import type {
   Amount,
@@ -180,7 +183,7 @@ async function senders(scrape: Scrape): Promise<Sender[]> {
 
 /**
  * Three gauges for one quantity: its current value, its average and its maximum.
- * @param current the prefix of MinIO's name for the first, such as `last_minute`
+ * @param current the prefix of MinIO's name for the gauge of the current value, such as `last_minute`
  */
 function levelMetrics(
   of: keyof Load,
@@ -215,7 +218,10 @@ const queues = metricGroup(senders)({
   ],
 });
 
-/** One sample for each node and remote server. If any target on that server is offline, the sample shows that one. */
+/**
+ * One sample for each node and remote server. A remote server can have several targets. If one of them is offline, the
+ * sample has that target's values.
+ */
 const links = metricGroup(async (scrape) =>
   (await senders(scrape)).flatMap(({ node, targets }) => {
     const onlineFirst = targets.toSorted((a, b) => Number(b.online) - Number(a.online));

@@ -47,7 +47,8 @@ function cumulated(operation: Operation): (Operation & { readonly le: string; re
   let count = 0;
   return operation.counts.firstByte.map((requests, index) => {
     const bound = FIRST_BYTE_BOUNDS_SECONDS[index];
-    // As in MinIO, with three decimals: queries select these labels as text.
+    // Format the bound as MinIO does, with three decimals (four if needed), because queries match the `le` label as
+    // text.
     const le = bound === undefined ? '+Inf' : bound.toFixed(4).replace(/0$/, '');
     return { ...operation, le, count: (count += requests) };
   });

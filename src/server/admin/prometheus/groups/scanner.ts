@@ -13,7 +13,7 @@ import {
 
 const eachScanner = perNode(({ scanner }) => (scanner?.totals === undefined ? [] : [scanner.totals]));
 
-/** undefined before the first scan cycle. */
+/** The time since the scanner last finished a cycle; 0 while it runs, and undefined before its first cycle. */
 function idleMs({ node: { scanner, nowMs } }: OfNode): number | undefined {
   if (scanner?.isRunning === true) return 0;
   return scanner?.finishedMs === undefined ? undefined : Math.max(0, nowMs - scanner.finishedMs);

@@ -16,7 +16,7 @@ import {
 
 interface Target extends DeliveryState {
   readonly id: string;
-  /** `webhook`, `audit_kafka`. */
+  /** The target's type, such as `webhook` or `audit_kafka`. */
   readonly kind: string;
 }
 

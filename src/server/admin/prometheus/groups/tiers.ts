@@ -3,7 +3,7 @@ import { TIER_READ_BOUNDS_SECONDS } from '../../../tiers/index.js';
 import { usageByTier } from '../../tier-usage.js';
 import { CLUSTER_LABEL, counter, gauge, metricGroup, NODE_ENDPOINTS, NODE_LABEL, perNode } from '../group.js';
 
-/** As in MinIO, the drives count as the tier STANDARD. */
+/** As in MinIO, data on the cluster's own drives is reported as the tier STANDARD. */
 const usage = metricGroup(({ context }) => {
   const tiers = [...usageByTier(context.healing)].map(([tier, amounts]) => ({ tier, ...amounts }));
   return tiers.length > 1 ? tiers : [];

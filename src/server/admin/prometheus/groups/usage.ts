@@ -27,7 +27,7 @@ const VERSION_RANGES = [
   'GREATER_THAN_10000',
 ];
 
-/** Bucket settings that are read at the same time. */
+/** How many buckets' settings are read concurrently. */
 const READS_AT_ONCE = 16;
 
 /** One bucket, or all of them. */
@@ -55,7 +55,7 @@ interface Scope {
   readonly labels: Labels<{ readonly bucket: string }>;
   readonly endpoint: 'cluster' | 'bucket';
   readonly path: string;
-  /** The v3 names that differ between the scopes. */
+  /** The v3 metric names that differ between the cluster-wide and the per-bucket metrics. */
   readonly names: { readonly objects: string; readonly sizes: string; readonly versions: string };
 }
 
