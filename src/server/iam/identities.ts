@@ -2,8 +2,9 @@
  * This process's cache of a deployment's identities: loaded from the drives after startup, looked up if an access key
  * is unknown, and reloaded when another process changes them.
  *
- * A document is the stored file of one identity. The directory is a process's in-memory index of all users, groups,
- * policies and credentials. A document is lost if too few drives hold it to read it, although nobody has deleted it.
+ * A document is the stored file of one identity. An account is a user, an access key or a set of temporary credentials.
+ * The directory is a process's in-memory index of all users, groups, policies and credentials. A document is lost if
+ * too few drives hold it to read it, although nobody has deleted it.
  */
 import {
   errorMessage,
@@ -30,7 +31,7 @@ interface Listed {
 export interface IamDocuments {
   /** Lists the documents under a prefix, unordered. The tag changes with every write. */
   list(folder: string): AsyncIterable<Listed>;
-  /** Absent where the drives keep no remains of lost documents. */
+  /** Tells lost documents from deleted ones. If it is absent, every missing document counts as deleted. */
   readonly losses?: IamLosses | undefined;
   /** Decrypts if necessary. Returns undefined if the document or its key is missing. Throws store errors. */
   read(path: string): Promise<Uint8Array | undefined>;
@@ -45,8 +46,8 @@ export interface IamDocuments {
   /** True if a change must write one document at a time. */
   readonly isSerial?: boolean;
   /**
-   * Reports new temporary credentials, which are written without the lock of all identities. A revocation in another
-   * process could otherwise miss them.
+   * Reports that the document of new temporary credentials was written. Such a write does not take the cluster-wide
+   * lock for IAM changes, so without this report another process that revokes the user's credentials could miss them.
    */
   issued?(path: string): Promise<void>;
   /** Called after a change, with no lock held, before the change is acknowledged. Never rejects. */
@@ -55,7 +56,10 @@ export interface IamDocuments {
 
 /** The prefixes of the documents without which no permissions can be evaluated. */
 const RIGHTS = ['policies/', 'groups/', 'policydb/groups/'];
-/** An account is loaded after its dependencies: its policies and its parent user. */
+/**
+ * The prefixes of accounts and their policy attachments, in loading order. An account is loaded after the documents
+ * that it depends on: its policy attachments and its parent user.
+ */
 const ACCOUNTS = ['policydb/users/', 'policydb/sts-users/', 'users/', 'service-accounts/', 'sts/'];
 
 const READ_AT_ONCE = 32;
@@ -120,7 +124,7 @@ export class Identities {
     return this.#directory;
   }
 
-  /** Resolves when all are read, or the server closes. Never rejects. */
+  /** Starts loading, once. Resolves when all documents are read, or the server closes. Never rejects. */
   load(): Promise<void> {
     this.#rights ??= this.#loadWithRetry(RIGHTS).then(() => void (this.#hasRights = !this.#closing.signal.aborted));
     return (this.#all ??= this.#rights
@@ -133,7 +137,7 @@ export class Identities {
    * or loading may not have reached it yet.
    */
   async look(accessKey: string): Promise<boolean> {
-    // An access key with such a segment would resolve to the path of another document.
+    // The access key becomes part of a path. With an empty, `.` or `..` segment, that path could name another document.
     if (accessKey.split('/').some((part) => part === '' || part === '.' || part === '..')) return false;
     if (this.#looks >= LOOKS_MAX && this.#isComplete) return false;
     this.#looks++;
@@ -199,7 +203,10 @@ export class Identities {
     return this.#reload([...new Set([...paths, ...this.#unreadable, ...this.#changing])]);
   }
 
-  /** Runs a write and loads its result. A write that fails or has not returned yet may still be on the drives. */
+  /**
+   * Runs a write and then reloads the document. It reloads after a failure too, because a failed write may have reached
+   * the drives. For the same reason, `reload` includes the document while the write is in progress.
+   */
   async change(path: string, write: () => Promise<void>): Promise<void> {
     this.#changing.add(path);
     await write().finally(() => this.learn([path]).then(() => this.#changing.delete(path)));
@@ -227,8 +234,8 @@ export class Identities {
   async refresh(only?: readonly string[]): Promise<readonly string[]> {
     await this.whole();
     const folders = only ?? [...RIGHTS, ...ACCOUNTS];
-    // Only a full refresh scans the drives for losses. A partial one can run before every removal of a user, so it
-    // checks only the documents that this process knows.
+    // Only a full refresh scans the drives for lost documents. A partial one must be cheap, because it can run before
+    // every removal of a user, so it detects the loss only of documents that this process already knows.
     if (only === undefined) await this.documents.losses?.scan(canDeny);
     const listed = new Map<string, string>();
     const gone = new Set([...this.#tags.keys()].filter((path) => folders.some((folder) => path.startsWith(folder))));
@@ -313,8 +320,9 @@ export class Identities {
   }
 
   /**
-   * Tracks a document that was read without a listing. A tag from an earlier listing is kept, so that the next refresh
-   * still detects the change and reports it to the request workers.
+   * Tracks a document that was read without a listing. A tag from an earlier listing is kept, so that the next
+   * `refresh` still returns the path as changed. Its caller passes such paths on to the node's worker processes, which
+   * have their own caches.
    */
   #trackUnlisted(path: string, exists: boolean): void {
     if ((this.#tags.get(path) ?? UNLISTED) !== UNLISTED) return;

@@ -14,9 +14,16 @@ export interface IamLosses {
   /**
    * Lists the documents below `folder`, each with a tag that changes with every write. Those that are lost, or on which
    * the drives disagree, have an empty tag.
+   *
+   * @param isRefresh true if the caller has listed `folder` before; the listing then waits only briefly for a hung
+   * drive
    */
   list(folder: string, isRefresh: boolean): Promise<readonly { readonly path: string; readonly tag: string }[]>;
-  /** Whether a document that is missing or unreadable was lost or deleted. */
+  /**
+   * Classifies a document that is missing or unreadable. `lost`: it is lost. `ambiguous`: it is reported as lost, but a
+   * deletion by MinIO leaves the same remains. `doubtful`: it was probably deleted, or only offline drives can tell.
+   * `settled`: its remains count as a deletion. Undefined: there is no sign of a loss.
+   */
   of(path: string): Promise<DocumentLoss | undefined>;
   /** True if the latest read found the document, but the server lacks the key that decrypts it. */
   isUndecryptable(path: string): boolean;
@@ -32,7 +39,8 @@ export const isRestricting = (path: string): boolean => /^(?:policies|policydb|g
 
 /**
  * True if the loss of this document can be a reason to deny requests. A document that was probably deleted counts as
- * lost only while another one refers to it. Nothing refers to an attachment, so a probably deleted one never counts.
+ * lost only while another document refers to it, as an attachment refers to a policy. Nothing refers to an attachment
+ * (`policydb/`), so a probably deleted attachment never counts.
  */
 export const canDeny = (path: string, isProbablyDeleted: boolean): boolean =>
   isRestricting(path) && !(isProbablyDeleted && path.startsWith('policydb/'));
@@ -64,6 +72,6 @@ export async function readOrLoss(
   if (bytes === undefined && losses?.isUndecryptable(path) === true) return { loss: 'lost' };
   if (bytes !== undefined || !isSuspect || losses === undefined) return { bytes };
   const loss = await losses.of(path);
-  // If it is neither lost nor deleted, it may have been restored since the first read, so read it once more.
+  // If there is no sign of a loss, the document may have been restored since the first read, so read it once more.
   return loss === undefined ? readOrLoss(source, path, false) : { loss };
 }

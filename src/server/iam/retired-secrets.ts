@@ -91,7 +91,7 @@ export class RetiredSecrets {
     };
   }
 
-  /** Records a former secret key of an account. The caller holds `lock`, the lock of all identities. */
+  /** Records a former secret key of an account. The caller holds `lock`, the cluster-wide lock for IAM changes. */
   async add(name: string, secret: string, lock: Guard): Promise<void> {
     const path = pathOf(name);
     await getOrInsert(this.#editing, path, () => new Slots(1)).run(() => this.#addTo(path, name, secret, lock));

@@ -6,11 +6,11 @@
 import { charges, onRoom } from '../../shared/base/index.js';
 import type { Resource } from './errors.js';
 
-/** The memory of a paused transfer, not counting its data blocks. */
+/** The memory that is counted for each running request: what a paused transfer uses, apart from its object data. */
 export const REQUEST_BYTES = 192 * 1024;
 
 export interface RequestLimits {
-  /** This node's part of `requests_max`. Without it, the memory is the limit. */
+  /** This node's share of the cluster's `requests_max`. If it is undefined, available memory limits the requests. */
   readonly runningMax: number | undefined;
   readonly waitingMax: number;
   readonly waitMs: number;

@@ -1,6 +1,6 @@
 /**
- * The HTTP status and message of each S3 error code. They are those that Amazon documents, because some clients compare
- * them; the XMinio codes are MinIO's.
+ * The HTTP status and default message of each S3 error code. They follow Amazon's documentation where possible, because
+ * some clients compare them. Codes that start with XMinio are extensions for MinIO's features.
  */
 
 interface Row {
@@ -143,7 +143,7 @@ export const S3_ERRORS = {
   XMinioAdminRemoteIdenticalToSource: { status: 400, message: 'The remote target is the source bucket itself.' },
   XMinioAdminRemoteRemoveDisallowed: { status: 400, message: 'A replication rule still uses the remote target.' },
   XMinioAdminRemoteTargetNotFoundError: { status: 404, message: 'The remote target does not exist.' },
-  // MinIO answers 503, which mc retries for half a minute before it shows the reason.
+  // The status is 400 instead of MinIO's 503, because mc retries a 503 for half a minute before it shows the reason.
   XMinioAdminReplicationRemoteConnectionError: { status: 400, message: 'The remote target cannot be used.' },
   XMinioReplicationNoExistingObjects: { status: 400, message: 'No rule for this target replicates existing objects.' },
   ReplicationConfigurationNotFoundError: {

@@ -4,7 +4,10 @@ import { isNewBucketName } from '../../shared/bucket/index.js';
 import { ReplicationError } from '../replication/index.js';
 import { S3_ERRORS, type S3ErrorCode } from './error-table.js';
 
-/** The S3 code for each storage error. Drive codes never leave the store; if one does, it is an internal error. */
+/**
+ * The S3 code for each storage error. The store handles errors of a single drive (`drive-*`, `volume-*`, `file-*`)
+ * itself, so one that gets here is an internal error, except for `drive-full`.
+ */
 const storageRows: Record<StorageErrorCode, S3ErrorCode> = {
   'drive-not-found': 'InternalError',
   'drive-unformatted': 'InternalError',
@@ -143,7 +146,7 @@ export class S3Error extends Error {
   }
 }
 
-/** What an overloaded server has run out of, and the remedy for its log. */
+/** The resources that an overloaded server can run out of, each with the problem and remedy for the server log. */
 export const OVERLOADS = {
   requests_max: 'the limit `api requests_max` is reached; raise it, or set it to 0 to derive it from the machine',
   memory: 'too little memory for more requests; add memory, or raise MTS_MEMORY_BUDGET if the machine has enough',
@@ -176,9 +179,9 @@ export function recordedText(error: unknown): string | undefined {
 const CAUSE_DEPTH_MAX = 8;
 
 /**
- * Converts any failure to an S3 error. An S3Error thrown in a body stream or a finalizer is returned as is, even if a
- * lower layer wrapped it. Anything but an S3Error, StorageError or ReplicationError is a bug and becomes a generic
- * InternalError.
+ * Converts any failure to an S3 error. An S3Error is returned as is, even if the store wrapped it because it was thrown
+ * in a body stream or a callback. A shortage of memory or file descriptors becomes an OverloadError. Any other error
+ * that is not a StorageError or ReplicationError is a bug and becomes a generic InternalError.
  */
 export function toS3Error(error: unknown): S3Error {
   let cause = error;
@@ -199,8 +202,8 @@ export function toS3Error(error: unknown): S3Error {
 }
 
 /**
- * Some bucket names were valid only on old servers. If no such bucket exists, the name is reported as invalid, as in
- * MinIO.
+ * The S3 code for a storage error. Some bucket names, which old servers accepted, are not allowed for new buckets. If a
+ * bucket with such a name does not exist, the code is InvalidBucketName instead of NoSuchBucket, as in MinIO.
  */
 function codeOf({ code, bucket }: StorageError): S3ErrorCode {
   const isNameWrong = code === 'bucket-not-found' && bucket !== undefined && !isNewBucketName(bucket);

@@ -26,7 +26,7 @@ export class Exchange {
   requester: (Pick<Requester, 'accessKey' | 'user'> & Partial<Requester>) | undefined;
   /** The results of a multi-object delete. */
   deletions: readonly Deletion[] = [];
-  /** Set once the request has asked for admission. */
+  /** The request's slot under the limit on concurrent requests, or its place in the queue. Set once it asks for one. */
   ticket: Ticket | undefined;
   /** What went wrong, if anything did. */
   error: unknown;
@@ -42,7 +42,10 @@ export class Exchange {
     readonly isWebsite = false,
   ) {}
 
-  /** Called once the request is authenticated and routed. A website request counts once, whatever it reads. */
+  /**
+   * Counts the request as started. Called when the request is authenticated and routed. Further calls are ignored, so a
+   * website request counts once even if it reads several objects.
+   */
   begin(operation: OperationName, bucket: string, traffic: Traffic): void {
     if (this.#begun !== undefined) return;
     this.operation = operation;

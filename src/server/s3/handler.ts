@@ -25,7 +25,7 @@ export interface S3Context {
   readonly onPolicy?: PolicyListener | undefined;
   /** Undefined in a worker process, which passes requests about replication to its node's main process. */
   readonly replication?: Replication | undefined;
-  /** Checks that new rules leave the site replication rules unchanged. */
+  /** The checks that site replication adds, for example on a bucket's new replication rules or policy. */
   readonly sites?: SiteChecks | undefined;
   readonly proxy?: TargetProxy | undefined;
   readonly deploymentId?: string | undefined;
@@ -70,7 +70,7 @@ export interface Deletion {
 
 export interface S3Response {
   readonly status: number;
-  /** In the order and case in which they are sent; values in node's latin1. */
+  /** In the order and case in which they are sent. Values are latin1 strings, as Node.js expects for headers. */
   readonly headers?: Readonly<Record<string, string>>;
   /** Text is sent as UTF-8. */
   readonly body?: string | Uint8Array | StreamedBody;

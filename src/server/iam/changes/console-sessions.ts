@@ -1,13 +1,13 @@
 /**
- * Keeps the console sessions of a disabled user from working again. They are refused while the user is disabled, and
- * are removed before the user is enabled. Removing them when the user is disabled would miss a concurrent login, and
- * the users that MinIO disabled.
+ * Keeps the console sessions of a disabled user from working again once the user is enabled. The sessions are refused
+ * while the user is disabled, and are removed just before the user is enabled. Removing them at the time of disabling
+ * would miss a concurrent login, and would not cover users who were disabled by a MinIO server.
  */
 import type { Directory } from '../accounts/directory.js';
 import { accountOf, identityAt, pathOf, type Document } from '../accounts/documents.js';
 import { CONSOLE_SESSION, temporaryKeysOf } from '../accounts/temporary.js';
 
-/** The operations of a change that this file needs. */
+/** The operations on IAM documents (the stored files of users, credentials and so on) that this file needs. */
 interface Draft {
   readonly directory: Directory;
   read(path: string): Promise<Document | undefined>;
@@ -16,9 +16,10 @@ interface Draft {
 }
 
 /**
- * Call before writing any document. Does nothing unless the document enables a disabled user.
+ * Call before writing any IAM document. Does nothing unless `document` enables a disabled user.
  *
- * @param loadTemporary loads the temporary credentials that other processes have issued; throws if some are unknown
+ * @param loadTemporary loads the temporary credentials that other processes have issued; throws if any of them cannot
+ * be read
  */
 export async function endSessionsBeforeEnabling(
   draft: Draft,

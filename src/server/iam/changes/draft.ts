@@ -12,7 +12,10 @@ import { endSessionsBeforeEnabling } from './console-sessions.js';
 import { completeRevocations } from './silo-cleanup.js';
 import type { Held } from '../../../engine/cluster/index.js';
 
-/** Concurrent writes share their messages to the drives and their syncs. Many more would delay other requests. */
+/**
+ * The most documents that a change writes concurrently. Concurrent writes share their messages to the drives and their
+ * syncs, but many more than this would delay other requests.
+ */
 const WRITES_AT_ONCE = 32;
 /** The prefixes of the documents that change when a user is removed: groups, access keys and temporary credentials. */
 const DEPENDENTS = ['groups/', 'service-accounts/', 'sts/'];
@@ -30,9 +33,12 @@ export interface Draft {
   write(path: string, document: Document): Promise<void>;
   /** Does nothing if the document does not exist. */
   remove(path: string): Promise<void>;
-  /** Runs steps concurrently; each must change other documents. After a failure, no further step is started. */
+  /** Runs steps concurrently, so no two may change the same document. After a failure, no further step is started. */
   each<T>(items: Iterable<T>, step: (item: T) => Promise<void>): Promise<void>;
-  /** Makes the other processes load the documents written so far. Otherwise they load all at the end, in any order. */
+  /**
+   * Makes the other processes load the documents written so far. Without this call, they load all documents of the
+   * change when it ends, in any order.
+   */
   publish(): Promise<void>;
 }
 
@@ -43,9 +49,12 @@ interface ChangesOptions {
   readonly clock: Pick<Clock, 'now'>;
   /** Runs work while no other server changes identities.  */
   readonly exclusively: <T>(work: (lock: Held) => Promise<T>) => Promise<T>;
-  /** Loads unannounced changes by other processes, by default under all prefixes. Throws store errors. */
+  /**
+   * Finds and loads unannounced changes by other processes, by listing the documents under the prefixes `folders` (by
+   * default all). Throws store errors.
+   */
   readonly refresh: (folders?: readonly string[]) => Promise<void>;
-  /** Loads all changes by other processes without a listing. False if some may be missing. */
+  /** Loads the changes by other processes without listing the documents. Returns false if it may have missed some. */
   readonly catchUp?: () => Promise<boolean>;
   /**
    * Resolves when all other serving processes have reloaded these documents.
@@ -83,7 +92,8 @@ export class Changes {
   }
 
   /**
-   * Like `directory`, but compared with a listing of all documents, which also detects lost ones. Throws store errors.
+   * Like `directory`, but first updates the directory from a listing of all documents. That also detects lost
+   * documents, which too few drives hold to read them. Throws store errors.
    */
   async latest(): Promise<Directory> {
     await this.options.refresh();
@@ -91,8 +101,8 @@ export class Changes {
   }
 
   /**
-   * Like `directory`, with the current memberships, access keys and temporary credentials. Other processes do not
-   * announce the temporary credentials that they issue. Throws store errors.
+   * Like `directory`, but first updates the group memberships, access keys and temporary credentials. The update is
+   * needed because other processes do not announce the temporary credentials that they issue. Throws store errors.
    */
   async latestDependents(): Promise<Directory> {
     await this.#update(DEPENDENTS);
@@ -108,7 +118,7 @@ export class Changes {
     if ((await this.options.catchUp?.()) !== true) await this.options.refresh(folders);
   }
 
-  /** Like `latest`, but only for these documents. `unusable` names those that cannot be read. */
+  /** Like `latest`, but reloads only these documents. The method `unusable` reports those that could not be read. */
   async reloaded(paths: readonly string[]): Promise<Directory> {
     const directory = await this.directory();
     await this.options.identities.learn(paths);
@@ -128,7 +138,7 @@ export class Changes {
     return this.options.identities.unreadable('sts/');
   }
 
-  /** Loads the temporary credentials of all processes. Throws store errors, also if only one cannot be read. */
+  /** Loads the temporary credentials of all processes. Throws a store error if even one of them cannot be read. */
   async #loadTemporary(): Promise<void> {
     await this.#update(['sts/']);
     const [unreadable] = this.unreadableTemporary();
@@ -144,7 +154,10 @@ export class Changes {
     return this.options.identities.unusable();
   }
 
-  /** Makes all processes load documents that have only now become decryptable, or whose loss was acknowledged. */
+  /**
+   * Makes all processes reload documents that they could not use: documents that have just become decryptable, or lost
+   * documents whose loss an operator has acknowledged.
+   */
   async found(paths: readonly string[]): Promise<void> {
     if (paths.length === 0) return;
     await Promise.all([this.options.identities.learn(paths), this.options.announce(paths)]);

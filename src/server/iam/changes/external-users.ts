@@ -58,7 +58,8 @@ async function forEachUser(
       await visit(user, accounts);
     } catch (error) {
       failures.push({ user, error });
-      // An outage must not cost a timeout for every remaining user.
+      // After every few failures, check the LDAP server. If it is down, the check throws and ends the loop, which would
+      // otherwise wait for a timeout for every remaining user.
       if (failures.length % FAILURES_PER_CHECK === 0) await ldap.checkUsersVisible();
     }
   }
@@ -100,7 +101,7 @@ async function amend(
     const path = isKey ? pathOf.accessKey(accessKey) : pathOf.temporary(accessKey);
     const document = await draft.read(path);
     const credentials = objectOf(document?.['credentials']);
-    // The access key may have been given to another user since the directory was searched.
+    // Skip an access key that has been deleted, or created again for another user, since `accounts` was read.
     if (credentials?.['parentUser'] === parent)
       await draft.write(path, { ...document, credentials: { ...credentials, ...ofCredentials }, ...ofDocument });
   }

@@ -76,9 +76,9 @@ export class Grantor {
   }
 
   /**
-   * Checks an access key from an archive. An archive can invent a key's owner, groups and claims, which policies would
-   * trust as if an identity provider had supplied them. So the owner must be a built-in user or root, with no groups or
-   * such claims.
+   * Checks an access key from an imported IAM archive. An archive can invent a key's owner, groups and claims, which
+   * policies would trust as if an identity provider had supplied them. So the owner must be a built-in user or root,
+   * and the key must have no groups, and no claims other than `KEY_CLAIMS`.
    */
   checkImportedKey(key: NewAccessKey): void {
     if (this.#isUnlimited) return;
@@ -90,7 +90,7 @@ export class Grantor {
 
   /**
    * Checks that the requester may set a user's secret key or SSH key, and so act as that user. A user who does not
-   * exist yet is checked too, because policies can still be attached to the name.
+   * exist yet is checked too, because policies may already be attached to the name, and the new user would get them.
    */
   checkUser(name: string): void {
     if (this.#isUnlimited || name === this.who.accessKey || name === this.draft.root) return;
@@ -100,7 +100,7 @@ export class Grantor {
       this.#checkLifetime(`The user ${name}`, undefined);
   }
 
-  /** For importing a named policy. @param document undefined for its removal */
+  /** Checks the import of a named policy. @param document undefined if the import removes the policy */
   checkPolicy(name: string, document: object | undefined): void {
     if (this.#isUnlimited || this.may(document === undefined ? 'admin:DeletePolicy' : 'admin:CreatePolicy')) return;
     const stored = this.draft.directory.policy(name);
@@ -112,7 +112,7 @@ export class Grantor {
       refuse(`Changing the policy ${name} can change the permissions of its holders`);
   }
 
-  /** For importing the members of a group. */
+  /** Checks the import of a group's members. A new member gains the policies of the group. */
   checkMembers(group: string, members: readonly string[]): void {
     if (this.#isUnlimited || this.may('admin:AddUserToGroup')) return;
     const { directory } = this.draft;
@@ -120,7 +120,10 @@ export class Grantor {
       this.#checkGrant(`The group ${group}`, directory.policies(directory.groupAttachments.get(group)?.policies ?? []));
   }
 
-  /** For importing all attachments of a user or group. Detaching a policy can lift a Deny. */
+  /**
+   * Checks an import that replaces the policies attached to a user or group with `names`. Detaching a policy is
+   * refused, because it can lift a Deny.
+   */
   checkAttachments(holder: PolicyHolder, names: readonly string[]): void {
     if (this.#isUnlimited) return;
     const { directory } = this.draft;
@@ -167,8 +170,8 @@ export class Grantor {
 }
 
 /**
- * True for a console login, or an unrestricted LDAP or OpenID login. Such a session is treated as the user itself,
- * because the user has no other way to create access keys.
+ * True for the session of a console, LDAP or OpenID login, if it has no session policy. Such a session stands for the
+ * user, so its expiry does not limit the access keys that it creates: the user has no other way to create them.
  */
 function isLogin({ user, claims, session }: Requester): boolean {
   if ('sa-policy' in claims || session !== undefined) return false;

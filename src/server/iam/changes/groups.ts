@@ -5,7 +5,10 @@ import { groupOf, pathOf, type Group } from '../accounts/documents.js';
 import type { Draft } from './draft.js';
 import { knownGroup, userOf } from './known.js';
 
-/** Creates the group if it does not exist. `disables` takes effect in the same write as the new members. */
+/**
+ * Adds members, and creates the group if it does not exist. If `disables` is true, the same write also disables the
+ * group.
+ */
 export async function joinGroup(
   draft: Draft,
   group: string,

@@ -16,7 +16,10 @@ export function userOf({ directory, root }: Pick<Draft, 'directory' | 'root'>, n
   throw userNotFound(name);
 }
 
-/** Provisioning tools recognize a deleted user, group, policy or access key by the first words of these messages. */
+/**
+ * Provisioning tools detect that a user, group, policy or access key was deleted by the first words of the not-found
+ * messages in this file, so those words must not change.
+ */
 export const userNotFound = (name: string): StorageError =>
   new StorageError('user-not-found', `The specified user does not exist: ${JSON.stringify(name)}`);
 

@@ -74,7 +74,7 @@ export function policyOfUser(directory: Directory, user: string, groups: readonl
   return { Version: '2012-10-17', Statement: documents.flatMap(({ Statement = [] }) => Statement) };
 }
 
-/** Returns the newly attached policies. Throws policy-not-found, and policy-unchanged if there are none. */
+/** Returns the newly attached policies. Throws policy-not-found, and policy-unchanged if all were already attached. */
 export async function attachPolicies(
   draft: Draft,
   holder: PolicyHolder,
@@ -90,7 +90,7 @@ export async function attachPolicies(
   return added;
 }
 
-/** Returns the detached policies. Throws policy-unchanged if there are none. */
+/** Returns the detached policies. Throws policy-unchanged if none of `names` was attached. */
 export async function detachPolicies(
   draft: Draft,
   holder: PolicyHolder,

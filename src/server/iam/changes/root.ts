@@ -5,8 +5,8 @@ import { signToken, tokenClaims } from '../accounts/session-token.js';
 import type { Draft } from './draft.js';
 
 /**
- * Reassigns the root user's access keys to the current root name. Returns their number. Throws identity-refused if they
- * belong to another user.
+ * Reassigns the access keys of `formerName`, the root user's previous name, to the current root name. Returns the
+ * number of keys. Throws identity-refused if `formerName` is the name of another user, who owns the keys.
  */
 export async function adoptRoot(draft: Draft, formerName: string): Promise<number> {
   const { directory, root } = draft;

@@ -1,6 +1,7 @@
 /**
- * Silo, a fork of MinIO, marks access keys, memberships and attachments as revoked instead of deleting them. This file
- * deletes them, and then the revocation records. Otherwise a change by mts or MinIO could overwrite a record, which
+ * When Silo, a fork of MinIO, deletes a user or group, it stores a revocation record in that identity's IAM document.
+ * The identity's access keys, group memberships and policy attachments can stay on the drives, revoked by the record.
+ * This file deletes them, and then the records. Otherwise a change by mts or MinIO could overwrite a record, which
  * would restore what the record revoked.
  */
 import { StorageError } from '../../../shared/base/index.js';

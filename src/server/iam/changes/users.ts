@@ -15,7 +15,7 @@ interface UserFields {
   readonly sshKeys?: readonly string[] | undefined;
 }
 
-/** An existing user gets the new secret key and keeps their policies and groups. */
+/** Creates or updates a user. An existing user gets the new secret key and keeps their policies and groups. */
 export async function putUser(
   draft: Draft,
   name: string,
@@ -61,7 +61,10 @@ export async function setUserStatus(draft: Draft, name: string, isEnabled: boole
   await draft.write(pathOf.user(name), { ...document, credentials, updatedAt: draft.updatedAt });
 }
 
-/** Access keys and temporary credentials go first, the user last: an interrupted removal can be repeated. */
+/**
+ * Removes the user's memberships, credentials and policy attachments first and the user last, so that an interrupted
+ * removal can be repeated.
+ */
 export async function removeUser(draft: Draft, name: string): Promise<void> {
   userOf(draft, name);
   const { directory } = draft;

@@ -39,7 +39,7 @@ export interface LoginAttribute {
   readonly nameIn: (value: string) => string | undefined;
 }
 
-/** In the order of the filter. */
+/** The attributes that a user filter compares with the login name (`%s`), in the order in which the filter has them. */
 export function loginAttributes(filter: string): readonly LoginAttribute[] {
   const literal = (text: string): string =>
     text

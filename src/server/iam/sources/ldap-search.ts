@@ -40,7 +40,7 @@ function entryOf({ dn, ...values }: SearchEntry): Entry {
   return { name, written: dn, attributes: texts.filter(([, list]) => list.length > 0) };
 }
 
-/** The entry with a DN, if it exists and matches the filter for some login name. */
+/** The entry whose DN is `name`, if it exists and matches the filter. `%s` in the filter matches any login name. */
 export async function entryAt(
   client: Client,
   name: string,
@@ -90,7 +90,9 @@ export async function search(
  * The names with which a user can log in, as the directory spells them. The first is the canonical one. A name that
  * also finds another entry is omitted, so no two users share one.
  *
- * @param typed the name that the user typed. It is used only if the lookup account cannot read any login name.
+ * @param written the user's DN as the directory returns it
+ * @param typed the name that the user typed. It is a fallback, used only if the user's entry shows no unique login
+ * name, for example because the lookup bind account may not read the attributes.
  */
 export async function loginNames(
   client: Client,

@@ -1,4 +1,7 @@
-/** LDAP authentication: a successful bind authenticates the user, and the directory supplies the groups. */
+/**
+ * LDAP authentication: a successful bind authenticates the user, and the directory supplies the groups. In this file,
+ * `written` is a user's DN as the directory returns it, without normalization.
+ */
 import { resolveSrv } from 'node:dns/promises';
 import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
@@ -22,7 +25,7 @@ import {
 export interface Login {
   readonly name: string;
   readonly password: string;
-  /** The client's address. Failed logins from an address delay its next ones. */
+  /** The client's address. After several failed logins of a user from one address, further attempts are throttled. */
   readonly address?: string;
 }
 
@@ -80,7 +83,10 @@ export class LdapSource implements IdentitySource<Login> {
       : { bases: [], filter: '' };
   }
 
-  /** Also throws login-throttled. */
+  /**
+   * Verifies a user name and password. Throws outsider-refused if that fails, and login-throttled after too many
+   * failures or while too many logins are in progress.
+   */
   async identify({ name, password, address }: Login): Promise<ExternalIdentity> {
     // A directory treats a bind without a password as anonymous, and accepts it.
     if (name === '' || password === '') refuseExternalUser('A user name and a password are required');

@@ -22,7 +22,7 @@ export class LoginAttempts {
   /** In the order of their latest failures. */
   readonly #failures = new Map<string, Failures>();
 
-  /** Throws login-throttled while the user or the address must wait. */
+  /** Throws login-throttled while the user must wait, because of failures from this address or from all addresses. */
   check(user: string, address: string, nowMs: number): void {
     const waitMs = Math.max(
       ...limitsOf(user, address).map(([name]) => (this.#failures.get(name)?.untilMs ?? 0) - nowMs),

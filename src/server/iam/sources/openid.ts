@@ -18,7 +18,7 @@ import {
 
 export interface WebIdentity {
   readonly token: string;
-  /** For the provider's UserInfo endpoint, if it is used; otherwise empty. */
+  /** The access token for the provider's UserInfo endpoint. It may be empty unless `claim_userinfo` is on. */
   readonly accessToken: string;
 }
 
@@ -52,7 +52,7 @@ interface Provider {
   readonly description: Claims;
 }
 
-/** Larger than any provider document. */
+/** The size limit for a response from the provider. No legitimate response is this large. */
 const ANSWER_BYTES_MAX = 1024 * 1024;
 /** A token with an unknown key triggers a refetch of the keys, at most once per this interval. */
 const KEYS_PAUSE_MS = 1000;
@@ -70,12 +70,12 @@ export class OpenIdSource implements IdentitySource<WebIdentity> {
   /** The claim that names a user's policies if there is no role. */
   readonly policyClaim: string;
   readonly clientId: string;
-  /** Claims by which administrators tell users apart. */
+  /** The names of the claims that hold a user's ID (`idClaim`) and readable name (`nameClaim`), for display. */
   readonly idClaim: string;
   readonly nameClaim: string;
   /** Shown when choosing a login provider; empty if not configured. */
   readonly displayName: string;
-  /** Browsers return to the host that they came from, whatever URL is configured. */
+  /** True if browsers are redirected back to the host that they came from, even if `redirect_uri` is configured. */
   readonly hasDynamicRedirect: boolean;
   readonly #scopes: string;
   /** The configured redirect URI; if it is empty, the server's own address is used. */
@@ -288,14 +288,17 @@ function algorithmsOf({ id_token_signing_alg_values_supported: announced }: Clai
   return Array.isArray(announced) && announced.length > 0 ? announced.map(String) : PUBLIC_KEY_ALGORITHMS;
 }
 
-/** The values that `iss` may have. Providers that serve several tenants sign the tokens of all with the same keys. */
+/**
+ * The values that `iss` may have. The signature alone is not enough: a provider that serves several tenants signs all
+ * tokens with the same keys, so another tenant's token would be accepted.
+ */
 function issuersOf(description: Claims, { tid }: JWTPayload): readonly unknown[] {
   // AD FS has another issuer for access tokens.
   return [description['issuer'], description['access_token_issuer']].flatMap((issuer) => {
     if (typeof issuer !== 'string') return [];
     // Google documents both forms.
     if (issuer === 'https://accounts.google.com') return [issuer, 'accounts.google.com'];
-    // The multi-tenant endpoints of Microsoft Entra ID have a placeholder.
+    // The issuer of Microsoft Entra ID's multi-tenant endpoints has a placeholder for the token's tenant ID (`tid`).
     return typeof tid === 'string' ? issuer.replace('{tenantid}', () => tid) : issuer;
   });
 }

@@ -9,9 +9,12 @@ export interface ExternalIdentity {
   /** The source's claims, kept in the session token for policy conditions. */
   readonly claims: Claims;
   readonly groups: readonly string[];
-  /** Policy names; undefined: the role's policies, or those attached to the user and their groups. */
+  /**
+   * The names of the user's policies. If undefined, the policies of the user's OpenID role apply, or else those
+   * attached to the user and their groups.
+   */
   readonly policies?: readonly string[] | undefined;
-  /** The action with which a policy can deny the user credentials. */
+  /** An STS action such as `sts:AssumeRoleWithWebIdentity`. If a policy denies it, the user gets no credentials. */
   readonly action?: string;
   /** The expiration if the request specifies no duration; defaults to one hour from now. */
   readonly endsMs?: number;
@@ -20,7 +23,10 @@ export interface ExternalIdentity {
 }
 
 export interface IdentitySource<Proof> {
-  /** Settles within SOURCE_MS. Throws outsider-refused, with the reason for the log as its cause. */
+  /**
+   * Verifies the proof, with SOURCE_MS as the timeout for the source's server. If that fails, throws a StorageError,
+   * usually outsider-refused, whose cause is the reason for the log.
+   */
   identify(proof: Proof): Promise<ExternalIdentity>;
 }
 

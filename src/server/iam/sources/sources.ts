@@ -7,7 +7,9 @@ import { OpenIdSource } from './openid.js';
 import { isOn, type Values } from './source.js';
 
 export interface SourceSettings {
-  /** `identity_openid` by target; `_` is the one without a name. */
+  /**
+   * The `identity_openid` settings of each OpenID provider, by configuration name; `_` is the unnamed configuration.
+   */
   readonly openId: ReadonlyMap<string, Values>;
   /** `identity_ldap`. */
   readonly ldap: Values;
@@ -25,15 +27,16 @@ interface SourceTools {
 }
 
 export interface Sources {
-  /** Providers by the names of their settings. */
+  /** The OpenID providers, by configuration name. */
   readonly providers: ReadonlyMap<string, OpenIdSource>;
   readonly ldap: LdapSource | undefined;
   readonly certificates: CertificateSource | undefined;
   /** The provider of a role, or else the provider without a role, whose tokens name their policies. */
   readonly providerOf: (roleArn: string) => OpenIdSource | undefined;
   /**
-   * False for an LDAP user who can no longer be checked against the directory: the LDAP settings are invalid, or their
-   * base DNs exclude the user. Their credentials would otherwise outlive their entry.
+   * False for an LDAP user who can no longer be checked against the directory: the LDAP settings are invalid, or the
+   * configured base DNs exclude the user. Such a user's credentials must be refused, because they would otherwise keep
+   * working after the user's directory entry is deleted.
    */
   readonly covers: (user: string, claims: Claims) => boolean;
 }
@@ -65,7 +68,8 @@ export function openSources(settings: SourceSettings, { log, ...tools }: SourceT
     isLdapOff = !isWanted(settings.ldap, 'server_addr');
     return isLdapOff ? undefined : new LdapSource(settings.ldap, tools.authorities, tools.clock);
   });
-  // Caches the result, because parsing a DN for every request is slow. A session always has the same claims object.
+  // The claims for which `covers` has returned true. They are cached because parsing a DN for every request is slow. A
+  // session always has the same claims object.
   const covered = new WeakSet<Claims>();
   const certificates = open('identity_tls', () =>
     isOn(settings.certificates, 'enable')

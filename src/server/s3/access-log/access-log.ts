@@ -44,7 +44,8 @@ export class AccessLog {
     if (target.bucket === '' || errorCodeOf(exchange.error) === 'NoSuchBucket') return;
     const endedMs = this.tools.clock.monotonicMs();
     this.#note(exchange, target, endedMs).catch((cause: unknown) => {
-      // Unreadable settings are reported by the requests that need them.
+      // A storage error means that a bucket's settings cannot be read. It is not logged here, because the S3 requests
+      // that need those settings report it.
       if (!isStorageError(cause))
         this.tools.log.error('a request could not be added to the access log', { bucket: target.bucket, cause });
     });

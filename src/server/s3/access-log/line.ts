@@ -11,7 +11,7 @@ import { encodePath, type RequestTarget } from '../request/query.js';
 /** The subject of one line; a request can affect several objects. */
 export interface LoggedOperation extends Deletion {
   readonly bucket: string;
-  /** `REST.GET.OBJECT`. */
+  /** The operation's name in the log, such as `REST.GET.OBJECT`. */
   readonly operation: string;
 }
 

@@ -114,7 +114,11 @@ export class Access {
     };
   }
 
-  /** Decides a request for a part as if it were the request that created the upload. Throws upload-not-found. */
+  /**
+   * Decides UploadPart, UploadPartCopy or CompleteMultipartUpload with the condition values of the request that created
+   * the upload. That request's headers are reconstructed from the upload; if several sets of headers are possible, one
+   * allowed set is enough. Throws upload-not-found.
+   */
   async #evaluatePart(
     request: RawRequest,
     withoutUpload: AccessResult,
@@ -130,8 +134,9 @@ export class Access {
         (await orUndefined(this.store.uploadInfo(...name), 'upload-not-found')) ??
         (await this.store.completedUpload(...name));
     } catch (error) {
-      // A policy with a Deny always looks up the upload's tag keys, to see whether the write also counts as
-      // s3:PutObjectTagging. If that was the only reason to read the upload, let the handler report a missing one.
+      // Evaluating a policy with a Deny always asks for the upload's tag keys, to see whether the write also counts as
+      // s3:PutObjectTagging. If that was the only reason to read the upload, keep the decision made without it, and let
+      // the handler report the missing upload or bucket.
       const isRoutine = needed.size === 1 && needed.has('RequestObjectTagKeys');
       if (isRoutine && isStorageError(error, 'upload-not-found', 'bucket-not-found')) return withoutUpload;
       throw error;

@@ -14,7 +14,7 @@ import {
 import { SITE_ACCESS_KEY, type Authority, type Requester } from '../../iam/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 
-/** Parsed policies by their stored document: one listing can take thousands of decisions. */
+/** Parsed policies, cached by their stored document, because one listing can need thousands of decisions. */
 const policies = new WeakMap<Uint8Array, Policy>();
 const denials = new WeakMap<Uint8Array, Policy>();
 
@@ -49,7 +49,9 @@ export async function bucketPolicyFor(
   who: Requester | undefined,
   bucket: string,
 ): Promise<Policy> {
-  // Requests with the site replication key are exempt, because the peer site has already authorized those changes.
+  // A signed request is exempt from the bucket policy if the server is set to MinIO's policy rules, if it has full root
+  // permissions, or if it names no bucket. So is a request with the site replication key, because the peer site has
+  // already authorized that change.
   if (
     who !== undefined &&
     (policyRules === 'minio' || who.isOwner || who.accessKey === SITE_ACCESS_KEY || bucket === '')
@@ -72,7 +74,7 @@ function policyIn(settings: BucketSettings, who: Requester | undefined, bucket: 
   return parsedOnce(policies, document, bucket, (value) => parseBucketPolicy(value, bucket));
 }
 
-/** The result on an S3 action. @param policy from `bucketPolicyFor` */
+/** Decides an S3 action by the bucket policy and the requester's policies. @param policy from `bucketPolicyFor` */
 export function evaluateWithBucketPolicy(
   authority: Pick<Authority, 'evaluate' | 'policyRules'>,
   who: Requester | undefined,

@@ -1,7 +1,7 @@
 /**
  * The authorization context: the values of condition keys for one request. S3, admin, metrics and console calls all get
- * it from here. The readers of keys about the connection, the identity and the stored object are not given the request,
- * so that no header or parameter can influence them.
+ * it from here. The functions that compute keys about the connection, the identity and the stored object are not given
+ * the request, so that no header or parameter can influence those keys.
  */
 import type { Clock } from '../../../shared/base/index.js';
 import {
@@ -26,7 +26,7 @@ type Values = readonly string[] | undefined;
 export interface StoredValues {
   /** The tags of the version that the action applies to. */
   readonly tags?: ReadonlyMap<string, string> | undefined;
-  /** The request that created the upload of a part. */
+  /** For an operation on a multipart upload: the CreateMultipartUpload request that started it, and its time. */
   readonly upload?: { readonly request: RawRequest; readonly nowMs: number };
   /** Receives the names of the condition keys that needed `tags` or `upload`, so that the caller can read those. */
   readonly needed: Set<string>;

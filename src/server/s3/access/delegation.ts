@@ -14,7 +14,10 @@ import { ALGORITHM } from '../signature/sigv4/scope.js';
 import { bucketPolicyFor, evaluateWithBucketPolicy } from './bucket-policies.js';
 import { AuthorizationContext } from './context.js';
 
-/** Plain JSON without secrets. Policy conditions see the address, transport and headers of the original request. */
+/**
+ * Who started the work, and from where. It is plain JSON without secrets, so it can be stored with the work. Policy
+ * conditions see the address, transport and headers of the original request.
+ */
 export interface Delegation {
   readonly accessKey: string;
   readonly user: string;
@@ -61,7 +64,8 @@ interface DelegationTools {
 }
 
 /**
- * Undefined if the credentials have expired, or were disabled or deleted. Throws not-initialized and store errors.
+ * Looks up the current credentials and permissions behind a delegation. Returns undefined if the credentials have
+ * expired, or were disabled or deleted. Throws not-initialized and store errors.
  *
  * @param policyBucket the bucket that decisions will be about, whose policy may deny them; empty for none
  */

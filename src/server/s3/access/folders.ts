@@ -7,7 +7,7 @@ import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import type { ObjectStore } from '../../../engine/store/index.js';
 import { listingOf, type Permission } from './permission.js';
 
-/** The most folders that are considered, because each costs a policy decision. */
+/** The most folders or example names that are tried, because each costs a policy decision. */
 const CANDIDATES_MAX = 1000;
 const NEW_NAME = 'new-name';
 
@@ -56,8 +56,10 @@ export function namedFolders(paths: readonly string[], parent: string): readonly
 }
 
 /**
- * How a folder is stored; undefined unless the user may upload into it or to its name. The permission to list is not
- * required: an SFTP client of an upload-only user would otherwise take the folder for the name of a new file.
+ * Whether the folder `prefix` is stored as a marker, is only a common prefix, or is absent. Returns undefined unless
+ * the user may upload into the folder, or upload an object with the folder's name (`prefix` without its last slash).
+ * The permission to list is not required: an SFTP client of an upload-only user would otherwise take the folder for the
+ * name of a new file.
  */
 export async function storedFolder(
   store: Pick<ObjectStore, 'list'>,

@@ -31,7 +31,10 @@ export const attributeActions = (versionId: string | undefined): readonly string
 const actionsFor = ({ target }: RawRequest, operation: OperationName): readonly string[] =>
   operation === 'GetObjectAttributes' ? attributeActions(target.query.get('versionId')) : actionsOf(operation);
 
-/** The actions to authorize before the handler runs. Supplying source version metadata needs replication permission. */
+/**
+ * The actions to authorize before the handler runs. A request also needs a replication permission if it supplies
+ * metadata of a source version as a replication source does, for example the version ID for a new object.
+ */
 export function neededFor(request: RawRequest, operation: OperationName): readonly string[] {
   const named = [...actionsFor(request, operation), ...locksIn(request, operation)];
   const isWrite = operation === 'PutObject' || operation === 'CreateMultipartUpload';

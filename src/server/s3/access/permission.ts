@@ -11,8 +11,8 @@ import { accessDenied, S3Error } from '../errors.js';
 import type { RequestDetails } from './request-keys.js';
 
 /**
- * An action without `s3:`. Bucket and key default to those of the request. Conditions use the tags of `found` if it is
- * given, and otherwise read those of the stored version.
+ * The arguments of a permission check. `action` has no `s3:` prefix. Bucket and key default to those of the request.
+ * Conditions use the tags of `found` if it is given, and otherwise read the tags of the stored version.
  */
 type Question = [action: string, bucket?: string, key?: string, details?: RequestDetails, found?: ObjectInfo];
 
@@ -22,8 +22,8 @@ export interface Permission {
   /** Throws AccessDenied, with the reason, unless the action is allowed. */
   readonly require: (...question: Question) => Promise<void>;
   /**
-   * Throws AccessDenied unless the action (default GetObject) is allowed on the version that was found. The object may
-   * have been replaced since its tags were read for the decision.
+   * Throws AccessDenied unless the action (default GetObject) is still allowed on `opened`, the version that the
+   * handler has read. An earlier decision may have used the tags of an object that has been replaced since.
    */
   readonly confirm: (bucket: string, opened: ObjectInfo, details?: RequestDetails, action?: string) => Promise<void>;
   /** True once a decision has consulted the tags of an existing object. */
@@ -52,7 +52,10 @@ export async function requirePermissions(permission: Permission, actions: readon
   for (const action of actions) await permission.require(action);
 }
 
-/** Permission to delete an object includes its versions, unless a policy denies that or a session policy omits it. */
+/**
+ * Throws AccessDenied if s3:DeleteObjectVersion is denied: by a Deny statement, or by a session policy that does not
+ * allow it. The user's own policies need no Allow for it, because s3:DeleteObject includes the object's versions.
+ */
 export async function refuseVersionDeletion(
   { evaluate }: Permission,
   bucket: string,
@@ -73,7 +76,7 @@ export async function refuseDenied({ evaluate }: Permission, ...question: Questi
   throw new S3Error('AccessDenied', `A policy denies ${name} on ${resourceOf(bucket, key)}.`, { reason });
 }
 
-/** The details of a listing of one folder. */
+/** The condition values (`s3:prefix`, `s3:delimiter`) of a request that lists the keys directly under `prefix`. */
 export const listingOf = (prefix: string, more?: RequestDetails['given']): RequestDetails => ({
   given: new Map([...(more ?? []), ['prefix', [prefix]], ['delimiter', ['/']]]),
 });

@@ -15,7 +15,8 @@ export interface RequestDetails {
   /** For a file in an uploaded archive: the request that would upload it alone. Conditions see its headers. */
   readonly request?: RawRequest;
   /**
-   * The version acted on, if the request's own `versionId` does not name it. Present but undefined: the current one.
+   * The version that the action applies to. It overrides the request's `versionId` parameter. If the property is
+   * present but undefined, the action applies to the current version.
    */
   readonly versionId?: string | undefined;
   readonly tags?: readonly Tag[];
@@ -53,7 +54,8 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 
 const COPIES: Operations = new Set(['CopyObject', 'UploadPartCopy']);
 /**
- * The operations that create an object. Parts are left out: they use the values of the request that created the upload.
+ * The operations that create an object. Part uploads are left out: their condition values come from the request that
+ * created the multipart upload.
  */
 const UPLOADS: Operations = new Set(['CopyObject', 'PutObject', 'PostObject', 'CreateMultipartUpload'] as const);
 /** Operations on an object that ignore a `versionId` parameter. */

@@ -27,7 +27,7 @@ interface WatchTools {
 
 /**
  * Watches one request. As in S3, a running transfer is not ended by the expiry of its credentials or by a date
- * condition. A subscription to events is, because it would otherwise never end.
+ * condition. Both do end a subscription to bucket notifications, because it would otherwise never end.
  */
 export class RevocationWatch {
   readonly #startedMs: number;
@@ -44,7 +44,7 @@ export class RevocationWatch {
     this.#revision = request.signer && tools.authority.revision;
   }
 
-  /** The same bytes, but a piece is withheld, and the stream throws, once the request is no longer authorized. */
+  /** Passes the stream through. Once the request is no longer authorized, it throws instead of yielding more. */
   guard<T>(stream: AsyncIterable<T>): AsyncIterable<T> {
     return {
       [Symbol.asyncIterator]: () => {
@@ -65,7 +65,7 @@ export class RevocationWatch {
     };
   }
 
-  /** Throws AccessDenied and the authority's errors. */
+  /** Authorizes the request again. Throws AccessDenied, or an IAM error if the credentials are no longer valid. */
   async confirm(): Promise<void> {
     const { authority, clock, permissionAt } = this.tools;
     const { raw, operation, signer } = this.request;

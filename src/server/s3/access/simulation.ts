@@ -31,8 +31,8 @@ export async function evaluateQuestion(
   const name = authorizedAs(action).slice('s3:'.length);
   if (STAND_INS.has(action))
     return permission.evaluate(name, bucket, '', { given, awsAction: action, aclKey: key || undefined });
-  // A question about a version action that names no version gets the placeholder ID `null`, so that policies treat it
-  // as a request for a version. Conditions on tags still see those of the latest version.
+  // If the action is one for versions, such as s3:GetObjectVersion, and no version is given, use the placeholder ID
+  // `null`, so that policies treat it as a request for a version. Conditions on tags still see the latest version's.
   const version = versionId ?? given?.get('versionid')?.[0] ?? (OF_VERSION.has(action) ? 'null' : undefined);
   const details = { versionId, given: version ? new Map(given).set('versionid', [version]) : given };
   const [first = name, second] = name === 'GetObjectAttributes' ? attributeActions(version) : [name];

@@ -5,11 +5,11 @@ import { S3Error } from '../errors.js';
 
 export interface SenderRefusal {
   readonly reason: string;
-  /** False if the sender could not be checked. */
+  /** False if the refusal may be temporary: the sender could not be checked, or `isLeaving` is true. */
   readonly isCertain: boolean;
   /**
-   * True if the reason is that a third site has removed the sender or this site from site replication. The call that
-   * announces such a removal must still get through, so its handler passes `mayBeLeaving`.
+   * True if a third site reports that the sender or this site has been removed from site replication. The admin call
+   * that announces such a removal must still get through, so its handler passes `mayBeLeaving`.
    */
   readonly isLeaving?: boolean;
 }
@@ -20,8 +20,8 @@ export interface SiteChecks {
   /** Throws policy-invalid if a peer site cannot store the policy of this bucket. */
   checkPolicy(document: unknown, bucket: string): Promise<void>;
   /**
-   * Whether new replication rules leave those of site replication unchanged. Absent in a worker process, which passes
-   * requests about replication rules to its node's main process.
+   * Whether a bucket's new replication rules keep the rules that site replication manages. Absent in a worker process,
+   * which passes requests about replication rules to its node's main process.
    */
   keepsSiteRules?(bucket: string, rules: readonly ReplicationRule[]): Promise<boolean>;
 }

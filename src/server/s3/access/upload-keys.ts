@@ -1,4 +1,7 @@
-/** Parts have the condition keys of the request that created their multipart upload. */
+/**
+ * Requests that upload parts or complete a multipart upload are authorized with the condition values of the request
+ * that created the upload. This file reconstructs that request's headers from the stored upload.
+ */
 import { defaultRetention, isReplica, lockOf, type BucketSettings } from '../../../shared/bucket/index.js';
 import { encryptionKind, kmsKeyName } from '../../../engine/content/index.js';
 import type { ObjectInfo } from '../../../engine/store/index.js';

@@ -1,6 +1,4 @@
-/**
- * The POST policy, which restricts a form's fields and file. See "Creating a POST policy" in the S3 reference. Pure.
- */
+/** The POST policy, which restricts a form's fields and file. See "Creating a POST policy" in the S3 reference. */
 import { isRecord, OBJECT_SIZE_MAX } from '../../../shared/base/index.js';
 import { nsToMs, rfc3339ToNs } from '../../../shared/format/index.js';
 import { parseJson, SchemaError } from '../../../shared/encoding/index.js';
@@ -30,10 +28,11 @@ const UNMENTIONED = new Set(['policy', 'x-amz-signature', 'signature', 'awsacces
 export const IGNORED_PREFIX = 'x-ignore-';
 
 /**
- * Checks a form against its policy: every condition must be met, and every field must appear in a condition.
+ * Checks a form against its policy: every condition must be met, and every field must appear in a condition, except for
+ * those in `UNMENTIONED` or starting with `IGNORED_PREFIX`.
  *
- * @param text base64, as it was signed
- * @param fields by name in lower case, with the bucket that the form was sent to
+ * @param text the policy in base64, as it was signed
+ * @param fields the form's fields by lower-case name, with `bucket` set to the bucket that the form was sent to
  * @returns the allowed file size
  * @throws S3Error InvalidPolicyDocument, AccessDenied
  */
@@ -53,7 +52,7 @@ export function checkPolicy(text: string, fields: ReadonlyMap<string, string>, n
   return policy.size;
 }
 
-/** A missing field counts as empty, as in MinIO: browsers omit fields that the form's author provided for. */
+/** A missing field counts as empty, as in MinIO: a policy may cover optional fields that the browser does not send. */
 function isMet({ operator, field, value }: FieldCondition, fields: ReadonlyMap<string, string>): boolean {
   const given = fields.get(field) ?? '';
   if (operator === 'eq') return given === value;

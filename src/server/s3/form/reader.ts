@@ -10,7 +10,10 @@ import { S3Error } from '../errors.js';
 const FIELDS_BYTES_MAX = 20 * 1024;
 
 const PARTS_MAX = 1000;
-/** Everything before the file, which is parsed before the form is authenticated: also boundaries and part headers. */
+/**
+ * The limit for everything before the file, including boundaries and part headers. It is needed because that much is
+ * parsed before the form is authenticated.
+ */
 const PREAMBLE_BYTES_MAX = 128 * 1024;
 
 type RequestStream = Pick<RequestBody, 'size' | 'stream'>;
@@ -20,7 +23,7 @@ export interface Form {
   readonly requestSize: number | undefined;
   /** By name in lower case. */
   readonly fields: ReadonlyMap<string, string>;
-  /** Without directories; empty if the client sent none. */
+  /** The name of the uploaded file, without directories; empty if the client sent no name. */
   readonly fileName: string;
   /** The file's bytes, to be read once. It ends when the whole request was read and found well formed. */
   readonly file: AsyncIterable<Uint8Array>;
@@ -98,7 +101,7 @@ class FormReader {
     this.#source = body.stream()[Symbol.asyncIterator]();
   }
 
-  /** The name of the file. */
+  /** Parses the form up to the start of the file, and returns the file's name. */
   async untilFile(): Promise<string> {
     while (this.#fileName === undefined) {
       if (this.#isOver) throw new S3Error('IncorrectNumberOfFilesInPostRequest');

@@ -19,7 +19,7 @@ interface SignedPolicy {
  */
 export function authenticateForm(fields: ReadonlyMap<string, string>, context: AuthContext): SignedPolicy {
   const isVersion2 = fields.has('signature') || fields.has('awsaccesskeyid');
-  // Fields after the file are ignored, so a missing key means that the file came too early.
+  // Fields after the file are ignored, so a missing `key` field may mean that the client sent the file too early.
   required(fields, 'key');
   if (!isVersion2 && !fields.has('policy') && !fields.has('x-amz-signature'))
     throw new S3Error(

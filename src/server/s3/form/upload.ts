@@ -12,7 +12,10 @@ import { checkPolicy, type SizeRange } from './policy.js';
 import type { Form } from './reader.js';
 import { authenticateForm, required } from './signature.js';
 
-/** A file of unknown length cannot be stored inline, so the file of a request up to this size is buffered first. */
+/**
+ * A form does not declare the length of its file, and an object of unknown length cannot be stored inline in xl.meta.
+ * So if the whole request is at most this size, the file is buffered first, to learn its length.
+ */
 const COLLECTED_BYTES_MAX = 256 * 1024;
 
 /** Headers that describe the request itself: its client, source and host name. Form fields cannot override them. */
@@ -26,7 +29,10 @@ interface FormUpload {
   readonly body: UploadBody;
 }
 
-/** True for a POST form upload. @throws S3Error MethodNotAllowed if it is sent to a key, which belongs in a field */
+/**
+ * True for a POST form upload.
+ * @throws S3Error MethodNotAllowed if the form's URL has an object key; the key belongs in a form field
+ */
 export function isForm(request: RawRequest): boolean {
   const { bucket, key, rawQuery } = request.target;
   // A POST to a key with a query is another operation, whose Content-Type is that of the object.

@@ -71,7 +71,7 @@ function isOwnersAlone(document: Uint8Array): boolean {
   return grants.length > 0 && !isOwners.includes(false);
 }
 
-/** False for a group. @throws S3Error if the grantee does not exist */
+/** True if the grantee is the owner; false if it is a group or missing. @throws S3Error if it names any other user */
 function isForOwner(grantee: XmlElement | undefined): boolean {
   if (grantee === undefined) return false;
   const id = childText(grantee, 'ID');

@@ -61,7 +61,7 @@ export async function listArchive(
   { prefix, delimiter, limit, entries, after }: ObjectsV2Parameters,
 ): Promise<Listed> {
   const { key } = splitArchivePath(prefix) ?? { key: prefix };
-  // File names are part of the object's content.
+  // Listing needs permission to read the archive, because the names of its files are part of its content.
   await permission.require('GetObject', bucket, key);
   const archive = await openArchive(context, { bucket, key }).catch(async (error: unknown) => {
     if (!isStorageError(error, 'object-not-found', 'delete-marker')) throw error;

@@ -55,7 +55,7 @@ function parts(
     .map((part, index) => ({ part, raw: checksum?.parts[index] }))
     .filter(({ part }) => part.number > marker);
   const page = rest.slice(0, limit);
-  // S3 lists individual parts only if they have their own checksums.
+  // Every part of the page is listed, whereas AWS lists individual parts only if they have their own checksums.
   const entries = page.map(({ part, raw }) => {
     const value =
       checksum && raw ? element(ALGORITHMS[checksum.name].element, Buffer.from(raw).toString('base64')) : '';

@@ -24,7 +24,10 @@ export const listBuckets: Handler<BucketsParameters> = async (context, { permiss
   return xmlResponse(xmlDocument('ListAllMyBucketsResult', body));
 };
 
-/** All buckets, or only those for which the requester has ListBucket or GetBucketLocation. */
+/**
+ * The buckets to list: all of them if the requester has ListAllMyBuckets, and otherwise those for which the requester
+ * has ListBucket or GetBucketLocation. In the second case, throws AccessDenied if there are none.
+ */
 async function seenBy(permission: Permission, buckets: readonly BucketInfo[]): Promise<readonly BucketInfo[]> {
   const result = await permission.evaluate('ListAllMyBuckets');
   if (result.decision === 'allowed') return buckets;
@@ -74,7 +77,8 @@ export const deleteBucket: Handler<DeleteBucketParameters> = async (context, req
 };
 
 /**
- * Returns the configured region, even us-east-1, as MinIO does. AWS returns it as empty, which clients treat the same.
+ * Returns the configured region, even us-east-1, as MinIO does. AWS returns an empty value for us-east-1, and clients
+ * treat both the same.
  */
 export const getBucketLocation: Handler = async (context, request) => {
   await context.store.bucketSettings(request.bucket);

@@ -42,13 +42,13 @@ import { versionHeader } from './put-object.js';
 import { authorizeUpload, refuseExistingUpload, withRefusal } from './replica.js';
 import { awaitConditionSubject } from './unarrived.js';
 
-/** 10,000 parts with an etag and a SHA-256 each, generously indented. */
+/** Enough for the XML of 10,000 parts with an ETag and a SHA-256 each, even if it is generously indented. */
 const COMPLETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 
 export const completeMultipartUpload: Handler<CompleteParameters> = async (context, request, parameters) => {
   const { bucket, key } = request;
   const { uploadId, claims, origin: claim } = parameters;
-  // Not readDocument: checksum headers describe the object here, not the document.
+  // The body is not verified against the checksum headers, because here they describe the object, not the XML body.
   const parts = parseComplete(await request.body.readAll(COMPLETE_DOCUMENT_BYTES_MAX));
   await awaitConditionSubject(context, request, parameters.conditions);
   const precondition = writePrecondition(context, bucket, parameters.conditions);
@@ -184,7 +184,7 @@ function objectChecksum(parts: readonly PartInfo[], upload: UploadInfo): ObjectC
   };
 }
 
-/** Compares what the client computed over its whole object. */
+/** Throws unless the checksums that the client sent for the whole object match the one computed from the parts. */
 function checkChecksum({ checksums }: BodyClaims, checksum: ObjectChecksum | undefined): void {
   for (const name of CHECKSUM_NAMES) {
     const given = checksums.get(ALGORITHMS[name].header);
@@ -192,7 +192,7 @@ function checkChecksum({ checksums }: BodyClaims, checksum: ObjectChecksum | und
     if (!checksum || checksum.name !== name)
       throw new S3Error('InvalidRequest', `The upload was not created with the ${name} checksum algorithm.`);
     const have = checksumText(checksum);
-    // Clients may omit the part count.
+    // Clients may omit the `-N` suffix with the part count.
     if (given !== have && given !== Buffer.from(checksum.raw).toString('base64')) {
       throw new S3Error('BadDigest', `The ${name} you specified did not match the calculated checksum.`, {
         fields: { ExpectedDigest: given, CalculatedDigest: have },

@@ -45,9 +45,9 @@ const DEFAULT_CHECKSUM = 'CRC64NVME';
 
 interface OpenedSource extends SourceVersion {
   readonly object: OpenedObject;
-  /** As clients see it. */
+  /** The source's metadata as clients see it, whereas `object.info` is the metadata as stored. */
   readonly info: ObjectInfo;
-  /** Decodes the stored bytes if they differ from the client's. */
+  /** Decrypts or decompresses the stored bytes; undefined if the object is stored as the client sent it. */
   readonly content: Content | undefined;
 }
 
@@ -91,7 +91,8 @@ export const copyObject: Handler<CopyParameters> = async (context, request, para
     const checksumName =
       checksumAlgorithm === undefined ? (sourceChecksum ?? DEFAULT_CHECKSUM) : parseChecksumName(checksumAlgorithm);
     const changesChecksum = checksumAlgorithm !== undefined && sourceChecksum !== checksumName;
-    // If the source or the destination is encrypted, the copy gets its own key.
+    // If the source or the destination is encrypted, the data is always rewritten, because a copy never shares the
+    // encryption key of its source.
     const changesContent =
       changesClass || changesChecksum || encryption !== undefined || source.content?.encryption !== undefined;
     const replacesTags = replaces('x-amz-tagging-directive', parameters.taggingDirective);
@@ -206,7 +207,10 @@ async function readChecksum(object: OpenedObject): Promise<ObjectChecksum> {
   return fullChecksum(DEFAULT_CHECKSUM, crc.finish());
 }
 
-/** The storage class is copied with the other metadata, as in MinIO, so a renamed object uses no more disk space. */
+/**
+ * The storage class of the copy. Unless the request names one or replaces the metadata, the source's class is kept, as
+ * in MinIO. Otherwise renaming a REDUCED_REDUNDANCY object (a copy and a delete) would make it use more disk space.
+ */
 function wantedClass(parameters: CopyParameters, source: ObjectInfo): string | undefined {
   const isNew = parameters.namesStorageClass || parameters.replacesMetadata;
   return isNew ? parameters.storageClass : metaValue(source, 'x-amz-storage-class');

@@ -8,7 +8,7 @@ export const applyBucketCors = storeDocument('CorsConfigXML', (sent) => {
   try {
     return corsDocument(parseCors(sent));
   } catch (error) {
-    // AWS uses a different error code for contradictory CORS rules.
+    // For contradictory CORS rules, AWS returns InvalidRequest. This error would otherwise become InvalidArgument.
     throw isStorageError(error, 'document-contradictory') ? new S3Error('InvalidRequest', error.message) : error;
   }
 });

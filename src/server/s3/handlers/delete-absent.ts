@@ -9,7 +9,7 @@ import { S3Error } from '../errors.js';
 import type { S3Context } from '../handler.js';
 import { unarrivedCopies } from './unarrived.js';
 
-/** Lifecycle rules leave the marker this long, so that the version that it hides can arrive first. */
+/** Lifecycle rules leave the delete marker this long, so that the version that it hides can arrive first. */
 const MARKER_KEPT_MS = 7 * 24 * 3_600_000;
 
 /**

@@ -39,15 +39,19 @@ import { deleteEverywhere } from './delete-absent.js';
 import { forceDelete } from './force-delete.js';
 import { receiveMarker, receiveVersionDeletion } from './replica-delete.js';
 
-/** 1,000 keys of 1,024 bytes, escaped, with ids and elements around them. */
+/** Enough for the XML of 1,000 escaped keys of 1,024 bytes each, with their version IDs. */
 const DELETE_DOCUMENT_BYTES_MAX = 8 * 1024 * 1024;
 /** A valid version ID has 36 characters. The limit matters because an invalid one is repeated in the response. */
 const VERSION_ID_LENGTH_MAX = 256;
-/** A request starts this many keys per turn of the event loop. It may have this many in progress under any load. */
+/**
+ * A request starts deleting at most this many keys per turn of the event loop. It may always have this many deletions
+ * in progress, however busy the process is.
+ */
 const BATCH_KEYS = 32;
 /**
- * A request starts more than BATCH_KEYS keys only while the whole process has fewer than this in progress. With 512,
- * the state of a deletion outlived the heap's young generation, and garbage collection added half to the CPU time.
+ * A request may have more than BATCH_KEYS deletions in progress only while the whole process has fewer than this. At
+ * 512, each deletion's objects live long enough to leave V8's young generation, and garbage collection adds 50% to the
+ * CPU time.
  */
 const SHARED_KEYS_MAX = 128;
 
@@ -106,9 +110,10 @@ interface Result extends Deletion {
 }
 
 /**
- * Deletes different keys concurrently, so that the calls of each step reach a drive in shared messages. The entries of
- * one key run in their order, except that consecutive ones with version IDs run together and share a transaction. Each
- * key has its own lock and transaction, so a locked key delays no other, and two requests cannot deadlock.
+ * Deletes different keys concurrently, so that their calls to the same drive can be batched into one message. The
+ * entries of one key run in their order, except that consecutive ones with version IDs run together and share a
+ * transaction. Each key has its own lock and transaction, so a locked key delays no other, and two requests cannot
+ * deadlock.
  */
 async function deleteAll(targets: readonly Target[], remove: (target: Target) => Promise<Result>): Promise<Result[]> {
   const byKey = groupBy([...targets.entries()], ([, { key }]) => key);
@@ -161,7 +166,8 @@ async function resultOf(context: S3Context, request: S3Request, target: Target, 
     await permission.require('DeleteObject', bucket, key, { versionId });
     if (versionId !== undefined) await refuseVersionDeletion(permission, bucket, key, versionId);
     const result = await deleteOne(context, request, target, bypass);
-    // Report DeleteMarker only if one was created, because that is how clients read the field.
+    // Report DeleteMarker only if a delete marker was created, not if one was deleted: clients take the field to mean
+    // that one was created.
     const markerId = result.isDeleteMarker && versionId === undefined ? result.versionId : undefined;
     return { key, versionId, status: 204, errorCode: undefined, markerId };
   } catch (error) {
@@ -240,8 +246,8 @@ const CHECKED_NAME = new RegExp(
 );
 
 /**
- * Drops unknown elements, which MinIO ignores too. A known element that is misspelt or misplaced is not dropped: an
- * entry that lost its VersionId or its condition would delete the current version.
+ * Drops unknown elements, which MinIO ignores too. A known element that is misspelt or misplaced is kept, so that
+ * validation rejects the request: an entry that lost its VersionId or its condition would delete the current version.
  */
 function withoutUnrelated(parent: XmlElement): XmlElement {
   const children = parent.children
