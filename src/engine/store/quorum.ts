@@ -38,7 +38,7 @@ export interface Named {
   readonly versionId?: string | undefined;
 }
 
-/** Throws the write's error, with the causes attached, if fewer than `quorum` drives succeeded. */
+/** Throws if fewer than `quorum` drives succeeded. The error has the drives' errors as its cause. */
 export function requireWriteQuorum(
   outcomes: readonly Outcome<unknown>[],
   quorum: number,
@@ -119,7 +119,7 @@ export interface AgreedVersion extends ChosenRecord {
 
 export type Decision =
   | { readonly kind: 'found'; readonly agreed: AgreedVersion }
-  /** Proven by enough drives. `isFinal`: no outstanding response can change the decision. */
+  /** Enough drives lack the version. `isFinal`: no outstanding response can change the decision. */
   | { readonly kind: 'absent'; readonly isFinal: boolean }
   /** Too few drives responded, or no version is on enough of them. */
   | { readonly kind: 'unknown'; readonly reason: string };
@@ -203,7 +203,7 @@ function usedTierData(versions: readonly XlVersionEntry[]): ReadonlySet<string |
   return used;
 }
 
-/** True if some drive holds a version newer than the decided one. */
+/** True if some drive holds a version that is newer than the decided one, or that was decided to be absent. */
 export function hasNewerVersion(
   responses: readonly DriveVersions[],
   versionId: string | undefined,
@@ -231,8 +231,9 @@ export function skipsListedVersion(
 }
 
 /**
- * Describes how the drives disagree, for comparison with a later reading. undefined if no commit in progress could
- * explain the responses: they are all the same, or too few for a write.
+ * Describes how the drives disagree, so that the caller can query them again and see whether that has changed.
+ * Undefined if no commit in progress could explain the responses: they are all the same, or fewer drives responded than
+ * a write needs.
  */
 export function splitOf(responses: readonly DriveVersions[], versionId: string | undefined): string | undefined {
   const states = responses.map((report) => {
@@ -353,8 +354,8 @@ function withLatestRecord(group: readonly Holder[], setSize: number): AgreedVers
 }
 
 /**
- * Every version on any drive, newest first, with the drives that could serve it together, however few: for salvage
- * without a quorum. An overwritten ID may appear several times.
+ * For salvage without a quorum: every version on any drive, newest first, each with the drives that could serve it
+ * together, however few. An ID appears several times if the drives hold different writes of it.
  */
 export function heldVersions(responses: readonly DriveVersions[]): AgreedVersion[] {
   return [...groupVersions(responses, undefined)].flatMap(({ holders }) => {

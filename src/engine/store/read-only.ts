@@ -33,7 +33,7 @@ type Changes = Pick<
   | 'addScanHook'
 >;
 
-/** `reason` completes the refusal, e.g. "the server was started with --read-only; ...". */
+/** @param reason the end of the error message for a change, e.g. "the server was started with --read-only; ..." */
 export function readOnlyStore(store: Store, reason: string): Store {
   const changes = rejectedChanges(reason, store.jobs);
   const refuse = readOnlyError(reason);
@@ -64,7 +64,8 @@ export function rejectedChanges(reason: string, jobs?: Jobs): Changes {
   return {
     ...guarded,
     under: () => guarded,
-    // The default is for a drive without erasure coding, which has no versions. `readOnlyStore` keeps the real reads.
+    // These empty results are for the store of fs/open.ts, which serves a drive without erasure coding and has no
+    // version records. `readOnlyStore` takes only `update` from here, and keeps the reads of the store that it wraps.
     records: {
       ofKey: () => Promise.resolve([]),
       find: () => Promise.resolve(undefined),

@@ -36,7 +36,7 @@ export interface ChosenRecord {
 
 interface Candidate extends ChosenRecord {
   readonly revision: Revision;
-  /** Drives that hold it. */
+  /** The number of drives that hold this record. */
   readonly count: number;
 }
 
@@ -58,8 +58,9 @@ export function latestRecord(entries: readonly XlVersionEntry[], setSize: number
   // The records may have the same content although their signatures differ, for example if an old release wrote them.
   // So compare the digests of their content.
   const isMatching = open.every(({ revision }) => revision.digest === most.revision.digest);
-  // If all records are numbered, they have the same number, so at most one of their changes succeeded and the most
-  // frequent record is taken. Unnumbered records have no known order, so their object locks are compared below.
+  // `open` has the records that no other record supersedes. If mts wrote all of them (`isNumbered`), they have the same
+  // number, so at most one of their changes succeeded and the most frequent record is taken. A record that MinIO
+  // changed has no known place in the order, so in that case the object locks are compared below.
   if (isMatching || open.every(({ revision }) => revision.isNumbered))
     return { entry: most.entry, version: most.version };
   const isOnMajority = most.count >= majorityOf(setSize);
@@ -80,7 +81,10 @@ function candidatesOf(entries: readonly XlVersionEntry[]): Candidate[] {
   });
 }
 
-/** The strongest object lock of the records. A weaker one wins only if a majority holds it and MinIO set it later. */
+/**
+ * The strongest object lock of the records. If a majority of the drives holds `most`, locks that were set before the
+ * lock of `most` are ignored, so that a weaker lock which MinIO set later can win.
+ */
 function strongestLock(most: Candidate, all: readonly Candidate[], isOnMajority: boolean): VersionLock {
   const locksFor = (property: keyof VersionLock): VersionLock[] =>
     all
@@ -97,7 +101,7 @@ function lockIn(version: Version): VersionLock {
   return version.kind === 'object' ? lockOf(version.metaUser) : {};
 }
 
-/** The record with another object lock. No drive holds the result yet. */
+/** A copy of the record with its object lock replaced by `lock`. No drive holds this copy yet. */
 function relocked({ entry, version: before }: ChosenRecord, lock: VersionLock): ChosenRecord {
   if (before.kind !== 'object') return { entry, version: before };
   const version = { ...before, metaUser: withLock(before.metaUser, lock) };

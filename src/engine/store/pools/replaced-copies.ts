@@ -1,9 +1,10 @@
 /**
- * Removes the null versions that an overwrite in another pool has replaced. This happens soon after the write, because
- * a bulk delete under MinIO would remove only one of the copies; the scanner removes any that are missed.
+ * When a key's pool is full, an overwrite of its null version goes to another pool. This file removes the replaced copy
+ * from the old pool. That happens soon after the write, because if MinIO served these drives again, its bulk delete
+ * would remove only one of the two copies. The scanner removes any copies that are missed.
  *
- * A lookup or listing that read the new pool before the overwrite would find neither copy. So a copy is removed only
- * after every process has confirmed that its earlier reads have ended.
+ * A lookup or listing that read the new pool before the overwrite, and the old pool after the removal, would find
+ * neither copy. So a copy is removed only after every process has confirmed that its earlier reads have ended.
  */
 import { errorMessage, forEachParallel, pause, withLimit, type Schedule } from '../../../shared/base/index.js';
 import { NULL_VERSION_ID, hasMarkedNullVersion } from '../../../shared/format/index.js';
@@ -18,7 +19,7 @@ const BATCH_KEYS = 500;
 const CONCURRENCY = 4;
 /** How long overwrites are collected for one confirmation. */
 const COLLECT_MS = 1000;
-/** Further copies are left to the scanner. */
+/** The most copies that wait for removal. Further copies are left to the scanner. */
 const WAITING_MAX = 10_000;
 /** How long a shutdown waits for the collected copies. */
 const CLOSE_WAIT_MS = 3000;

@@ -1,6 +1,6 @@
 /**
- * Computes the capacity and fault tolerance of a layout, and whether another layout's objects fit into it. Drives on
- * the same disk share its space. No I/O.
+ * Computes the capacity and fault tolerance of a layout (a list of pools with their erasure sets and drives), and
+ * whether another layout's objects fit into it. Drives on the same disk share its space. No I/O.
  */
 import { groupBy, sum } from '../../../shared/base/index.js';
 import { halfOf, majorityOf, writeQuorum } from '../../cluster/index.js';
@@ -32,7 +32,10 @@ function usageOf(drive: PlannedDrive, nodeOf: NodeOf): string {
   return `${diskOf(drive, nodeOf)} ${drive.disk?.diskId?.startsWith('zfs:') === true ? drive.disk.deviceId : ''}`;
 }
 
-/** Sums a value for each drive of these sets by disk, and returns the sum for the disk of any drive. */
+/**
+ * Adds `valueOf(set)` to the total of a disk once for each drive that the set has on that disk. Returns a function that
+ * gives the total of a drive's disk.
+ */
 function perDisk<Set extends PlannedSet>(
   sets: readonly Set[],
   nodeOf: NodeOf,
@@ -47,7 +50,9 @@ function perDisk<Set extends PlannedSet>(
   return (drive) => sums.get(keyOf(drive, nodeOf)) ?? 0;
 }
 
-/** Keys spread evenly over the drives of a pool, so the smallest limits it. Infinity if none was measured. */
+/**
+ * The usable bytes of a pool. Keys spread evenly over its drives, so the drive with the smallest `bytesOf` limits it.
+ */
 function poolBytes(sets: readonly PlannedSet[], bytesOf: (drive: PlannedDrive) => number): number {
   return sum(sets.map(dataShardsOf)) * least(sets.flatMap(({ drives }) => drives.map(bytesOf)));
 }
@@ -90,7 +95,8 @@ export function summarizeLayout(sets: readonly PlannedSet[], nodeOf: NodeOf): La
 }
 
 /**
- * For sets with too many objects to count: each drive holds an equal share of its disk's used space.
+ * Estimates the contents of sets that have too many objects to count. It assumes that the drives on a disk hold equal
+ * shares of that disk's used space.
  *
  * @param inUse all sets that hold objects
  */
@@ -109,8 +115,9 @@ export function estimateByUsage(
 }
 
 /**
- * The target disks that lack space, the worst first. A disk gains what the move removes from it, but a version is
- * removed only after its copy is complete.
+ * The target disks that lack space for the move, the largest shortage first. If a disk also has source drives, the
+ * space that the move frees on them counts as available. But a version is removed only after its copy is complete, so
+ * the largest version must fit while both of its copies exist.
  */
 export function shortages(
   sources: readonly SourceSet[],
@@ -134,7 +141,7 @@ export function shortages(
     disk === undefined ? Infinity : disk.freeBytes - (disk.usedBytes + disk.freeBytes) * RESERVED_SHARE;
   const sharing = perDisk(targets, nodeOf, () => 1);
   const pools = poolsOf(targets);
-  // Placement fills the pools in proportion to their space.
+  // New objects are spread over the target pools in proportion to the pools' available space.
   const weights = pools.map((pool) =>
     poolBytes(pool, (drive) =>
       Math.min(Number.MAX_SAFE_INTEGER, Math.max(1, free(drive) + freed(drive)) / sharing(drive)),

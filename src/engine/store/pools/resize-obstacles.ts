@@ -14,7 +14,10 @@ import { fateOfUpload } from '../multipart/old-upload.js';
 import { driveInfos } from './move-plan.js';
 import { withPool } from './pool-list.js';
 
-/** With this many spare files (preallocated space), a full drive can still store the pool list and remove versions. */
+/**
+ * A drive keeps spare files, whose space it can use once its disk is full. With this many, a full drive can still store
+ * the pool list (`pool.bin`, which records the move) and remove versions.
+ */
 const SPARE_FILES_MIN = 24;
 /** With this much free, a drive's next write creates all its spare files. */
 const FREE_MIN = { bytes: 1024 * 1024, inodes: 128 };
@@ -36,7 +39,7 @@ export async function obstaclesIn(
   const counts = { moves: 0, stays: 0, 'stops-move': 0, unreadable: 0 };
   for (const set of sets)
     for await (const upload of uploadsOfSet(context, set)) {
-      // An upload that records its key can always move.
+      // An upload whose metadata names its object key can always move, because the key determines its new set.
       if (targetOf(upload.version) !== undefined) continue;
       counts[(await orUndefined(fateOfUpload(context, upload, targets), 'read-quorum')) ?? 'unreadable']++;
     }

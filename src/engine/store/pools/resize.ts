@@ -84,8 +84,8 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
   const problems: string[] = [];
   const warnings: string[] = [];
   const isMidway = (await statesOf(context, to)).some((pool) => !isEmptied(pool));
-  // Only warn if a move has begun and the sizes are estimates. The usage of a disk that both layouts share does not
-  // show how much each of them holds.
+  // If a move has begun and the sizes are only estimates, a shortage is a warning and does not stop the move. The
+  // estimate can be wrong, because the usage of a disk that both layouts share does not show how much each holds.
   if (worst !== undefined)
     (isMidway && total.counted === undefined ? warnings : problems).push(
       `The disk of ${worst.endpoint} needs ${formatSize(worst.missingBytes)} more free space` +
@@ -106,7 +106,7 @@ export async function planResize(context: MoveContext, request: ResizeRequest): 
   const risks = [...lowerTolerance(before, after), ...offline];
   if (request.allowsLowerTolerance || stage === 'failed') warnings.push(...risks);
   else problems.push(...risks.map((risk) => `${risk}; ${CONFIRM}`));
-  // A job walks the sets that it began with, and would miss the keys that move.
+  // A running job visits only the sets that existed when it began, so it would miss the keys that move.
   for (const { id, kind, state } of jobs)
     if (state === 'running' && (kind !== 'decommission' || stage === 'planned'))
       problems.push(`Job ${id} is running; wait for it, or cancel it with \`mts admin jobs cancel\``);
@@ -168,7 +168,10 @@ async function countSources(
   return { sets, bytes: total('bytes'), ...(isCounted && { counted }) };
 }
 
-/** Every step leaves a state in which all objects are served, and from which either direction can be started. */
+/**
+ * Starts, resumes or reverses the move, unless the plan has problems. It may be interrupted after any step: all objects
+ * are still served, and a move in either direction can be started.
+ */
 export function startResize(context: MoveContext, request: ResizeRequest, moves: Decommissions): Promise<ResizePlan> {
   return withLock(context, `${SYSTEM_VOLUME}/mts/resize.lock`, async (lock) => {
     const plan = await planResize(context, request);

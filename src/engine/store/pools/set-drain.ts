@@ -17,29 +17,29 @@ export interface MoveContext extends StoreContext {
   readonly listBuckets: () => Promise<readonly BucketInfo[]>;
   /** Makes every process reload the state of the pools. False if one of them did not confirm it. */
   readonly announce: () => Promise<boolean>;
-  /** Makes the scanner count again soon. */
+  /** Makes the scanner recount the data usage soon. */
   readonly rescan: () => Promise<void>;
   /** IDs of the jobs that this node is starting in order to continue a recorded decommission or rebalance. */
   readonly adopting: Set<string>;
 }
 
 /**
- * The small keys of one set that are moved at a time. They share messages to the drives and directory syncs. Doubling
- * this number doubles the time spent in garbage collection.
+ * How many small keys of one set are moved at a time. Concurrent moves share messages to the drives and directory
+ * syncs. Doubling this number doubles the time spent in garbage collection.
  */
 const KEY_CONCURRENCY = 32;
 /** The same limit for large keys, which gain nothing from shared messages and each hold stripes in memory. */
 const LARGE_KEY_CONCURRENCY = 8;
 const LARGE_BYTES = 1024 * 1024;
-/** Attempts before a failure is final. They outlast the time that it takes to notice an offline node. */
+/** Attempts before a failure is final. With their pauses, they take longer than it takes to notice an offline node. */
 export const ATTEMPTS = 3;
 const RETRY_PAUSE_MS = 700;
 /** Extra wait for requests that read the earlier state of the pools just before their cached copy expired. */
 const EXPIRY_MARGIN_MS = 2000;
 
 /**
- * Kinds of jobs that walk one set at a time and may run beside a move. They would miss a key that is moved into a part
- * of a set that they have already walked.
+ * Kinds of jobs that walk one set at a time. They would miss a key that is moved into a part of a set that they have
+ * already walked, so a decommission or rebalance waits for such a job that was started before it.
  */
 export const SET_WALKERS = ['replication-resync'];
 
@@ -53,7 +53,11 @@ export interface Failure extends FailedItem {
 /** How many keys a walk moves at a time. */
 export const MOVE_CONCURRENCY = {
   concurrency: KEY_CONCURRENCY,
-  /** @param bytesMax limits the bytes of all keys together */
+  /**
+   * How many of the `concurrency` moves a key counts as. A larger key counts as more.
+   *
+   * @param bytesMax limits the total size of the keys that are moved at a time
+   */
   weightOf: ({ versions }: SetKey, bytesMax = Infinity): number => {
     const bytes = listedBytes(versions) + 1;
     return Math.ceil(
@@ -70,7 +74,7 @@ export async function propagateState(context: MoveContext, signal?: AbortSignal)
   }
 }
 
-/** The names of all buckets. Each then has its directory in every set, which a new pool may still lack. */
+/** Creates each bucket's directory in the sets that lack it, such as those of a new pool. Returns the bucket names. */
 export async function prepareBuckets(context: MoveContext): Promise<string[]> {
   const names = (await context.listBuckets()).map(({ name }) => name);
   for (const name of names) await healBucket(context, name, { isDryRun: false, remove: false });
@@ -78,8 +82,8 @@ export async function prepareBuckets(context: MoveContext): Promise<string[]> {
 }
 
 /**
- * Returns the versions that stay in the set. Throws a transient error, after which the job waits and continues, if
- * drives or locks are unavailable.
+ * Moves a key out of the set, and returns the failures of the versions that could not be moved. Throws a transient
+ * error, after which the job waits and continues, if drives or locks are unavailable.
  */
 export function drainKey(
   context: StoreContext,
@@ -115,7 +119,10 @@ interface Attempts {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Repeats `move` while it reports failures. Throws write-quorum if one of the sets has too few drives online. */
+/**
+ * Repeats `move` until it reports no failures or the attempts are used up, and returns its last failures. Throws
+ * write-quorum if `move` has failed and one of the sets has too few drives online.
+ */
 export async function withAttempts(
   sets: readonly ErasureSet[],
   { attempts, awaitsSpace = false, signal }: Attempts,

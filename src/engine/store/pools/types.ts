@@ -23,7 +23,10 @@ export interface PoolStatus {
   readonly index: number;
   readonly commandLine: string;
   readonly lastUpdateNs: bigint;
-  /** With current sizes and counters, also for a pool that is not being decommissioned. */
+  /**
+   * The record of the pool's decommission, with current sizes and counters. Every pool has one, even if it is not being
+   * decommissioned.
+   */
   readonly decommission: DecommissionRecord;
   /** The job of the latest decommission, unless only MinIO ran it. */
   readonly job: JobStatus | undefined;
@@ -31,7 +34,7 @@ export interface PoolStatus {
 
 export interface RebalanceStatus {
   readonly rebalance: Rebalance;
-  /** By pool index. */
+  /** The capacity of each pool, by pool index. */
   readonly capacities: readonly PoolCapacity[];
   readonly job: JobStatus | undefined;
 }
@@ -67,14 +70,17 @@ export interface PlannedSet {
 }
 
 export interface ResizeRequest {
-  /** One of the two layouts that the server was started with, or one that it does not have yet. */
+  /**
+   * The layout to move to. If the server was started with two layouts, `original` is the one before `resize-to` in its
+   * arguments and `added` the one after. A list of sets describes a layout that the server does not have yet.
+   */
   readonly target: 'original' | 'added' | readonly PlannedSet[];
   readonly nodeOf: (endpoint: string) => string;
   readonly allowsLowerTolerance: boolean;
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Without a bucket, all buckets. */
+/** The objects that a parity upgrade covers. Without `bucket`, it covers all buckets. */
 export interface ParityScope {
   readonly bucket?: string;
   readonly prefix?: string;
@@ -85,17 +91,23 @@ export interface PoolMoves {
   readonly status: () => Promise<PoolStatus[]>;
   readonly planDecommission: (pools: readonly number[], signal?: AbortSignal) => Promise<MovePlan>;
   readonly startDecommission: (pools: readonly number[], startedBy: string) => Promise<void>;
-  /** Also cancels the other pools that were started with it. They take new objects again. */
+  /**
+   * Cancels the decommission of this pool and of the pools that were started with it. All of them take new objects
+   * again.
+   */
   readonly cancelDecommission: (pool: number) => Promise<void>;
   readonly planResize: (request: ResizeRequest) => Promise<ResizePlan>;
   /** Starts, resumes or reverses the move, if the server has both layouts and the plan has no problems. */
   readonly startResize: (request: ResizeRequest, startedBy: string) => Promise<ResizePlan>;
   readonly planRebalance: () => Promise<MovePlan>;
-  /** Returns its ID. */
+  /** Returns the ID of the rebalance. */
   readonly startRebalance: (startedBy: string) => Promise<string>;
   readonly rebalanceStatus: () => Promise<RebalanceStatus>;
   readonly stopRebalance: () => Promise<void>;
-  /** Starts a parity upgrade, or returns the one that is running for the same scope. A single pool is enough. */
+  /**
+   * Starts a job that rewrites versions with more parity, or returns the job that is running for the same scope. Unlike
+   * a decommission or rebalance, this also works in a deployment with a single pool.
+   */
   readonly upgradeParity: (scope: ParityScope, startedBy: string) => Promise<JobStatus>;
   /** Starts a job for a decommission or rebalance that is recorded as running but has none, because MinIO began it. */
   readonly adopt: (options: { readonly retriesFailed: boolean }) => Promise<void>;
@@ -103,11 +115,13 @@ export interface PoolMoves {
 
 export interface Pools {
   readonly leaving: () => Promise<LeavingPools>;
-  /** The deployment without the pools whose decommission is complete. Undefined where there can be none. */
+  /**
+   * The deployment without the pools whose decommission is complete. Absent if no pool can have been decommissioned.
+   */
   readonly inUse?: () => Deployment;
-  /** Reloads which pools are leaving, because another process has changed that. */
+  /** Reloads which pools are leaving (being rebalanced or decommissioned), after another process has changed that. */
   readonly refresh: () => Promise<void>;
-  /** Loaded on first use. */
+  /** Loads the code for moves on first use. */
   readonly moves: () => Promise<PoolMoves>;
 }
 

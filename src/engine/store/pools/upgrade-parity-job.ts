@@ -92,7 +92,7 @@ async function upgradeKey(
   }
 }
 
-/** Throws write-quorum, after which the job waits and continues. */
+/** Throws write-quorum if a drive of the set is offline or being rebuilt. The job then waits and continues later. */
 function requireAllDrives(set: ErasureSet): void {
   const slot = set.drives.findIndex((drive) => drive?.state !== 'online' || set.isHealing(drive));
   if (slot < 0) return;

@@ -1,12 +1,13 @@
 /**
- * The memory that one block is read into: a slab (a buffer of the shared transfer memory) with the data shards in
- * order.
+ * The memory that one erasure block is read into: a slab (a buffer of the memory pool that all transfers share) with
+ * the data shards in order. A piece is one shard's bytes of the block, and a data shard's place is its range of the
+ * slab.
  */
 import { transferMemory, type Lease } from '../../../shared/erasure/index.js';
 import { HungCallError } from '../../drive/index.js';
 
 export interface BlockShape {
-  /** Names the part of the transfer memory that the read draws from. */
+  /** The name of the part of that memory pool that the read draws from. */
   readonly share: string;
   /** All data shard indexes (from 0) in read order; parity is read into the places of the last ones. */
   readonly dataShards: readonly number[];
@@ -33,8 +34,8 @@ export class BlockMemory {
 
   /**
    * The buffer to read a shard's piece into. A data shard gets its own place; a parity shard gets the place of a data
-   * shard that it replaces. If that place is in use or released, an extra buffer is taken. The drive has it until
-   * `readEnded`.
+   * shard that it replaces. If that place is in use or released, an extra buffer is taken. The drive may write into the
+   * buffer until `readEnded` is called.
    */
   lend(shard: number): Uint8Array {
     const { share, dataShards, shardSize } = this.shape;
@@ -48,7 +49,10 @@ export class BlockMemory {
     return extra.bytes;
   }
 
-  /** The buffer to reconstruct a data shard in: its own, which may hold one of the input pieces. */
+  /**
+   * The buffer to reconstruct a data shard in. That is the shard's own place if the place is unclaimed or holds one of
+   * the input `pieces`. Otherwise a drive may still be writing there, so a new buffer is returned.
+   */
   rebuilt(shard: number, pieces: readonly (Uint8Array | undefined)[]): Uint8Array {
     const own = this.#placeOf(shard);
     const at = this.#unused.indexOf(shard);

@@ -1,7 +1,8 @@
 /**
  * Finds shards that pass their bitrot hashes but belong to another write, such as an earlier upload of the same part.
- * The ETag decides where it can. A majority is not reliable, because a heal that read a wrong shard has derived further
- * shards that agree with it (docs/internals/healing.md).
+ * If the ETag is an MD5 of the stored bytes, it decides which shards are right. A majority of the shards is not
+ * reliable, because an earlier heal may have read a wrong shard and derived further shards that agree with it
+ * (docs/internals/healing.md).
  *
  * A group is a set of shards that agree with each other, and k is the number of data shards.
  */
@@ -20,7 +21,10 @@ export interface ShardComparison {
 
 /** The most combinations of shard groups (one group per part) that are compared with the ETag. */
 const CHOICES_MAX = 4096;
-/** The shards beyond k that must confirm a group. One is not enough, because a single heal can have produced it. */
+/**
+ * The largest group of a multipart object's part is `proven` without the ETag only if it has this many shards beyond k.
+ * One extra shard is not enough, because a single heal can have derived it from a wrong shard.
+ */
 const MULTIPART_MARGIN_MIN = 2;
 
 /** Reads all shards of a version, and the data again if they disagree. Never rejects for drive errors. */
@@ -57,7 +61,7 @@ async function disputedParts(stored: StoredVersion): Promise<Map<number, ShardGr
   return new Map([...parts].filter(([, { isDisputed }]) => isDisputed));
 }
 
-/** The group of each disputed part with which the content has its ETag. */
+/** Chooses one group for each disputed part so that the content matches its ETag. Undefined if no choice is found. */
 async function matchEtag(
   stored: StoredVersion,
   candidates: ReadonlyMap<number, readonly ShardGroup[]>,
@@ -76,7 +80,7 @@ async function matchEtag(
         }),
       );
     }
-    // Each choice hashes 16 bytes per part.
+    // A choice hashes 16 bytes per part, so it counts toward the limit once for every 100 parts.
     if ((tried += Math.ceil(parts.length / 100)) >= CHOICES_MAX) break;
   }
   return undefined;

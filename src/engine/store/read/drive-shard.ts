@@ -1,7 +1,8 @@
 /**
  * One drive's shard of a version, as that drive's own record describes it. Drives can store one version in different,
- * equally valid forms: inline on one and in part files on another, under different data directories, with frame or
- * whole-file hashes, with the true shard index or the slot number. Read, heal, verify and rescue all use this model.
+ * equally valid forms: inline on one and in part files on another, under different data directories, with a bitrot hash
+ * per block or per file, and with a record that names the true shard index or the slot number. Read, heal, verify and
+ * rescue (reading objects from drives without a server) all use this model.
  *
  * A record is the version's entry in a drive's xl.meta. A drive's slot is its position in the erasure set.
  */
@@ -69,8 +70,8 @@ export function describeShards(recorded: RecordedVersion, holders: readonly (Sha
 }
 
 /**
- * Undefined if nothing on the drive can be used. Legacy part files are usable only with the record that has their
- * hashes.
+ * The shard of one holder, or undefined if nothing on the drive can be used. The part files of a legacy (xl.json)
+ * version are usable only if the drive also has its record, which holds their bitrot hashes.
  */
 export function describeShard(
   { entry, version }: RecordedVersion,
@@ -100,7 +101,7 @@ export function isOnExpectedDrive({ index, slot }: DriveShard, version: ObjectVe
   return slot === undefined || index === indexOfSlot(version, slot);
 }
 
-/** The first shard of each index: a directory that was copied to another drive leaves two. */
+/** The first shard of each index. Two drives have the same index if an object's directory was copied between them. */
 export function distinctShards<Shard extends Pick<DriveShard, 'index'>>(shards: readonly Shard[]): Shard[] {
   return shards.filter(({ index }, at) => shards.findIndex((other) => other.index === index) === at);
 }
@@ -115,8 +116,9 @@ function ownVersion(held: XlVersionEntry, entry: XlVersionEntry, version: Object
   if (layoutOf(own) !== layoutOf(version)) return undefined;
   if (own.dataDir === LEGACY_DATA_DIR && version.dataDir === LEGACY_DATA_DIR) return isSameTime ? own : undefined;
   if (partsOf(own) !== partsOf(version)) return undefined;
-  // Every write gets a new data directory, so the same directory means the same bytes, even if a copy in place has
-  // changed the mod time. With different directories, the time, compression and encryption must all be equal.
+  // Every write gets a new data directory, so the same directory means the same bytes, even if a CopyObject onto the
+  // same key has changed the mod time. With different directories, the time, compression and encryption must all be
+  // equal.
   return own.dataDir === version.dataDir || (isSameTime && encodingOf(own) === encodingOf(version)) ? own : undefined;
 }
 
@@ -142,7 +144,7 @@ function encodingOf({ metaSys }: ObjectVersion): string {
  * flag from a small source object to a copy that has part files.
  */
 function inlineStream(meta: XlMeta | undefined, record: XlVersionEntry, own: ObjectVersion): Uint8Array | undefined {
-  // Releases of early 2021 stored the stream under the data directory's name, and did not set the flag.
+  // MinIO releases of early 2021 stored the shard under the data directory's name, and did not set the flag.
   const stream = meta?.inline.get(own.versionId) ?? meta?.inline.get(own.dataDir);
   if (stream === undefined || (record.header.isInline && stream.length > 0)) return stream;
   return stream.length === framedFileSize(own.size, own.erasure) ? stream : undefined;

@@ -1,13 +1,13 @@
 /**
  * Reads take no lock, and a commit reaches the drives one by one. Where the data shards are more than half of the set,
- * there is a moment in which neither the old nor the new state has a read quorum. Such a read is repeated. If the
- * writer has crashed, the read completes the commit.
+ * there is a moment in which neither the old nor the new state has a read quorum. A read that falls into that moment is
+ * repeated. If the writer has crashed, the read completes the commit.
  */
 import { withLimit } from '../../../shared/base/index.js';
 
 /** Drives that disagree in the same way for this long are not in the middle of a commit. */
 const UNCHANGED_MS = 2000;
-/** The limit for a key that changes all the time. */
+/** The longest time that a read is repeated, even if the drives' state of the key keeps changing. */
 const TOTAL_MS = 10_000;
 /** A commit that has not moved for this long may have lost its writer. */
 const STALLED_MS = 100;

@@ -51,7 +51,7 @@ export class EtagCheck {
     this.#partLeft = this.#partSizes[0] ?? 0;
   }
 
-  /** False where the ETag is not an MD5 of the content, so that nothing is compared. */
+  /** False where the ETag is not an MD5 of the content. Nothing is compared then. */
   get isKnown(): boolean {
     return this.#etag !== '';
   }

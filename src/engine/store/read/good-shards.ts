@@ -10,7 +10,7 @@ import { raceShards } from './shard-race.js';
 import type { PartBlock } from './shard-reader.js';
 import type { ShardSource } from './shard-source.js';
 
-/** By 0-based index, data first; undefined where there is none. */
+/** The shards of one block by 0-based index, data shards first; undefined for a shard that is missing. */
 export type Shards = (Uint8Array | undefined)[];
 
 const LARGE_BLOCK_BYTES = 512 * 1024;
@@ -18,8 +18,8 @@ const LARGE_BLOCK_BYTES = 512 * 1024;
 type Shape = Pick<ErasureLayout, 'dataShards' | 'parityShards'>;
 
 /**
- * Reads k intact shards of consecutive blocks of a part, from `block` on, one block for each memory. They come from the
- * first sources that deliver all of them. Throws read-quorum.
+ * Reads k intact shards of each of several consecutive blocks of a part: one block for each of `memories`, starting at
+ * `block`. The shards come from the first k sources that deliver all of these blocks. Throws read-quorum.
  */
 export async function readShards(
   block: PartBlock,

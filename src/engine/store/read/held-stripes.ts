@@ -1,6 +1,6 @@
 /**
- * A version stripe by stripe with every intact shard, however few: the basis for comparing data with parity, for
- * identifying shards, and for saving the readable ranges of a lost object.
+ * Reads a version stripe by stripe, with every intact shard, however few there are. This is the basis for comparing
+ * data with parity, for finding out which drive holds which shard, and for saving the readable ranges of a lost object.
  *
  * A stripe is one block of the object with its parity. Each shard has one piece of it.
  */
@@ -15,7 +15,9 @@ export interface HeldStripe {
   readonly block: BlockRead;
   /** Offset of the block from the first one that is read. */
   readonly start: number;
-  /** The pieces that match their hash, by the `source` of their shard. */
+  /**
+   * The pieces that match their bitrot hash, by `DriveShard.source`, which identifies the drive that they came from.
+   */
   readonly pieces: ReadonlyMap<number, Uint8Array>;
   /** The same by shard index; undefined where no drive has an intact piece. */
   readonly shards: Readonly<Shards>;

@@ -6,7 +6,8 @@
  *   index and leaves the data alone. A later heal records the true index on the healed drive only.
  * - An object's directory is moved or copied to another drive. Its bitrot hashes stay valid.
  *
- * The records of the two cases can be identical, so mixed records are resolved by decoding the data.
+ * A record can look the same in both cases. So unless all records follow one numbering, the data is decoded to find out
+ * which shard each drive holds.
  */
 import type { ObjectVersion } from '../../../shared/format/index.js';
 import { describeShards, distinctShards, indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.js';
@@ -40,8 +41,8 @@ export function storedVersionOf(
 export async function identifyShards(stored: StoredVersion): Promise<IdentifiedVersion> {
   const { version, shards } = stored;
   if (shards.every((shard) => namesOwnShard(shard, version))) return { ...stored, unidentified: [] };
-  // The slots decide without a read if there is no data, if all shards are equal (one data shard), or if all records
-  // name their slot.
+  // Each drive is taken to hold the shard of its slot, without a read, if there is no data, if all shards are equal
+  // (one data shard), or if all records name their slot.
   if (version.size === 0 || version.erasure.dataShards === 1 || areNumberedBySlot(shards, version)) {
     const placed = shards.map((shard) => ({ ...shard, index: indexOfSlot(version, shard.slot) ?? shard.index }));
     return { ...stored, shards: placed, unidentified: [] };
@@ -98,9 +99,10 @@ function namesSlot({ recordedIndex, slot }: DriveShard): boolean {
 }
 
 /**
- * The first stripe usually rules out all assignments but one. It cannot where there is no spare shard, or where the
- * parity is a plain XOR (3+1, 7+1), which holds in any order. The ETag decides then. Encrypted and compressed data has
- * no usable ETag here, but its own checksums fail the read if the most likely assignment is wrong.
+ * Chooses between the possible assignments. The parity of the first stripe (one erasure block with its parity) usually
+ * rules out all but one. It cannot where only as many shards are left as there are data shards, or where the parity is
+ * a plain XOR (3+1, 7+1), which holds in any order. The ETag decides then. Encrypted and compressed data has no usable
+ * ETag here, but its own checksums fail the read if the most likely assignment is wrong.
  */
 async function chooseAssignment(stored: StoredVersion): Promise<Assignment | undefined> {
   const { version } = stored;
@@ -116,7 +118,8 @@ async function chooseAssignment(stored: StoredVersion): Promise<Assignment | und
     if (result === 'matches') return assignment;
     results.push(result);
   }
-  // If no assignment matches the ETag, the ETag is not an MD5, so use the most likely assignment.
+  // No assignment matches the ETag. If some data was unreadable, none can be chosen. Otherwise assume that the ETag is
+  // not an MD5, and use the most likely assignment that the parity has not disproved.
   return results.includes('unreadable') ? undefined : possible[results.indexOf('differs')];
 }
 

@@ -1,4 +1,4 @@
-/** A small object's bytes from the shard streams in its drives' xl.meta. */
+/** Decodes a small object from the shards that its drives store inline in xl.meta. */
 import { allocateBytes } from '../../../shared/base/index.js';
 import { planBlocks, type BlockRead } from './block-plan.js';
 import type { StoredVersion } from './drive-shard.js';
@@ -6,8 +6,8 @@ import { completeData, type Shards } from './good-shards.js';
 import { intactPiece } from './inline-frame.js';
 
 /**
- * The whole object, verified; undefined where too few intact shards are inline. `onBad` is called for shards that are
- * corrupt, or that may be missing.
+ * The whole object, verified; undefined where too few intact shards are inline. `onBad` is called for a corrupt shard,
+ * and for a drive that has the version in its xl.meta but no inline shard of it.
  */
 export function decodeInline(
   { version, shards }: Pick<StoredVersion, 'version' | 'shards'>,

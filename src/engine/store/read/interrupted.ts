@@ -23,8 +23,9 @@ export type Leftovers = readonly [Leftover, ...Leftover[]];
 
 /**
  * Commits an object's interrupted transactions on the drives that staged them, if another drive shows that the writer
- * had decided to. This needs no lock, which the writer may still hold: it is the call that the writer would have made,
- * and a drive refuses it once a later change is staged. Recovery settles the transactions. Never rejects.
+ * had decided to commit. This does not take the key's lock, which the writer may still hold. That is safe, because the
+ * commit is the call that the writer would have made, and a drive refuses it once a later change is staged. Settling
+ * the transactions is left to crash recovery. Never rejects.
  */
 export async function completeInterrupted(set: ErasureSet, { volume, path }: ChangedName): Promise<void> {
   const lists = await onEachDrive(set, (drive) => drive.listStaged());
@@ -51,9 +52,12 @@ export async function completeInterrupted(set: ErasureSet, { volume, path }: Cha
  * enough, because the version that it replaced may exist nowhere else. A removal needs more, because an object can be
  * absent for other reasons: the drives without it and those that staged the removal must form a majority.
  *
- * `dropped`: no offline drive can have committed it, or a majority agrees on a state without it and can read the version
- * that it would replace. Otherwise it stays open: offline drives may have replaced that version, so that dropping the
- * change could leave too few shards of either version.
+ * `dropped`: every drive has responded and the change is not `done`, or a majority agrees on a state without the change
+ * and the version that it would replace has a read quorum. The change is also dropped if its staged xl.meta is
+ * unreadable.
+ *
+ * `open`: neither is known. Offline drives may have committed the change and so replaced the old version. Dropping the
+ * change could then leave too few shards of either version.
  */
 export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Promise<'done' | 'dropped' | 'open'> {
   if (leftovers.some(({ transaction }) => transaction.state === 'committed')) return 'done';
@@ -88,8 +92,8 @@ export async function decideOutcome(set: ErasureSet, leftovers: Leftovers): Prom
 
 /**
  * False if the object has changed on the drive since staging, so that committing would undo a later change. For a
- * change of several versions, the drive has checked that itself. Any other change affects one version, so the staged
- * and the current xl.meta may differ only in that version and in free versions.
+ * change of several versions, the drive has checked that itself (`isBaseCurrent`). Any other change affects one
+ * version, so the staged and the current xl.meta may differ only in that version and in free versions.
  */
 export async function isStillNext(drive: Drive, transaction: StagedTransaction): Promise<boolean> {
   if (transaction.isBaseCurrent === true) return true;

@@ -20,7 +20,7 @@ export class Latency {
     if (this.#count % REFRESH_EVERY !== 0) return;
     const sorted = this.#samples.toSorted((a, b) => a - b);
     const p95 = sorted[Math.floor(sorted.length * 0.95)] ?? 0;
-    // Rounded up so that timers of many requests share one list.
+    // Round up to 50 ms, because Node.js keeps one timer list per duration, which many requests can then share.
     this.#lateMs = Math.ceil(Math.min(Math.max(LATE_FACTOR * p95, LATE_MIN_MS), LATE_MAX_MS) / 50) * 50;
   }
 }

@@ -62,7 +62,8 @@ export function mergeVersions(reports: readonly DriveVersions[]): readonly XlVer
   for (const { entry, count, group } of versions.sort((a, b) => compareHeaders(a.entry.header, b.entry.header))) {
     const { versionId } = entry.header;
     if (taken.has(versionId)) continue;
-    // A version whose deletion awaits replication is not shown, however many drives have it. MinIO never heals it.
+    // A version whose deletion awaits replication is gone for clients, and MinIO never heals its entry. So if too few
+    // drives have that entry, leave the version out instead of failing with read-quorum.
     if (count < holdersMin && group.some((held) => isHidden(held.entry))) {
       taken.add(versionId);
       continue;
@@ -118,7 +119,9 @@ async function readVersions(set: ErasureSet, bucket: string, key: string): Promi
         typeof report !== 'string' &&
         report.some((entry) => !entry.header.isFreeVersion && !known.has(identityOf(entry))),
     );
-    // A version on too few drives is omitted only if the other drives cannot have lost it.
+    // The merge has left out a version that too few drives have. That is wrong if the other drives once had the version
+    // and lost it, for example in a failed rebuild. So merge again with such drives counted as unknown, which throws
+    // read-quorum if the version may have had a quorum.
     if (isSkipped)
       mergeVersions(await withoutUnhealed(reports, set.drives, { volume: bucket, path: encodeObjectPath(key) }));
     return { split: undefined, conclude: () => merged };

@@ -23,9 +23,9 @@ export function setBehind(drive: Drive, lacksChanges: boolean): void {
 export const LOSS_MARKS = 'mts/unreadable';
 
 /**
- * The path of the file with which each drive marks a lost identity, policy or bucket setting. Treating such a document
+ * If an IAM or bucket metadata document is lost, each drive gets a file that marks the loss. Treating such a document
  * as absent could grant access or end versioning, so reads of it fail until it is rewritten or its loss is
- * acknowledged. Undefined for other objects.
+ * acknowledged. Returns the path of that file, or undefined if the object is not such a document.
  */
 export function lossMarkOf({ volume, path }: ChangedName, modTimeNs: bigint): string | undefined {
   if (volume !== SYSTEM_VOLUME || !/^config\/iam\/(?!sts\/)|^buckets\/[^/]+\/\.metadata\.bin$/.test(path))

@@ -3,7 +3,7 @@ import { decideVersion, hasNewerVersion, type AgreedVersion, type DriveVersions 
 import type { FoundVersion } from './read-version.js';
 
 /**
- * What a lookup of `versionId` would have found at the time of `lookup`. `unclear` as for `decideIfClear`.
+ * What a lookup of `versionId` would have found at the time of `lookup`. See `decideIfClear` for `unclear`.
  *
  * @param lookup made with `queryAll`, and `withAllData` if the result is to be read or rewritten
  */
@@ -15,7 +15,10 @@ export function otherVersion(lookup: FoundVersion, versionId: string): FoundVers
   return typeof agreed === 'string' ? agreed : { set, ...agreed, isLatest: false, queried, metas };
 }
 
-/** `unclear` if too few drives have responded, or they disagree in a way that only a lookup of its own can settle. */
+/**
+ * Decides on a version from the drives' earlier responses. Returns `unclear` if too few drives have responded, or if
+ * they disagree so that the caller must look this version up separately.
+ */
 export function decideIfClear(
   reports: readonly DriveVersions[],
   versionId: string,

@@ -1,11 +1,14 @@
-/** Checks a stripe against its parity. Each shard has its own hash, but only parity shows that all are of one write. */
+/**
+ * Checks a stripe (the shards of one erasure block) against its parity. Each shard has its own bitrot hash, but only
+ * parity shows that all are of one write. A spare shard is one more than decoding needs.
+ */
 import { erasureCodec } from '../../../shared/erasure/index.js';
 import type { StoredVersion } from './drive-shard.js';
 import { heldStripes } from './held-stripes.js';
 
 /**
- * `fits`: all present shards agree. `odd`: the others agree without these (0-based). `unclear`: they disagree, and too
- * few are left to identify the wrong one. `unproven`: there is no spare shard to compare with.
+ * `fits`: all present shards agree. `odd`: they agree once those in `shards` (0-based indexes) are left out. `unclear`:
+ * they disagree, and no single wrong shard can be identified. `unproven`: there is no spare shard to compare with.
  */
 export type StripeCheck =
   | { readonly kind: 'fits' | 'unclear' | 'unproven' }
@@ -18,7 +21,7 @@ export async function areStripesProven(read: StoredVersion): Promise<boolean> {
   return true;
 }
 
-/** `shards` by 0-based index, of one size; undefined where there is none. */
+/** @param shards by 0-based index, all of one size; undefined for a missing shard */
 export function checkStripe(shards: readonly (Uint8Array | undefined)[], dataShards: number): StripeCheck {
   const present = shards.flatMap((shard, i) => (shard === undefined ? [] : [i]));
   if (present.length <= dataShards) return { kind: 'unproven' };
@@ -32,8 +35,8 @@ export function checkStripe(shards: readonly (Uint8Array | undefined)[], dataSha
 }
 
 /**
- * An offset at which one of these shards is not what the first `dataShards` of them reconstruct. Missing shards are
- * ignored.
+ * Reconstructs the other shards of `among` from its first `dataShards` present ones, and returns an offset at which a
+ * shard differs from its reconstruction. Undefined if none differs. Missing shards are ignored.
  */
 export function firstMismatch(
   shards: readonly (Uint8Array | undefined)[],

@@ -1,6 +1,7 @@
 /**
- * MinIO and earlier releases of mts could complete an upload with the shard of a replaced part on some drives. Its
- * bitrot hashes are valid. Before a part is used, a sample of every shard is therefore compared with the parity.
+ * If a part of a multipart upload was uploaded twice, MinIO and earlier releases of mts could complete the upload while
+ * some drives still had a shard of the first attempt. Such a shard has valid bitrot hashes. So before a part is used, a
+ * sample of every shard is compared with the parity.
  */
 import { getOrInsert, StorageError } from '../../../shared/base/index.js';
 import { readQuorum } from '../../cluster/index.js';
@@ -17,7 +18,7 @@ import type { ShardSource } from './shard-source.js';
 
 type Sampled = Pick<ShardSource, 'drive' | 'shard' | 'isSlow' | 'sample'>;
 
-/** Selects the sources of one read, part by part. */
+/** Decides for one read, part by part, which of its sources (the shards on the drives) may be used. */
 export class PartCheck {
   readonly #checks = new Map<number, readonly ShardSource[] | Promise<readonly ShardSource[]>>();
   #comparison: Promise<ShardComparison> | undefined;
@@ -29,8 +30,8 @@ export class PartCheck {
   ) {}
 
   /**
-   * The sources that hold this block's part of the object, or a promise while the part is being checked. That rejects with
-   * read-quorum if they cannot be identified.
+   * The sources that have correct shards of the part that contains `block`, or a promise of them while the part is
+   * being checked. The promise rejects with read-quorum if the correct shards cannot be identified.
    */
   sourcesOf(block: BlockRead): readonly ShardSource[] | Promise<readonly ShardSource[]> {
     return getOrInsert(this.#checks, block.partNumber, async () => {
@@ -81,7 +82,10 @@ export async function partsAgree(stored: StoredVersion): Promise<boolean> {
   }
 }
 
-/** A source that does not respond in time is marked as slow, so that it is read only if the others fail. */
+/**
+ * True unless the sources' samples of the block contradict the parity. A source that does not respond in time is marked
+ * as slow, so that it is read only if the others fail.
+ */
 async function samplesAgree(
   { version }: StoredVersion,
   sources: readonly Sampled[],

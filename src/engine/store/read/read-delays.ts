@@ -27,8 +27,8 @@ export function trackRead(drive: Drive, read: Promise<unknown>): void {
 }
 
 /**
- * How long a new read would probably take: the age of the drive's oldest running read, or the duration of its last read
- * minus the time since that ended. Zero for a drive that has been idle.
+ * How long a new read would probably take. This is the larger of two times: the age of the drive's oldest running read,
+ * and the duration of its last read minus the time since that read ended. Zero for a drive that has been idle.
  */
 export function readDelayMs(drive: Drive): number {
   const reads = drives.get(drive);

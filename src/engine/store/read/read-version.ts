@@ -3,7 +3,8 @@
  * otherwise all are queried (docs/internals/reads.md).
  *
  * A drive's slot is its position in the set. A record is a version's entry in a drive's xl.meta. For a key with many
- * versions, a drive returns only an excerpt of that file, which a `VersionSelection` chooses.
+ * versions, a drive returns only an excerpt of that file, which a `VersionSelection` chooses. A drive is late while one
+ * of its responses has taken longer than `Latency.lateMs`.
  */
 import { StorageError, isStorageError, withLimit } from '../../../shared/base/index.js';
 import { halfOf, hashOrder, withCurrentDrives, writeQuorum, type ErasureSet } from '../../cluster/index.js';
@@ -46,11 +47,13 @@ export interface VersionQuery extends Named {
   /** True to get the records of all versions, and with `inline` the inline data of all of them. */
   readonly withAllData?: boolean;
   /**
-   * True if the version will be updated on the drives that report it: waits for late drives until those form a write
-   * quorum.
+   * True if the version will be updated on the drives that report it. The lookup then also waits for late drives, until
+   * the drives that report the version form a write quorum.
    */
   readonly isForChange?: boolean;
-  /** With `isForChange`: waits for every late drive, because a write quorum of the others has failed. */
+  /**
+   * With `isForChange`: wait for every late drive, because an update without them has failed to reach a write quorum.
+   */
   readonly needsLateDrives?: boolean;
   /** Called with the drives that responded but lack the found version or have it in a different state. */
   readonly onDamage?: (slots: readonly number[]) => void;
@@ -95,7 +98,7 @@ export function findVersion(query: VersionQuery, latency: Latency): Promise<Foun
   return acrossCommits(read, () => completeInterrupted(query.set, query));
 }
 
-/** Undefined for the whole xl.meta. */
+/** The excerpt to request first. Undefined requests the whole xl.meta. */
 function firstSelection({ versionId, queryAll = false, withAllData }: VersionQuery): VersionSelection | undefined {
   if (withAllData === true) return undefined;
   if (versionId === undefined) return { versionIds: [], latest: true, allRecords: queryAll };
@@ -125,7 +128,7 @@ class VersionLookup {
   readonly #pending = new Map<number, Promise<void>>();
   readonly #order: readonly number[];
   readonly #few: number;
-  /** Responses that arrive afterwards are not sampled for latency. */
+  /** Set when the lookup has ended. Responses that arrive later are not sampled for latency. */
   isFinished = false;
 
   constructor(
@@ -164,8 +167,8 @@ class VersionLookup {
     if (decision.kind !== 'found') return 'undecided';
     if (this.query.versionId === undefined && !this.#isAboveHorizons(decision)) return 'undecided';
     const { agreed } = decision;
-    // If a drive's record names another shard than its slot should hold, the records of all drives are needed to
-    // resolve it.
+    // If a drive's record names another shard than its slot should hold, the records of all drives are needed to find
+    // out which shard the drive has.
     if (!agreed.slots.every((slot) => this.#namesOwnShard(slot, agreed))) return 'undecided';
     if (this.query.inline && !agreed.entry.header.isInline) await this.#queryLocal(slots);
     const latest = first.find(({ header }) => !header.isFreeVersion);
@@ -173,7 +176,8 @@ class VersionLookup {
   }
 
   /**
-   * Also queries local drives, whose shards are cheaper to read than remote ones. A shard needs its drive's own record.
+   * Also queries local drives, whose shards are cheaper to read than remote ones. A reader needs a drive's own record
+   * to read that drive's shard.
    */
   async #queryLocal(requested: readonly number[]): Promise<void> {
     const remoteCount = requested.filter((slot) => this.#drives[slot]?.isLocal === false).length;
@@ -250,7 +254,7 @@ class VersionLookup {
     );
   }
 
-  /** Undefined if the responses have all that the decision and its caller need. */
+  /** The selection for another lookup, or undefined if the excerpts have all that the decision and the caller need. */
   #widerSelection(decision: Decision): VersionSelection | undefined {
     const { selection, query } = this;
     if (selection === undefined) return undefined;
@@ -272,7 +276,9 @@ class VersionLookup {
     const { volume, path, versionId, isForChange } = this.query;
     const reports = this.#responses.map((_, slot) => this.#versionsOf(slot));
     const hasNewer = hasNewerVersion(reports, versionId, decided);
-    // A newer version on too few drives is ignored only if the other drives cannot have lost it.
+    // Some drives have a newer version than the decided one. It may be ignored only if the other drives cannot have
+    // lost it, for example in a failed rebuild. So decide again, with the drives that may have lost it counted as
+    // unknown.
     const verified = hasNewer
       ? decideVersion(await withoutUnhealed(reports, this.#drives, { volume, path }), versionId)
       : decided;

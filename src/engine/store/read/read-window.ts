@@ -1,8 +1,8 @@
 /**
  * Buffers the blocks of one download between the drives and the client. It reads ahead as far as the client's speed
- * justifies and memory allows. Each block is in a slab, a buffer of the memory that all transfers share. If a slow
- * client's slabs are taken back, the rest of the current block is copied aside ("parked"), and the other blocks are
- * read again later.
+ * justifies and memory allows; the blocks that are requested ahead are the window. Each block is in a slab, a buffer of
+ * the memory that all transfers share. If other transfers need a slow client's slabs, the rest of the current block is
+ * copied aside ("parked"), and the other blocks are dropped and read again later.
  */
 import { allocateBytes, copyBytes, skipBytes, StorageError, totalLength } from '../../../shared/base/index.js';
 import { shardSize, transferMemory, type Lease } from '../../../shared/erasure/index.js';
@@ -14,22 +14,27 @@ import { BlockQueue, checkRange, type BlockRead } from './block-plan.js';
 const MIB = 1024 * 1024;
 /** Each call to a drive has a fixed cost, so one call reads a run of up to this many bytes of the object. */
 const RUN_BYTES = 6 * MIB;
-/** The window also covers a round trip to other nodes at this rate, so that their shards arrive as a steady stream. */
+/**
+ * With shards on other nodes, the window grows by this much per millisecond of round-trip time, so that those shards
+ * arrive as a steady stream.
+ */
 const BYTES_PER_ROUND_TRIP_MS = MIB;
 const WINDOW_BYTES_MAX = 32 * MIB;
 /** A client gains nothing from blocks that it will not take within this time. */
 const AHEAD_MS = 200;
-/** Beyond this number of downloads, many are usually slow, so each starts with one block. */
+/** With more open downloads than this, many clients are usually slow, so a new download starts with only one block. */
 const EAGER_READERS_MAX = 10;
 /** If other transfers wait for memory, a client must take this much per check interval to keep its slabs. */
 const STEP_BYTES = 4 * 1024;
-/** The smallest copy that is handed to the socket. Such a copy is the only memory that a paused client keeps. */
+/**
+ * The smallest buffer for bytes that are copied out of a slab for the socket. A paused client keeps no other memory.
+ */
 const COPY_BYTES_MIN = 32 * 1024;
 const COPY_BYTES_MAX = 256 * 1024;
 /** A client that takes nothing for this long has paused, and loses its parked bytes. */
 const PAUSE_MS = 15_000;
 
-/** A block and its memory, which a repeated attempt replaces. */
+/** A block and the memory that it is read into. If the read is repeated, `memory` is replaced. */
 export interface PlacedBlock {
   readonly block: BlockRead;
   memory: BlockMemory;
@@ -37,9 +42,12 @@ export interface PlacedBlock {
 
 export interface WindowSource extends Omit<BlockShape, 'shardSize'> {
   readonly version: Pick<ObjectVersion, 'size' | 'parts' | 'erasure'>;
-  /** The part of a round trip to other nodes that this download has to cover; zero if all shards are local. */
+  /** The round-trip time to other nodes that the read-ahead has to bridge; zero if all shards are local. */
   readonly roundTripMs: number;
-  /** The wanted bytes of each of some consecutive blocks of one part. It does not use their memory after it has settled. */
+  /**
+   * Reads consecutive blocks of one part, and returns the wanted bytes of each. Once the promise has settled, the
+   * caller may release the blocks' memory.
+   */
   readRun(run: readonly PlacedBlock[]): Promise<Uint8Array[][]>;
 }
 
@@ -68,7 +76,7 @@ export class ReadWindow {
   readonly #slabSize: number;
   #isEager = false;
   #takenCount = 0;
-  /** The client's recent time for a block. */
+  /** How long the client has recently needed to take one block. */
   #blockMs = 0;
   #copy: Uint8Array | undefined;
   #pauseTimer: NodeJS.Timeout | undefined;
@@ -83,7 +91,10 @@ export class ReadWindow {
     this.#slabSize = erasure.dataShards * shardSize(Math.min(size, erasure.blockSizeBytes), erasure.dataShards);
   }
 
-  /** Waits for the next block; before `read`, that is the first of the object. Throws what the source throws. */
+  /**
+   * Waits for the next block, which is the object's first block if `read` has not been called. Throws what the source
+   * throws.
+   */
   async load(): Promise<void> {
     const { share } = this.source;
     if (this.#removeReader === undefined && !this.#isClosed) {
@@ -135,8 +146,8 @@ export class ReadWindow {
   }
 
   /**
-   * The number of blocks to have requested. It starts with one run, or with one block if many downloads are open, and
-   * grows to two runs as the client takes them. Remote shards add a round trip's worth, and a slow client lowers it.
+   * The size of the window, in blocks. It starts at one run (`RUN_BYTES`), or at one block if many downloads are open,
+   * and grows to two runs as the client takes blocks. It is larger if shards are remote, and smaller for a slow client.
    */
   #windowSize(): number {
     const { roundTripMs, version } = this.source;
@@ -147,7 +158,10 @@ export class ReadWindow {
     return Math.ceil(Math.min(bytes / blockSizeBytes, (AHEAD_MS + roundTripMs) / this.#blockMs));
   }
 
-  /** Fills the window with runs, beginning in `first` and continuing in spare slabs. */
+  /**
+   * Requests runs of blocks until the window is full. If the window is empty, the first block is read into `first`.
+   * Further blocks are requested only while the shared memory has slabs to spare.
+   */
   #request(first: Lease | undefined): void {
     if (this.#isClosed) return first?.release();
     const { share, dataShards, version } = this.source;
@@ -178,8 +192,8 @@ export class ReadWindow {
   }
 
   /**
-   * The next bytes for the client: a slice of the slab if it may be kept for long, or else a copy, so that the slab can
-   * be taken back while the socket write is pending.
+   * The next bytes for the client. They are a view of the slab if the slab is pinned, which means that it cannot be
+   * taken back. Otherwise they are a copy, so that the slab can be taken back while the socket write is pending.
    */
   #nextPiece(): Uint8Array | undefined {
     const current = this.#current;

@@ -6,7 +6,8 @@ import { firstMismatch } from './parity.js';
 export type ShardGroup = readonly number[];
 
 /**
- * Any k shards (k = data shards) are consistent, so a wide set has thousands of groups. Only the likeliest are kept.
+ * Any k shards (k = data shards) are consistent with each other, so a set of many drives has thousands of groups. Only
+ * this many are kept, the largest first.
  */
 const GROUPS_MAX = 20;
 const TESTS_MAX = 4000;
@@ -38,7 +39,7 @@ export class ShardGroups {
     return first > second ? first - this.dataShards : 0;
   }
 
-  /** Splits the groups that a stripe of the part disproves. */
+  /** Adds a stripe (the shards' pieces of one block) of the part, and splits the groups whose pieces disagree in it. */
   async add(stripe: Readonly<Shards>): Promise<void> {
     const known = this.#members.size;
     stripe.forEach((piece, index) => piece && this.#members.add(index));

@@ -8,9 +8,12 @@ import { isLate, markLate } from './late-drives.js';
 import type { Latency } from './latency.js';
 import { readDelayMs, trackRead } from './read-delays.js';
 
-/** The longest that a large read waits for drives that are all late. */
+/** The longest that a large read (see `isLarge`) waits before it hedges, even if no drive has delivered yet. */
 const OVERLOADED_MS_MAX = 500;
-/** A spare drive must be this many times as fast. If all are equally busy, further reads would only slow them down. */
+/**
+ * A late read is hedged only on a spare (not yet tried) drive that is expected to be this many times as fast. If all
+ * drives are equally busy, further reads would only slow them down.
+ */
 const SPARE_SPEEDUP_MIN = 2;
 /** After this time any spare drive is tried, because one that looks busy may have only a single stuck read. */
 const STUCK_MS = 10_000;
@@ -25,9 +28,11 @@ export interface RaceParticipant {
 
 /**
  * Runs `attempt` on participants in order until `needed` have succeeded, and returns their results. Attempts still in
- * progress continue and keep their memory. Throws read-quorum, with each failure, when too few are left.
- * @param isLarge each attempt takes much memory. A burst of requests for one object delays its drives alike, and hedging
- * every read would double that memory. So an attempt is late only in relation to the first result.
+ * progress continue and keep their memory. Throws read-quorum, with each failure, when too few participants are left.
+ *
+ * @param isLarge true if each attempt takes much memory. A burst of requests for one object delays all of its drives
+ * alike, and hedging every read would double that memory. So a large read is hedged only when `latency.lateMs` has
+ * passed since the first result, or `OVERLOADED_MS_MAX` since the start.
  */
 export function raceShards<Entrant extends RaceParticipant, Result>(
   needed: number,

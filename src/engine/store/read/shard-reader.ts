@@ -1,6 +1,7 @@
 /**
- * One drive's shard of a version, inline or in part files, in verified pieces: each frame by its own hash, a file from
- * before 2019 as a whole, before any of it is used.
+ * Reads and verifies one drive's shard of a version, inline or in part files. A shard consists of frames: one piece for
+ * each block of the object, preceded by its bitrot hash. A part file from before 2019 has a single hash instead, so it
+ * is verified as a whole before any of it is used.
  */
 import { StorageError } from '../../../shared/base/index.js';
 import type { DataReader } from '../../drive/index.js';
@@ -27,8 +28,8 @@ export class ShardReader {
   readonly #outdatedParts: DriveShard['outdatedParts'];
 
   /**
-   * Keeps the part files readable until `close`, even if the object is replaced. With `isDeferrable`, a remote drive
-   * may be asked for that later, to save a message (see `Drive.openData`).
+   * Opens the part files, so that they stay readable until `close` even if the object is replaced. With `isDeferrable`,
+   * a remote drive may open them slightly later, which saves a message (see `Drive.openData`).
    */
   constructor({ drive, own, inline, outdatedParts }: DriveShard, volume: string, path: string, isDeferrable = false) {
     const onlyPart = own.parts.length === 1 ? own.parts[0]?.number : undefined;
@@ -96,7 +97,7 @@ export async function verifyFile(
   fileHash: FileHash,
 ): Promise<void> {
   const hasher = createFileHash(fileHash.algorithm);
-  // A separate buffer: a hung call may still write into it at any time.
+  // Use a buffer that is never reused elsewhere, because a hung drive call may still write into it at any time.
   const memory = new Uint8Array(new SharedArrayBuffer(Math.min(SLICE_BYTES, fileSizeBytes)));
   for (let at = 0; at < fileSizeBytes; at += memory.length) {
     const slice = memory.subarray(0, Math.min(memory.length, fileSizeBytes - at));

@@ -28,7 +28,9 @@ export class ShardSource implements RaceParticipant {
   isSlow = false;
   failure: unknown = undefined;
   readonly #options: ShardSourceOptions;
-  /** Drives that were offline during an upload may lack different parts. */
+  /**
+   * The numbers of the parts that this drive lacks. Drives that were offline during an upload may lack different parts.
+   */
   #lacks: Set<number> | undefined;
   #reported: Set<Damage> | undefined;
   #checked: Promise<void> | undefined;
@@ -47,8 +49,8 @@ export class ShardSource implements RaceParticipant {
   }
 
   /**
-   * The drive's verified pieces of consecutive blocks of a part, from `block` on, one for each memory. Throws
-   * frame-corrupt, and what the drive throws.
+   * Reads and verifies this shard's bytes of consecutive blocks of a part: one block for each of `memories`, starting
+   * at `block`. Throws frame-corrupt, and what the drive throws.
    */
   async read(
     block: PartBlock,
@@ -69,7 +71,7 @@ export class ShardSource implements RaceParticipant {
     return { shard: this.shard, pieces };
   }
 
-  /** As `ShardReader.sample`. A failure does not count against the source. */
+  /** The first bytes of this shard in a block, not verified. A failure does not count against the source. */
   sample(block: PartBlock): Promise<Uint8Array> {
     return this.#reader.sample(block);
   }
@@ -106,7 +108,10 @@ export class ShardSource implements RaceParticipant {
     return this.#checked;
   }
 
-  /** A corrupted piece or a missing part does not rule out the others; any other failure disables the source. */
+  /**
+   * Records a failure. After a corrupted block or a missing part, the source can still supply other blocks or parts.
+   * Any other failure disables it.
+   */
   #note(error: unknown, partNumber: number): void {
     // A read that starts after `close` fails with file-not-found. That is no damage, so do not report it.
     if (this.#isClosed && isStorageError(error, 'file-not-found')) return;

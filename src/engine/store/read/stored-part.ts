@@ -1,4 +1,7 @@
-/** Presents part files that no xl.meta records as a version, so that the usual readers can decode them. */
+/**
+ * Wraps a part that no xl.meta lists, such as one of an open multipart upload, in a version, so that the usual readers
+ * can decode it.
+ */
 import { encodeVersion, type ObjectVersion, type PartMeta } from '../../../shared/format/index.js';
 import type { ErasureSet } from '../../cluster/index.js';
 import { indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.js';
@@ -6,9 +9,9 @@ import { indexOfSlot, type DriveShard, type StoredVersion } from './drive-shard.
 export interface PartFiles extends Pick<StoredVersion, 'volume' | 'path'> {
   readonly dataDir: string;
   readonly set: ErasureSet;
-  /** The record of the upload that they were written for. */
+  /** The metadata of the upload that the part files were written for. */
   readonly version: ObjectVersion;
-  /** The slots that have them. */
+  /** The slots (positions in the set) of the drives that have the part files. */
   readonly slots: readonly number[];
 }
 

@@ -22,14 +22,18 @@ import { ShardReader } from './shard-reader.js';
 import { ShardSource } from './shard-source.js';
 
 /**
- * For a read up to this size, remote drives open the data lazily. Such a read rarely needs its spare drives, and a
- * separate message to each of them would be much of its cost. If the object is replaced before they have opened it,
- * and another drive then fails, the response ends early and the client must repeat its request.
+ * For an object up to this size, remote drives may open its files slightly later, or with their first read. The read of
+ * such an object rarely needs more drives than it has data shards, and a separate message to each of the others would
+ * be much of its cost. The risk: if the object is replaced before those drives have opened it, and a drive in use then
+ * fails, the response ends early and the client must repeat its request.
  */
 const DEFERRED_PIN_BYTES_MAX = 12 * 1024 * 1024;
 
 interface StripeReaderOptions {
-  /** Called once per source and kind of damage: missing or corrupt files. */
+  /**
+   * Called once per drive and kind of damage, with the heal scan mode that finds it: `normal` for a missing file or
+   * another drive's shard, otherwise `deep`.
+   */
   readonly onDamage?: (scan: 'normal' | 'deep') => void;
   /** The erasure set. Its healing drives are read last, and each set's downloads have their own share of the memory. */
   readonly set?: ErasureSet;
@@ -117,7 +121,7 @@ export class StripeReader {
     this.#window.close();
   }
 
-  /** All data shards in read order, followed by those that no drive has. */
+  /** The indexes of all data shards: first those that a drive has, in read order, then the others. */
   #dataShards(): number[] {
     const read = this.#sources.map(({ shard }) => shard);
     const all = [...Array(this.#version.erasure.dataShards).keys()];
@@ -155,7 +159,10 @@ export class StripeReader {
     });
   }
 
-  /** Reads while the part is being checked, which saves a round trip, and again if the check has not confirmed the sources. */
+  /**
+   * Reads the blocks' shards. The first read of a part runs at the same time as its `PartCheck`, which saves a round
+   * trip. It is repeated if it has used a source that the check rejected, or that was too slow to be checked.
+   */
   async #readChecked(first: BlockRead, placed: readonly PlacedBlock[]): Promise<Shards[]> {
     const read = async (sources: readonly ShardSource[]): Promise<Shards[]> => {
       if (this.#isClosed) throw new StorageError('aborted', 'The read was closed');
@@ -172,9 +179,10 @@ export class StripeReader {
   }
 
   /**
-   * For a drive that the lookup did not query, the shard index was assumed from the drive's position. This reads the
-   * drive's xl.meta, and rejects if that names another shard, which bitrot hashes would not reveal. If the file is
-   * unreadable, the assumption stands.
+   * For a drive that the metadata lookup did not query, the shard index was assumed from the drive's position. This
+   * reads the drive's xl.meta, and rejects if the drive holds another shard, which bitrot hashes would not reveal. If
+   * the file is unreadable, the assumption stands. Returns a new reader if the shard is inline or in another data
+   * directory.
    */
   async #checkRecord(assumed: DriveShard): Promise<ShardReader | undefined> {
     const { drive, source, index } = assumed;

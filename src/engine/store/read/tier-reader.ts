@@ -5,8 +5,9 @@ import { createCrc } from '../../../shared/hash/index.js';
 import type { ByteRange, Tiers } from '../types.js';
 
 /**
- * Consecutive ranges that cover the whole version are verified against the checksum of its transition, if it has one.
- * The last bytes are withheld on a mismatch. Reads throw tier-data-lost, and what `Tiers.read` throws.
+ * Returns a function that reads a range. If consecutive calls read the whole version from its start, the data is
+ * verified against the checksum that was stored when it was transitioned, if there is one. On a mismatch, the read
+ * throws tier-data-lost instead of yielding the last chunk. Reads also throw what `Tiers.read` throws.
  */
 export function tierReader(
   tiers: Pick<Tiers, 'read'>,

@@ -15,7 +15,9 @@ export function isHealthy({ state, data, isContradictory }: SurveyedVersion, { r
   );
 }
 
-/** Nothing to be done on the drive, or nothing that could be done now. */
+/**
+ * True if the drive's copy is fine, or if the drive cannot be healed now because it is offline or its state is unknown.
+ */
 export function needsNoAction(state: string): boolean {
   return state === 'ok' || state === 'offline' || state === 'unknown';
 }
@@ -58,8 +60,9 @@ export function unrecoverableReason(
 }
 
 /**
- * True if no drive can be hiding what the version needs to be readable. A drive that is offline or gave no clear
- * response can. So can a corrupted drive, unless the other drives already show that the version lacks a quorum.
+ * True if no drive can still have unseen metadata or shards that would make the version readable. A drive that is
+ * offline or gave no clear response might have them. So might a drive with a corrupted copy, unless the other drives
+ * already show that the version lacks a quorum.
  */
 export function isCertain({ state, data }: SurveyedVersion): boolean {
   return state.metas.every((meta, slot) => {

@@ -74,8 +74,8 @@ export function remnantsOf({ responses }: Survey): number[] {
 
 /**
  * A remnant is an unreadable xl.meta of an object that all other drives lack. It is removed if its drive is known to
- * have missed a change. Otherwise it goes to `onRemnant`, because the other drives may have lost the object. Undefined
- * if there is no remnant.
+ * have missed a change, which is then taken to be the deletion. Otherwise it is passed to `onRemnant`, because the
+ * other drives may have lost the object. Returns undefined if there is no remnant.
  *
  * @param loss set if the object has been diagnosed as lost. Its files are then never removed here.
  */

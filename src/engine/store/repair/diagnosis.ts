@@ -29,11 +29,11 @@ export interface Diagnosis {
   readonly reason: string;
   /** Too few drives have the version, but it would look the same if MinIO had deleted it while they were offline. */
   readonly mayBeDeleted?: boolean;
-  /** A deletion by MinIO is the likelier explanation. */
+  /** A deletion by MinIO is a likelier explanation than a loss. */
   readonly isProbablyDeleted?: boolean;
 }
 
-/** Ends the reason of a loss that looks the same as a deletion by MinIO. */
+/** Appended to the `reason` of a loss that looks the same as a deletion by MinIO. */
 export const DOUBT = ' (or MinIO deleted it while those were offline)';
 export const PROBABLY_DELETED =
   'MinIO probably deleted it while the drives that still have it were offline, or its write failed';
@@ -61,7 +61,10 @@ export function hasUnreadable({ versions, responses }: Survey): boolean {
   return versions.some(({ state, intactCount }) => state.kind !== 'agreed' || intactCount !== undefined);
 }
 
-/** Omits the versions whose fate depends on offline drives or on an interrupted write. The caller holds the key's lock. */
+/**
+ * Returns a diagnosis for each unreadable version, except those whose fate depends on offline drives or on an
+ * interrupted write. The caller holds the key's lock.
+ */
 export async function diagnose(subject: HealSubject, look: Survey): Promise<Diagnosis[]> {
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
@@ -76,8 +79,8 @@ export async function diagnose(subject: HealSubject, look: Survey): Promise<Diag
 }
 
 /**
- * True if MinIO may have deleted the version. mts journals the drives that miss a deletion, so only MinIO leaves
- * remains without an explanation.
+ * True if MinIO may have deleted the version. mts records in the heal journal which drives miss a deletion, so only a
+ * deletion by MinIO leaves remains that the journal does not explain.
  */
 export function isDeletableByMinio(volume: string, path: string, entry: XlVersionEntry | undefined): boolean {
   if (entry === undefined) return volume !== SYSTEM_VOLUME;
@@ -87,7 +90,8 @@ export function isDeletableByMinio(volume: string, path: string, entry: XlVersio
 
 /**
  * True if a majority of the drives still has the version's data directory, or if half of them lack the directory of a
- * bucket that may still exist. A deletion leaves neither, so the missing metadata is then damage.
+ * bucket that may still exist. Deleting the version causes neither, so its metadata must then be missing through
+ * damage.
  */
 async function showsDamage(
   subject: HealSubject,
@@ -212,7 +216,9 @@ function diagnoseRemains(
 const hasCorruptMajority = (responses: readonly MetaResponse[]): boolean =>
   responses.filter(({ kind }) => kind === 'corrupt').length >= halfOf(responses.length);
 
-/** Undefined if a change is unfinished, or a drive that took part in the survey no longer responds. */
+/**
+ * Undefined if a change of the key is unfinished, or if a drive that responded when the `Survey` was made fails now.
+ */
 async function evidenceOf(
   { context, set, volume, path }: HealSubject,
   { responses }: Survey,
@@ -222,8 +228,8 @@ async function evidenceOf(
     await withLock(context, `${SYSTEM_VOLUME}/buckets/${volume}`, () => Promise.resolve());
   const outcomes = await onEachDrive(set, async (drive) => {
     if (responses[set.drives.indexOf(drive)]?.kind === 'meta') await drive.readXlMeta(volume, path, { inline: false });
-    // Check the transactions before the journal. A transaction is settled only after its journal entries are written,
-    // so in this order a missed change shows in at least one of them.
+    // Check the unfinished transactions before the heal journal. A transaction stays in the drive's list until its
+    // journal entries are written, so in this order a missed change shows in at least one of the two.
     if ((await drive.listStaged()).some((staged) => staged.volume === volume && staged.path === path)) return undefined;
     return { ofKey: await drive.missedBy({ volume, path }), ofBucket: await drive.missedBy({ volume, path: '' }) };
   });

@@ -1,5 +1,6 @@
 /**
- * The changes that a heal makes on single drives. Many versions share a transaction, because each rewrites xl.meta.
+ * The changes that a heal makes on single drives. Many versions of an object share one transaction, because each
+ * transaction rewrites the whole xl.meta.
  *
  * A slot is a drive's position in its erasure set.
  */
@@ -15,7 +16,7 @@ import type { VersionResult } from './heal-items.js';
 import { createMissingDirectory } from './lost-buckets.js';
 import type { HealSubject } from './survey.js';
 
-/** How many of `count` versions these drives take in one transaction. */
+/** The most versions to put into one transaction on these drives, when `count` versions are to be changed. */
 export async function batchSize(drives: Iterable<Drive | undefined>, count: number): Promise<number> {
   return count > 1 && (await takesSeveral([...drives])) ? SEVERAL_MAX : 1;
 }

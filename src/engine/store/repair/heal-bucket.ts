@@ -108,8 +108,8 @@ async function repair(
   lock: Guard,
 ): Promise<Map<number, unknown>> {
   const repaired = new Map<number, unknown>();
-  // If fewer than half of this set's drives have the bucket, the set is new and never held its objects. `onLostBucket`,
-  // which has a drive rebuilt, is then not called.
+  // If fewer than half of this set's drives have the bucket, the set is new and never held the bucket's objects. So
+  // `onLostBucket`, which schedules a rebuild of the drive, is not called.
   const existed = outcomes.filter(({ error }) => error === undefined).length >= halfOf(set.size);
   const wanted: HealDriveState | undefined = exists ? 'missing' : remove ? 'ok' : undefined;
   await Promise.all(

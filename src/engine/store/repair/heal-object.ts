@@ -148,7 +148,8 @@ async function healVersions(
 ): Promise<VersionResult[]> {
   const found = look.versions.map((version) => ({ version, result: classifyVersion(version, look, subject.set.size) }));
   const healable = found.flatMap(({ version, result }) => (result.outcome === 'healable' ? version : []));
-  // Heal first: removing a dangling version also removes its data directory, unless a healed version already shares it.
+  // Heal before removing dangling versions. A removal also deletes the version's data directory unless another version
+  // in the drive's xl.meta uses it, and a version that is still to be healed may need that directory.
   const results = await healVersionsOnDrives(subject, options, healable);
   const stale: StaleVersion[] = [];
   for await (const { version, result } of inSlices(found)) {
@@ -163,7 +164,7 @@ async function healVersions(
   return look.versions.map(({ state }) => results.get(state.versionId) ?? { outcome: 'skipped', reason: '' });
 }
 
-/** Returns `result` for a version that is not dangling. */
+/** Passes a dangling or lost version to `onDangling` and returns its action. Returns `result` for any other version. */
 async function handleIfDangling(
   subject: HealSubject,
   options: LockedHealOptions,

@@ -1,8 +1,8 @@
 /**
  * The options and callbacks of an object heal.
  *
- * A slot is a drive's position in the set. The remains of a version are the files that too few drives have to read it.
- * A version that no heal can restore is a loss, and goes on the stored list of lost versions.
+ * A slot is a drive's position in the set. If too few drives have a version to read it, its files on those drives are
+ * its remains. A version that no heal can restore is a loss, and goes on the stored list of lost versions.
  */
 import type { Held } from '../../cluster/index.js';
 import type { XlVersionEntry } from '../../../shared/format/index.js';
@@ -49,7 +49,8 @@ export interface Loss {
 }
 
 /**
- * Which unreadable versions are lost or harmless, by version ID (empty for unreadable metadata). Others are undecided.
+ * Which unreadable versions are lost and which are harmless, by version ID. The empty ID stands for an unreadable
+ * xl.meta. An unreadable version that is in neither collection is undecided.
  */
 export interface Assessment {
   readonly lost: ReadonlyMap<string, Loss>;

@@ -17,13 +17,15 @@ import { rebuildParts } from './rebuild.js';
 import type { AgreedState, HealSubject, SurveyedVersion } from './survey.js';
 import { needsNoAction } from './classify.js';
 
-/** The most object data in a transaction of several versions: the work that a failure or a stop discards. */
+/**
+ * The most object data in a transaction of several versions. This limits the work that a failure or a stop discards.
+ */
 const BATCH_BYTES_MAX = 256 * 1024 * 1024;
 
 interface Repair {
   readonly version: SurveyedVersion;
   readonly state: AgreedState;
-  /** The drives that need it, by slot. */
+  /** The drives on which the version must be healed, by slot. */
   readonly wanting: ReadonlyMap<number, Drive>;
 }
 
@@ -76,8 +78,9 @@ function* batchesOf(repairs: readonly Repair[], size: number): Generator<Repair[
 }
 
 /**
- * One transaction on each drive. A commit would also move the incomplete part files of a version whose rebuild has failed,
- * so the transaction is then dropped, and the other versions are healed without that one.
+ * Heals a batch with one transaction on each drive. If the rebuild of one version fails, a commit would also move that
+ * version's incomplete part files into place. So the transaction is then dropped, and the other versions are healed in
+ * new transactions.
  */
 async function healBatch(
   subject: HealSubject,
@@ -133,7 +136,10 @@ async function healBatch(
   }
 }
 
-/** Adds the drives that fail to `failures`, and skips those that are in it. Throws what `rebuildParts` throws. */
+/**
+ * Rebuilds the version's part files on the drives that need them. Skips the drives that are in `failures`, and adds
+ * those that fail. Throws what `rebuildParts` throws.
+ */
 async function writeParts(
   { volume, path }: HealSubject,
   { version: { storage, data, shards }, state, wanting }: Repair,
@@ -178,8 +184,8 @@ export function changeFor(
 }
 
 /**
- * The rebuilt inline shards of `slots`, by index: none where shards are not to be inline, undefined where too few are
- * intact.
+ * The rebuilt inline shards of `slots`, by shard index. The map is empty if the version's shards are not stored inline.
+ * Undefined if too few shards are intact.
  */
 export function inlineStreams(
   { storage, shards }: SurveyedVersion,

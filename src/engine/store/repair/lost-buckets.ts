@@ -9,8 +9,8 @@ import { halfOf, type ErasureSet, type Guard } from '../../cluster/index.js';
 import { onEachDrive } from '../outcomes.js';
 
 /**
- * Called before the directory is recreated, which would hide the loss. Resolves once the bucket's heal on the drive is
- * guaranteed.
+ * Called when a drive has lost a bucket's directory, before the directory is recreated, which would hide the loss.
+ * Resolves once it is certain that the bucket's objects will be healed on that drive.
  */
 export type OnLostBucket = (set: ErasureSet, slot: number, bucket: string) => Promise<void>;
 
@@ -36,8 +36,10 @@ export async function createMissingDirectory(
  * Finds the buckets whose directories are missing from some drives.
  * `incomplete`: a local drive lacks the bucket, and at least half of the set's drives have it.
  * `belowQuorum`: a local drive lacks it, and fewer than half have it.
- * `halfCreated`: one of `set` and `first` has it on at least half of its drives, and the other does not, although all
- * of its drives respond.
+ * `halfCreated`: of the two sets `set` and `first`, one has it on at least half of its drives and the other does not,
+ * although all of the other's drives respond.
+ *
+ * @param first the set to compare with, normally the first set of the deployment
  */
 export async function missingDirectories(
   set: ErasureSet,

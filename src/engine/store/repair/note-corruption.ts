@@ -1,7 +1,7 @@
 /**
  * Adds corrupt shards to the health statistics of their drives. Reads, scans and rebuilds all hand a damaged object to
- * a heal. Only that heal reports it, because it holds the object's lock: a read can find a shard that has just been
- * repaired.
+ * a heal, and only the heal reports the corruption, because it holds the object's lock. A read holds no lock, and could
+ * report a shard that a heal has just repaired.
  */
 import { decodeObjectPath } from '../../../shared/format/index.js';
 import type { HealSubject, Survey } from './survey.js';

@@ -22,7 +22,7 @@ export type DataState = 'ok' | 'missing' | 'corrupt' | 'offline' | 'unknown';
 /** A version that some drive holds, as the set has decided on it. */
 export type VersionState = {
   readonly versionId: string;
-  /** By slot, of the metadata alone. */
+  /** By slot, the state of the version's metadata on the drive. The data is not considered. */
   readonly metas: readonly HealDriveState[];
 } & (
   | { readonly kind: 'agreed'; readonly agreed: AgreedVersion }
@@ -64,8 +64,9 @@ function versionState(
     return agreed && agreedState(agreed);
   }
   const decision = decideVersion(reports, versionId);
-  // If the drives hold different metadata for the version, the choice among it is only a guess, and some drives have
-  // not responded, do not heal. That would overwrite metadata that may turn out to be right once they are back.
+  // Do not heal if the drives hold different metadata for the version, the choice between them is only a guess, and
+  // some drives have not responded. A heal would overwrite metadata that may turn out to be right once those drives are
+  // back.
   const isGuess = decision.kind === 'found' && decision.agreed.isDisputed === true && responses.some(isUnresponsive);
   if (decision.kind === 'found' && !isGuess) return agreedState(decision.agreed);
   const metas = responses.map((response, slot): HealDriveState =>

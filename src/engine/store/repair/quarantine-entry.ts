@@ -25,12 +25,12 @@ import type { HealFailure } from './types.js';
 
 export const DIRECTORY = 'mts/quarantine';
 /**
- * The prefix of the entry IDs of versions that site replication has removed because another site deleted them. It lets
- * them be counted without a read.
+ * The prefix of the entry IDs of versions that site replication has removed because another site deleted them. With it,
+ * these entries can be counted from a directory listing, without reading their files.
  */
 export const DROPPED_PREFIX = 'site-';
 
-/** `versionId` is empty where the metadata cannot be read. */
+/** The content of an entry's `about.json`. `versionId` is empty where the version's metadata cannot be read. */
 export interface EntryInfo extends HealFailure {
   readonly size: number;
   readonly quarantinedMs: number;
@@ -88,7 +88,8 @@ export async function writeEntry(
 
 /**
  * Moves the shards of a version to the quarantine, before the caller removes the version from xl.meta under the same
- * lock. No shard moves until a write quorum has the entry, and a retry continues that entry. Throws write-quorum.
+ * lock. No shard moves until a write quorum of drives has the entry's metadata. A retry uses the same entry. Throws
+ * write-quorum.
  */
 export async function quarantineShards(
   { ref, found, lock }: { readonly ref: ObjectRef; readonly found: FoundVersion; readonly lock: Held },

@@ -11,7 +11,7 @@ import { DIRECTORY, entryInfoDocument, hashOf, INFO_FILE, type EntryInfo } from 
 
 type OrphanInfo = Omit<EntryInfo, 'versionId'> & { readonly dataDir: string };
 
-/** The action that makes a drive move its data directory into the entry. A retry continues the same entry. */
+/** The action that makes a drive move the data directory into a quarantine entry. A retry uses the same entry. */
 export function quarantineAction(set: ErasureSet, info: OrphanInfo): Parameters<Drive['handleOrphan']>[2] {
   const id = `orphan-${hashOf([set.id, info.bucket, info.object, info.dataDir].join('\0'))}`;
   const record = Buffer.from(entryInfoDocument.encode({ ...info, versionId: '' })).toString();

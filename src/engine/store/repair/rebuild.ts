@@ -120,7 +120,8 @@ async function rebuildPart(
 }
 
 /**
- * Rebuilds one stripe. Its frames follow the block in the same shared buffer, so the drives write them without a copy.
+ * Rebuilds one stripe. The rebuilt frames are placed after the block in the same slab, so the drives write them without
+ * a copy.
  */
 async function rebuildStripe(
   { version: { erasure }, latency }: RebuildJob,
@@ -173,7 +174,7 @@ class PartTargets {
     return this.#each((writer, slot) => writer.write([bytesFor(slot)]));
   }
 
-  /** An empty part is a file too. */
+  /** Closing also creates the file of an empty part, for which `write` is never called. */
   close(): Promise<void> {
     return this.#each((writer) => writer.close());
   }

@@ -12,7 +12,10 @@ export function hasRebuildingDrive(set: ErasureSet): boolean {
   return set.drives.some((drive) => drive?.state === 'online' && set.isHealing(drive));
 }
 
-/** Gives the rebuilding drives the bucket's directory. A hung drive delays this only as long as it delays a write. */
+/**
+ * Creates the bucket's directory on the drives that are being rebuilt. The wait is limited to the time that a write
+ * would wait for a hung drive.
+ */
 export async function prepareRebuildingDrives(context: StoreContext, bucket: string): Promise<void> {
   const looks = allSets(inUse(context)).flatMap((set) =>
     set.drives.flatMap((drive) =>

@@ -13,14 +13,17 @@ export interface CheckedShard extends DriveShard {
   readonly state: DataState;
   /** Numbers of its intact parts. Drives can lack different parts. */
   readonly goodParts: ReadonlySet<number>;
-  /** Its bytes have changed on the drive. The state `corrupt` also covers denied access and parts of another write. */
+  /**
+   * True if the shard's bytes have changed on the drive. The state `corrupt` does not imply this, because it also
+   * covers denied access and parts of another write.
+   */
   readonly hasBitrot?: boolean;
 }
 
 type ObjectDirectory = Pick<StoredVersion, 'volume' | 'path'>;
 type Check = Pick<CheckedShard, 'state' | 'goodParts' | 'hasBitrot'>;
 
-/** Bytes that one call verifies. */
+/** The bytes that one `verifyPart` call checks. */
 const VERIFY_BYTES = 16 * 1024 * 1024;
 
 const NO_PARTS: ReadonlySet<number> = new Set();
@@ -33,7 +36,7 @@ export async function checkShard(location: ObjectDirectory, shard: DriveShard, s
   return { ...shard, ...(isInline ? checkInline(inline, own) : await checkParts(location, drive, own, scan)) };
 }
 
-/** The number of different intact shards of the part that has the fewest. */
+/** Counts the distinct intact shards of each part, and returns the lowest count. */
 export function goodShardCount(shards: readonly CheckedShard[], { parts }: ObjectVersion): number {
   const countOf = (number: number): number =>
     new Set(shards.filter(({ goodParts }) => goodParts.has(number)).map(({ index }) => index)).size;

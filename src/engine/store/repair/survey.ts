@@ -110,7 +110,8 @@ async function queryMeta(
   if (isStorageError(error, 'file-not-found', 'volume-not-found'))
     return { kind: 'absent', isProof: !set.isHealing(drive), lacksBucket: error.code === 'volume-not-found' };
   if (!(error instanceof StorageError)) throw error;
-  // A file with denied access is replaced like a corrupted one; if the directory denies that too, the heal reports it.
+  // An xl.meta that denies access counts as corrupt, so that the heal replaces it. If its directory denies access too,
+  // the replacement fails and the heal reports that.
   const kind = isStorageError(error, 'metadata-corrupt', 'file-access-denied')
     ? 'corrupt'
     : isStorageError(error, 'drive-not-found', 'drive-unformatted', 'drive-foreign')

@@ -8,7 +8,7 @@ import { LOST_MARKS, type Drive } from '../../drive/index.js';
 import { LOSS_MARKS } from '../read/missed-by.js';
 
 export const TIER_JOURNAL_PREFIX = 'mts/tier-journal/';
-/** The files of event queues and dead letters, on one drive of each node. */
+/** The directory of the event queues and their dead letters (undeliverable events), on one drive of each node. */
 export const QUEUES_DIRECTORY = 'mts/events';
 
 /**
@@ -45,8 +45,8 @@ export function systemPrefixes(set: ErasureSet): Promise<string[]> {
         `only ${known.length} of the ${set.size} drives in set ${set.setIndex + 1} can be listed`,
       );
     const names = [...new Set(known.flat())].filter((name) => !WITHOUT_OBJECTS.includes(name)).sort();
-    // The prefixes have no trailing slash, because a directory can be an object itself. So drop a name that begins with
-    // another name, whose walk already covers it.
+    // The prefixes have no trailing slash, because a directory can be an object itself. A listing of the prefix `a`
+    // therefore also covers `ab`, so drop each name that begins with another name.
     const prefixes = names.filter((name) => !names.some((other) => other !== name && name.startsWith(other)));
     return prefixes.sort((a, b) => Number(b === 'config') - Number(a === 'config'));
   });
