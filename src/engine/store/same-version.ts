@@ -44,7 +44,10 @@ export function entriesWithId(versions: readonly XlVersionEntry[], versionId: st
   return index.get(versionId) ?? [];
 }
 
-/** A key's versions in several pools, newest first. Of two copies, reads use the newer, or the earlier pool's. */
+/**
+ * A key's versions in several pools, newest first. If two pools have the same version ID, the copy with the later
+ * modification time is returned, as for a read. If the times are equal, the earlier pool's copy is returned.
+ */
 export function mergedVersions(byPool: readonly (readonly XlVersionEntry[])[]): XlVersionEntry[] {
   const byId = new Map<string, XlVersionEntry>();
   for (const entry of byPool.flat()) {

@@ -8,7 +8,9 @@ export interface Speeds {
   /** Objects that a drive rebuild heals concurrently. */
   readonly healWorkers: number;
   readonly scanner: Speed;
-  /** How often the scanner looks for changes, and its rest after a cycle as a multiple of the cycle's duration. */
+  /**
+   * How often the scanner looks for changes, and its pause after a scan cycle as a multiple of the cycle's duration.
+   */
   readonly scanPollMs: number;
   readonly scanRestFactor: number;
 }

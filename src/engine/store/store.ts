@@ -1,5 +1,6 @@
 /**
- * The object store: every operation, each in a file of its own, over one context.
+ * Assembles the object store from its operations. Each operation is implemented in its own file, and all share one
+ * `StoreContext`.
  *
  * A free version is a hidden record of data on a tier that awaits deletion.
  */
@@ -75,16 +76,21 @@ export interface StoreOptions
   readonly lifecycleDayMs?: number | undefined;
   /** Called after each change that concerns replication; the request waits for it. Never rejects. */
   readonly onRecorded?: RecorderOptions['onRecorded'];
-  /** Reads tiered objects, which are unreadable without it. */
+  /** Access to the remote tiers. Without it, transitioned objects cannot be read. */
   readonly tiers?: Tiers | undefined;
-  /** In a request worker: the quota ledgers of its node. */
+  /**
+   * Set in a request worker (an additional process that serves S3 requests): the accounts of bucket quota usage that
+   * the node's main process keeps.
+   */
   readonly quotas?: QuotaLedgers;
 }
 
 export interface Expired {
   readonly bucket: string;
   readonly key: string;
-  /** The version ID to delete; undefined for the object itself. */
+  /**
+   * The version ID that the deletion named; undefined for a deletion without one, which expires the current version.
+   */
   readonly asked: string | undefined;
   readonly result: DeleteResult;
 }
@@ -92,7 +98,10 @@ export interface Expired {
 /** The object store, plus the server's operations outside of requests. */
 export interface Store extends ObjectStore {
   readonly locker: Locker;
-  /** For changes that were decided under a lock: they commit only while it is held. */
+  /**
+   * Returns operations that commit only while the lock `guard` is still held. Use them for changes that were decided
+   * under that lock.
+   */
   under(guard: Guard): GuardedChanges;
   /**
    * Completes or drops interrupted writes on this server's drives, before the first request. With `abandonedMs`, also
@@ -107,7 +116,10 @@ export interface Store extends ObjectStore {
   readonly tiering: Tiering;
   /** The versions that a quorum holds of a key, in all pools, newest first. It takes no lock. Throws read-quorum. */
   keyVersions(bucket: string, key: string): Promise<readonly XlVersionEntry[]>;
-  /** Reads many versions of a key, as they are now, with one lookup. It holds the key's inline data in memory. */
+  /**
+   * Looks a key up once, and returns a `stat` and an `open` for reading many of its versions as of that lookup. The
+   * key's inline data is kept in memory for them.
+   */
   readHistory(bucket: string, key: string): Promise<Pick<ObjectStore, 'stat' | 'open'>>;
   readonly records: VersionRecords;
   readonly quotas: QuotaLedgers;
@@ -128,7 +140,7 @@ export interface Store extends ObjectStore {
   importVersion(source: VersionSource, options?: ImportOptions): Promise<void>;
   /** Like `importVersion`, for several versions of one key that the store lacks, in one transaction. */
   importVersions(sources: readonly VersionSource[]): Promise<void>;
-  /** Which drives the uploads in this process are being written without. */
+  /** Tracks the drives that the running uploads of this process skip, for example because they were offline. */
   readonly runningUploads: Pick<StoreContext['uploads'], 'skippedDrives' | 'noteOffline'>;
   /** Resolves when no drive has a change in progress, including changes that were already acknowledged. */
   idle(): Promise<void>;

@@ -28,7 +28,7 @@ export type VersionInfo = (ObjectVersion | DeleteMarker) & {
   readonly isLatest: boolean;
   /** Versions of this key, delete markers included; known in listings only. */
   readonly versionCount?: number;
-  /** The time of the next version. Set for a noncurrent version that was requested by ID. */
+  /** The modification time of the next newer version. Set for a noncurrent version that was requested by ID. */
   readonly replacedNs?: bigint;
 };
 export type ObjectInfo = Extract<VersionInfo, { kind: 'object' }>;
@@ -53,7 +53,10 @@ export interface Body {
   readonly digests: readonly DigestName[];
   /** For a body of signed chunks: the chunks' ranges, which a digest thread hashes along with the digests. */
   readonly ranges?: RangeOwner | undefined;
-  /** If the server encrypts or compresses the stream: the client's bytes, once they are being read. */
+  /**
+   * If the server encrypts or compresses the stream: returns the progress of reading the client's original bytes;
+   * undefined until the reading has begun.
+   */
   readonly input?: () => FeedProgress | undefined;
 }
 
@@ -145,7 +148,7 @@ export interface TierObject extends Omit<TierLocation, 'tier'> {
 
 export interface TierUpload {
   readonly object: string;
-  /** The key on the drives, kept as metadata of the remote object. */
+  /** The object's key on this server, kept as metadata of the remote object. */
   readonly key: string;
   /** Further headers with metadata. */
   readonly metadata?: Readonly<Record<string, string>>;
@@ -197,19 +200,29 @@ export interface DeleteOptions {
   readonly isLocal?: boolean;
   /** With `isLocal`: the deletion came from another server, and other sites may still need it. */
   readonly isReplicated?: boolean;
-  /** With `versionId`: the version is kept in the quarantine, from where it can be restored, with this reason. */
+  /**
+   * With `versionId`: the deleted version is kept in the quarantine, a directory from which an operator can restore it.
+   * This text is stored there as the reason.
+   */
   readonly quarantineReason?: string | undefined;
   /** The deletion of a version is replicated even if the version is not here. */
   readonly replicatesIfAbsent?: boolean;
-  /** With `marker`: it replaces a delete marker that a local lifecycle rule has put on top of the same version. */
+  /**
+   * With `marker`: the new marker replaces a delete marker that a local lifecycle rule has put on top of the same
+   * version.
+   */
   readonly replacesExpiryMarker?: boolean;
   /** Called if nothing changed, because the version is missing, or the key is missing or hidden by a marker. */
   readonly onAbsent?: () => void;
-  /** Writes a delete marker that came from elsewhere, whatever the bucket's versioning; `versionId` is not given then. */
+  /**
+   * Writes a delete marker that came from another server, whatever the bucket's versioning. The marker's ID is
+   * `marker.versionId`; do not set the `versionId` option as well.
+   */
   readonly marker?: Origin & { readonly metaSys?: ReadonlyMap<string, Uint8Array> };
   /**
-   * Called under the object's lock with the version that has the given id, or the marker's; without one, the latest.
-   * `versions` reads all versions of the key. Deletions that share a transaction get the same array from it.
+   * Called under the object's lock with the version whose ID is `versionId` or `marker.versionId`, or with the latest
+   * version if neither is given. `versions` reads all versions of the key, and returns the same array to all deletions
+   * that share a transaction.
    */
   readonly precondition?: (
     current: VersionInfo | undefined,
@@ -239,9 +252,15 @@ export interface DeleteResult {
   readonly wasMissing?: true;
 }
 
-/** A reservation of bucket quota for one upload. It counts until it is released, so the `put` sets `ignoresQuota`. */
+/**
+ * A reservation of bucket quota for one upload. The reserved bytes count towards the quota until they are released. The
+ * upload's `put` must therefore set `ignoresQuota`, or its bytes would be checked against the quota twice.
+ */
 export interface PutAdmission {
-  /** Throws as `put` does, if it is known that an object of this size cannot be stored now. */
+  /**
+   * Raises the reservation to `size`. Throws as `put` does, if it is known that an object of this size cannot be stored
+   * now.
+   */
   grow(size: number, receivedBytes: number): Promise<void>;
   release(): Promise<void>;
 }
@@ -259,7 +278,10 @@ export interface ListOptions {
  */
 export interface ObjectSinks {
   readonly onObject?: (object: ObjectInfo) => void;
-  /** Replaces `onObject` if the listing shows only these fields. */
+  /**
+   * For a caller that needs only the fields of `BriefObject`. It is called instead of `onObject` for each object that
+   * those fields describe.
+   */
   readonly onBrief?: (key: string, object: BriefObject) => void;
 }
 export interface ObjectListing {
@@ -285,7 +307,7 @@ export interface UploadInfo {
   readonly versionId?: string;
   readonly metaUser: ReadonlyMap<string, string>;
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** True for an upload from a release before 2021: its parts are rewritten on completion. */
+  /** True for an upload from a MinIO release before 2021: its parts are rewritten on completion. */
   readonly isOld?: boolean;
 }
 export type PartInfo = Pick<PartMeta, 'number' | 'etag' | 'size' | 'actualSize' | 'modTimeNs' | 'checksums'>;
@@ -314,7 +336,7 @@ export interface BucketCapacity {
 export interface ObjectStore {
   makeBucket(
     bucket: string,
-    /** `createdMs` is the time of a bucket that was created on another site. */
+    /** `createdMs` is the original creation time of a bucket that was first created on another site. */
     options: {
       readonly versioning?: Versioning;
       readonly objectLock?: boolean;
@@ -386,7 +408,8 @@ export interface ObjectStore {
     options: Pick<PutOptions, 'finalize' | 'signal' | 'ignoresQuota'>,
   ): Promise<PartInfo>;
   /**
-   * Parts in order. A page needs only the parts following `after`, up to one more than `limit` to detect truncation.
+   * The parts in order. With `page`, only parts with a number above `after` are returned, and the listing may stop once
+   * it has more than `limit` of them. A result longer than `limit` tells the caller that the page is truncated.
    */
   listParts(
     bucket: string,

@@ -10,8 +10,8 @@ import type { ChangedName } from '../../drive/index.js';
 
 /**
  * `normal` checks metadata, and the existence and size of part files. `deep` checks every bitrot hash. `parity` also
- * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write; `deep`
- * does that for multipart objects.
+ * compares every stripe with its parity, the only way to detect a shard with a valid hash from another write. `deep`
+ * makes this comparison only for multipart objects.
  */
 export type HealScan = 'normal' | 'deep' | 'parity';
 
@@ -44,7 +44,7 @@ export interface HealDrive {
   /** UUID; empty if no drive is present at this position (slot) of the set. */
   readonly driveId: string;
   readonly before: HealDriveState;
-  /** As `before` where nothing was done. */
+  /** Equal to `before` if the heal changed nothing on this drive. */
   readonly after: HealDriveState;
   /** Why an attempt to heal the drive failed. */
   readonly reason?: string;
@@ -53,9 +53,14 @@ export interface HealDrive {
 }
 
 /**
- * `ok`: nothing to do. `healable`: it would have been healed, but this is a dry run. `healed`: every online drive has
- * it now. `failed`: see `reason`. `skipped`: not checked (deleted). `dangling`: too
- * few drives have it; it awaits the second check or offline drives. `quarantined`: it was moved to the quarantine.
+ * What the heal did with an item (a version or a bucket):
+ * - `ok`: there was nothing to do.
+ * - `healable`: the item would have been healed, but this is a dry run.
+ * - `healed`: every online drive has the item now.
+ * - `failed`: see `HealItem.reason`.
+ * - `skipped`: the item was not checked, because it has been deleted.
+ * - `dangling`: too few drives have the item. It is kept until the second check, or until offline drives return.
+ * - `quarantined`: the item was moved to the quarantine.
  */
 export type HealOutcome = 'ok' | 'healable' | 'healed' | 'failed' | 'skipped' | 'dangling' | 'quarantined';
 
@@ -75,11 +80,13 @@ export interface HealItem {
   /** 0 for a bucket, or if unknown. */
   readonly dataShards: number;
   readonly parityShards: number;
-  /** Its owner chose the storage class REDUCED_REDUNDANCY. */
+  /** The version was written with the storage class REDUCED_REDUNDANCY. */
   readonly isReduced?: boolean;
-  /** Only a tier has its data. */
+  /** The version's data is on a remote tier, and not on the drives. */
   readonly isOnTier?: boolean;
-  /** No heal can bring it back, and it is or was on the list of lost versions. */
+  /**
+   * No heal can restore the version. It is, or was, on the list of lost versions that the server keeps for operators.
+   */
   readonly isLost?: boolean;
   /** The version has left the list of lost versions, because it was restored or its loss was acknowledged. */
   readonly isAccepted?: boolean;
@@ -90,7 +97,7 @@ export interface HealItem {
   /** By slot; for a bucket, the drives of all sets. */
   readonly drives: readonly HealDrive[];
   readonly outcome: HealOutcome;
-  /** A sentence; empty for `ok`, and for `healed` unless something was removed. */
+  /** A sentence that explains `outcome`. Empty for `ok`, and for `healed` unless something was removed. */
   readonly reason: string;
 }
 

@@ -50,15 +50,16 @@ export async function writeInPlace(
   try {
     await writeRecords(context, locked, [{ found, next: version, keepsRevision }]);
   } catch (error) {
-    // Try again with more drives: those that were too slow for the lookup, and those that a heal can give the version.
+    // If the write missed its quorum, retry with more drives: those that were too slow for the lookup, and those on
+    // which a heal can rebuild the version.
     const hasOthers = found.set.drives.some((drive, slot) => drive?.state === 'online' && !found.slots.includes(slot));
     if (!isStorageError(error, 'write-quorum') || !hasOthers) throw error;
     await healIfLacking(context, locked);
     const query = { ...ref, versionId, set: found.set, volume: ref.bucket, inline: true, isForChange: true };
     const again = await findVersion({ ...query, needsLateDrives: true }, context.metaLatency).catch(() => undefined);
     if (again?.version.kind !== 'object' || again.slots.every((slot) => found.slots.includes(slot))) throw error;
-    // Give up if the version now has another time: recovery has completed an interrupted overwrite, and the new record
-    // would not describe that data.
+    // Give up if the second lookup found another modification time. Crash recovery has then completed an interrupted
+    // overwrite of the version, and the new record would not describe the new data.
     if (![found.version.modTimeNs, version.modTimeNs].includes(again.version.modTimeNs)) throw error;
     await writeRecords(context, locked, [{ found: again, next: version, keepsRevision }]);
   }
@@ -66,7 +67,7 @@ export async function writeInPlace(
 
 /** Rebuilds the version on the online drives that lack it. */
 async function healIfLacking(context: StoreContext, { ref, found, lock }: LockedVersion): Promise<void> {
-  // A heal waits for every drive, so it is given only those that respond.
+  // A heal waits for every drive, so pass it only the drives that respond to a read of the xl.meta in time.
   const drives = found.queried.drives.map((): Drive | undefined => undefined);
   const looks = found.queried.drives.map(async (drive, slot) =>
     drive?.readXlMeta(ref.bucket, ref.path, { inline: false }).finally(() => (drives[slot] = drive)),
@@ -80,11 +81,17 @@ async function healIfLacking(context: StoreContext, { ref, found, lock }: Locked
   await healVersionsOnDrives(subject, { isDryRun: false, scan: 'normal', lock }, healable);
 }
 
-/** A version that was found with its inline data, and its next record, which is of the same kind. */
+/**
+ * A version that was found with its inline data, and the record that replaces it. Both are of the same kind: object or
+ * delete marker.
+ */
 export interface RecordUpdate {
   readonly found: FoundVersion;
   readonly next: Version;
-  /** True if `next` is the found record, which is written again only so that a write quorum has it. */
+  /**
+   * True if `next` is the found record, which is written again only so that a write quorum has it. The record then
+   * keeps its revision, the number that orders the changes of a version's metadata.
+   */
   readonly keepsRevision?: boolean | undefined;
 }
 
@@ -92,9 +99,10 @@ export interface RecordUpdate {
 type Step = readonly (OneChange | StorageError)[];
 
 /**
- * Writes the records of versions from one lookup in one transaction, or in up to three if a drive is behind. Unlike
- * `writeInPlace`, it heals nothing first. For more than one version, the caller must have checked with `takesSeveral`
- * that no drive is on a node of an older release. Throws what a transaction throws.
+ * Writes the new records of versions that one lookup has found. This takes one transaction, or up to three if a drive
+ * is offline or has missed an earlier change (see `revisionSteps`). Unlike `writeInPlace`, it does not heal and retry
+ * if the write quorum is missed. For more than one version, the caller must have checked with `takesSeveral` that no
+ * drive is on a node of an older release. Throws what a transaction throws.
  */
 export async function writeRecords(
   context: StoreContext,
@@ -130,7 +138,10 @@ export async function writeRecords(
   }
 }
 
-/** A drive that cannot take the change of one version misses the whole transaction, and is healed. */
+/**
+ * Combines the changes of all versions for one drive. If one of them is an error, returns that error: the drive then
+ * misses the whole transaction, and is healed later.
+ */
 export function changeOfSlot(steps: readonly Step[], slot: number): DriveChange {
   const changes: OneChange[] = [];
   for (const { [slot]: change } of steps) {

@@ -1,5 +1,6 @@
 /**
- * Access to the records of versions for replication, including deleted versions that clients no longer see.
+ * Access to the records of versions (their entries in xl.meta) for replication, including deleted versions that clients
+ * no longer see.
  *
  * A free version is a hidden record of data on a tier that awaits deletion.
  */
@@ -39,9 +40,9 @@ export interface VersionRecords {
     page: { readonly prefix: string; readonly after: string; readonly limit: number },
   ): Promise<KeyPage>;
   /**
-   * Replaces a version's record under the object's lock, without checking its object lock. Only a delete marker can
-   * take the place of a missing version. Concurrent updates of a key share a transaction; `change` can then be called
-   * twice, and its last result is stored.
+   * Replaces a version's record under the object's lock, without checking S3 Object Lock (retention and legal hold). If
+   * the version does not exist, the only record that `change` may return is a delete marker. Concurrent updates of a
+   * key share a transaction; `change` can then be called twice, and its last result is stored.
    */
   update(bucket: string, key: string, versionId: string, change: RecordChange): Promise<void>;
 }
@@ -78,7 +79,10 @@ async function updateOne(context: StoreContext, { ref, change }: Update, lock: H
   }
 }
 
-/** Makes the updates that keep the kind of their version, and the removals. Returns those that need `updateOne`. */
+/**
+ * Applies together the removals, and the updates that keep the kind of their version (object or delete marker). Returns
+ * the updates that are left for `updateOne`.
+ */
 async function updateTogether(
   context: StoreContext,
   ref: ObjectRef,

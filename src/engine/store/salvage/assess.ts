@@ -23,7 +23,10 @@ interface SalvageSubject {
   readonly held: HeldKey;
 }
 
-/** Every version that any drive holds, newest first. `deep` checks every bitrot hash; `normal` those in xl.meta, and sizes of part files. */
+/**
+ * Every version that any drive holds, newest first. The scan mode `deep` checks every bitrot hash. `normal` checks only
+ * the hashes that are stored in xl.meta, and the sizes of part files.
+ */
 export async function assessVersions(subject: SalvageSubject, scan: HealScan): Promise<SalvagedVersion[]> {
   const { set, held } = subject;
   const reports = [
@@ -101,7 +104,8 @@ async function assess(subject: SalvageSubject, held: AgreedVersion, scan: HealSc
   };
   if (version.kind !== 'object' || tierAloneOf(version) !== undefined) return byRecords;
   const assessed = await assessShards(subject, byRecords, version, scan);
-  // Even if the copy restored from a tier is lost, the record still locates the data.
+  // The shards of a transitioned version are only a restored copy. If too few are intact, the version is not lost,
+  // because its record in xl.meta still locates the data on the tier.
   return assessed.good < assessed.needed && tierOf(version) !== undefined ? byRecords : assessed;
 }
 
@@ -118,7 +122,8 @@ async function assessShards(
   });
   const described = describeShards({ entry, version }, holders);
   const stored = await identifyShards({ entry, version, volume, path, shards: described });
-  // Unconfirmed shards are worth a try here: what is rescued is checked against its ETag.
+  // Also try the shards whose index could not be confirmed. A wrong index is detected later, when the recovered data is
+  // checked against the version's ETag.
   const all = [...stored.shards, ...stored.unidentified];
   const check = (isHolder: boolean, depth: HealScan): Promise<CheckedShard[]> =>
     Promise.all(
@@ -133,11 +138,13 @@ async function assessShards(
   if (version.size === 0) return { ...byRecords, states };
   const needed = version.erasure.dataShards;
   const intact = (): CheckedShard[] => checked.filter(({ state }) => state === 'ok');
-  // Data whose record is gone or outdated can be read with another drive's record.
+  // If too few shards are intact, also check the drives whose record of the version is missing or outdated. They may
+  // still have their shard, which can be read with another drive's record.
   if (distinctShards(intact()).length < needed) checked.push(...(await check(false, 'deep')).filter(hasData));
   const shards = distinctShards([...intact(), ...checked]);
   const good = distinctShards(intact()).length;
-  // Too few shards are intact throughout, but each stripe may still have enough.
+  // Even if too few shards are intact from start to end, the version is readable if the damage is in different stripes,
+  // so that each stripe has enough intact shards.
   const isPiecewise = good < needed && shards.length >= needed && (await isDecodable({ ...stored, shards }));
   return { ...byRecords, states, good: isPiecewise ? needed : good, needed, shards };
 }

@@ -23,7 +23,7 @@ export interface HeldKeysOptions {
 
 const ABSENT: MetaResponse = { kind: 'absent', isProof: true };
 
-/** Throws aborted. */
+/** Throws an `aborted` StorageError when `signal` is aborted. */
 export async function* heldKeys(
   drives: readonly Drive[],
   volume: string,

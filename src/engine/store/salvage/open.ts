@@ -6,7 +6,10 @@ import { Latency } from '../read/latency.js';
 import { StripeReader } from '../read/stripe-reader.js';
 import type { ByteRange } from '../types.js';
 
-/** Each buffer is valid until the next is requested. Throws read-quorum where too few shards are intact, aborted. */
+/**
+ * Each buffer is valid until the next is requested. Throws read-quorum if too few shards are intact, and `aborted` when
+ * `signal` is aborted.
+ */
 export async function* readSalvaged(
   stored: StoredVersion,
   options: { readonly range?: ByteRange; readonly signal?: AbortSignal | undefined } = {},
@@ -27,8 +30,9 @@ export async function* readSalvaged(
 }
 
 /**
- * What to try where a version does not decode to the original bytes: the other ways to number the drives' shards that
- * their metadata allows, then the shards without each one, then without each pair, as long as enough are left.
+ * Yields the lists of shards to try if a version does not decode to its original bytes. First come the other
+ * assignments of shard indexes to drives that the metadata allows. Then one shard at a time is left out, and then two
+ * at a time, provided that enough shards remain to decode.
  */
 export function* alternativeShards(stored: StoredVersion): Generator<readonly DriveShard[], void> {
   const { shards } = stored;

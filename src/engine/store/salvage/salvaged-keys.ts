@@ -1,5 +1,6 @@
 /**
- * Assesses the keys of a set concurrently and yields them in order.
+ * Assesses which versions of the keys in an erasure set can be recovered. The keys are assessed concurrently and
+ * yielded in order.
  *
  * A free version is a hidden record of data on a tier that awaits deletion.
  */
@@ -16,14 +17,17 @@ export interface SalvagedKey {
   readonly path: string;
   /** Newest first. */
   readonly versions: readonly SalvagedVersion[];
-  /** By source: why the object's metadata cannot be read; undefined if it is readable or absent. */
+  /**
+   * For each drive in `SalvageSet.sources`: why its xl.meta of the object cannot be read; undefined if the file is
+   * readable or absent.
+   */
   readonly faults: readonly (string | undefined)[];
 }
 
 /** Objects in flight: enough to keep sixteen drives busy with little memory. */
 const CONCURRENCY = 64;
 
-/** Throws aborted. */
+/** Throws an `aborted` StorageError when `options.signal` is aborted. */
 export async function* salvagedKeys(
   set: SalvageSet,
   volume: string,

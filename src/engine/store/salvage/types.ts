@@ -23,9 +23,9 @@ export interface SalvageSet {
 }
 
 /**
- * `whole`: every drive of the set has it. `degraded`: it can be read. `lost`: too few shards are left. `leftover`: a
- * dangling version from an unfinished write, or one overwritten or deleted while the drive was offline; not a data
- * loss.
+ * The condition of a version. `whole`: every drive of the set has it intact. `degraded`: it is missing or damaged on
+ * some drives, but can be read. `lost`: too few shards are left. `leftover`: a dangling version from an unfinished
+ * write, or one overwritten or deleted while the drives that still hold it were offline; not a data loss.
  */
 export type SalvageCondition = 'whole' | 'degraded' | 'lost' | 'leftover';
 

@@ -29,17 +29,23 @@ export interface BucketCount {
   deleteMarkers: number;
   readonly sizes: Record<string, number>;
   readonly versionCounts: Record<string, number>;
-  /** The share of each tier. */
+  /** By tier name: the part of the bucket that was transitioned to that tier. */
   tiers?: Record<string, TierUsage> | undefined;
-  /** The versions by parity. The sum can be below `versions` in a count that release 0.4 stored. */
+  /**
+   * The versions, grouped by their number of parity shards. In a count that mts 0.4 stored, the groups can add up to
+   * less than `versions`.
+   */
   parities?: ParityUsage[] | undefined;
   /**
-   * One drive's share of the data and parity bytes; `sharesOf` is the number of versions that it covers. Only in a
-   * checkpoint.
+   * The data and parity bytes that each single drive should hold, computed from the versions' metadata. `sharesOf` is
+   * the number of versions that were added to `shares`. Both are stored only in a checkpoint.
    */
   shares?: SpaceTally | undefined;
   sharesOf?: number | undefined;
-  /** By slot: the space that the drive has measured up to the key `through`, or to the end. Only in a checkpoint. */
+  /**
+   * By a drive's position in the set: the space that the drive has measured up to the key `through`. `through` is
+   * undefined once the drive has measured the whole bucket. Stored only in a checkpoint.
+   */
   measured?: Record<string, { through?: string | undefined; readonly tally: SpaceTally }> | undefined;
   /**
    * The disk space of the whole set. The scan of a set saves only a list of counts, so it stores this in an extra count

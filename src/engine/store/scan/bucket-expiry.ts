@@ -33,7 +33,10 @@ import { SEVERAL_MAX } from '../commit/several.js';
 import type { BucketScan, ScanVisitor } from './hooks.js';
 import { noScanTotals, type ScanTotals } from './totals.js';
 
-/** The scan pauses while this many keys wait for the next round of deletions. */
+/**
+ * Keys are expired in rounds: the keys that are nominated while one round runs form the next. The scan pauses while
+ * this many keys wait for the next round.
+ */
 const ROUND_KEYS = 64;
 
 interface BucketExpiryOptions {
@@ -82,14 +85,16 @@ interface Evaluation {
 
 class BucketExpiry implements ScanVisitor {
   /**
-   * The running round of deletions. Its keys start together, so that they share messages to each drive and its syncs.
+   * The running round of deletions. The deletions of all its keys start together, so that each drive can receive them
+   * in one message and sync them together.
    */
   #round: Promise<void> | undefined;
   readonly #waiting: (() => Promise<void>)[] = [];
   /** The settings as last read. Once a rule is removed, the rest of the scan nominates nothing for it. */
   #settings: BucketSettings;
   /**
-   * Caches the evaluation of each version list that was read under a key's lock. Deletions in one transaction share it.
+   * Caches the evaluation of each version list that was read under a key's lock. The deletions in one transaction get
+   * the same list, and so share one evaluation.
    */
   readonly #evaluations = new WeakMap<readonly XlVersionEntry[], Promise<Evaluation>>();
   #removed = 0;
@@ -150,8 +155,9 @@ class BucketExpiry implements ScanVisitor {
   }
 
   /**
-   * True if a version here could be due as noncurrent because another pool has a newer one. The time when it became
-   * noncurrent is unknown, so the earliest possible one is assumed: the time when it was written.
+   * True if a version in this pool could be due under a rule for noncurrent versions, because another pool may have a
+   * newer version. When the version became noncurrent is unknown, so the earliest possible time is assumed: the time
+   * when it was written.
    */
   #mayBeDueAsNoncurrent(key: string, versions: readonly ListedVersion[]): boolean {
     const { nowMs, context } = this.options;
@@ -165,7 +171,7 @@ class BucketExpiry implements ScanVisitor {
     );
   }
 
-  /** Reads the bucket's settings again. */
+  /** Reads the bucket's settings again, and applies its lifecycle rules to `entries`. */
   async #evaluate(key: string, entries: readonly XlVersionEntry[]): Promise<Evaluation> {
     const current = await this.options.settings.read(this.options.bucket);
     // Parse the rules before keeping the settings. Invalid rules then throw here, for this key, and not later in
@@ -266,7 +272,10 @@ class ListedVersion implements DatedVersion {
     return versionId === header.versionId && modTimeNs === header.modTimeNs;
   }
 
-  /** Takes tags and replication state from the record that reads of this version return. True if they differ. */
+  /**
+   * Takes the tags and the replication state from `version`, the record that a read of this version returns. Returns
+   * true if its metadata differs from the record that was used so far.
+   */
   useRecord(version: Version): boolean {
     const metadataOf = (one: Version): unknown[] => [one.metaSys, one.kind === 'object' && one.metaUser];
     if (isDeepStrictEqual(metadataOf(this.#version), metadataOf(version))) return false;

@@ -1,4 +1,4 @@
-/** Detects whether anything may have changed since the last scan cycle, without walking. */
+/** Detects whether anything may have changed since the last scan cycle, without listing any objects. */
 import { allSets, type Deployment } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import { outcomeOf } from '../outcomes.js';
@@ -8,8 +8,9 @@ export function isSingleNode(deployment: Deployment): boolean {
 }
 
 /**
- * A value that differs after a change. Writes through other nodes show in the drives' free space, and manual changes
- * in the modification times of bucket directories.
+ * Returns a string to compare with an earlier result: if they differ, something has changed. A single node detects
+ * writes by its own count of changes, and a cluster by the drives' free space. Changes made directly on a drive show in
+ * the modification times of bucket directories.
  * @param changes the number of changes that this node has made
  */
 export async function changeMark(deployment: Deployment, changes: () => number): Promise<string> {

@@ -13,12 +13,15 @@ import { isBehind } from '../read/missed-by.js';
 
 /** Cycles needed to check every object on all drives. */
 const CHECK_CYCLES = 16;
-/** Hours after which every bitrot hash was checked. */
+/** For bitrot checks, the keys are divided into this many shares by a hash of their name. One share is due per hour. */
 export const DEEP_STEPS = 30 * 24;
 /** Number of objects missing on a drive in one scan that triggers its rebuild. */
 const LOSSES_MAX = 100;
 
-/** What a cycle checks. */
+/**
+ * What a scan cycle checks. The number `cycle` selects the keys for the normal check. The bitrot check covers
+ * `deepCount` of the DEEP_STEPS shares, starting with the share `firstDeep`.
+ */
 export interface CyclePlan {
   readonly cycle: number;
   readonly firstDeep: number;
@@ -85,7 +88,7 @@ export class DriveCheck {
   }
 }
 
-/** Drives that had nothing of an object which the quorum has. */
+/** The positions in the set of the drives that lacked every version of an object until this heal restored them. */
 function lackingSlots(items: readonly HealItem[]): number[] {
   const [first] = items;
   return (first?.drives ?? [])

@@ -13,7 +13,7 @@ import type { ScanTotals } from './totals.js';
 export interface BucketScan {
   readonly bucket: string;
   readonly set: ErasureSet;
-  /** As they were when this scan began. */
+  /** The bucket's settings when this scan began. */
   readonly settings: BucketSettings;
   /** When this scan began. */
   readonly nowMs: number;
@@ -28,14 +28,18 @@ export interface BucketScan {
 
 export interface ScanVisitor {
   /**
-   * Called for each key, for several keys at a time. `versions` are one drive's, newest first, including free versions;
-   * they only nominate work, which must be decided again under the object's lock. The checkpoint passes the key when
-   * the result resolves. An error is recorded as with `fail`.
+   * Called for each key, for several keys at a time. `key.versions` are the versions on one drive, newest first,
+   * including free versions. They may be outdated, so any action must be decided again under the object's lock. The
+   * scan's checkpoint does not advance past the key until the returned promise has settled. An error is recorded as if
+   * `BucketScan.fail` had been called.
    */
   visit(key: SetKey): Promise<void> | undefined;
   /** Called when the scan has ended or was interrupted. */
   end?(): Promise<void>;
 }
 
-/** Returns undefined if there is nothing to do in this bucket. Import the feature's code only after that check. */
+/**
+ * Returns undefined if there is nothing to do in this bucket. A hook should check this before it imports its feature's
+ * code, so that an unused feature is not loaded.
+ */
 export type ScanHook = (scan: BucketScan) => Promise<ScanVisitor | undefined> | ScanVisitor | undefined;

@@ -1,4 +1,7 @@
-/** What the scanner last counted in each erasure set. Every node keeps a copy in memory, so that a status reads no drive. */
+/**
+ * What the scanner last counted in each erasure set. Every node keeps a copy in memory, so that a status request reads
+ * no drive.
+ */
 import { orUndefined, sum } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import { sumParities, type StoredParity } from '../../../shared/health/index.js';
@@ -74,7 +77,10 @@ export class Inventory {
     return this.history.firstInUse(this.#sets[0]?.parityFrom ?? 0);
   }
 
-  /** Reads the counts, unless it has done so since the cycle that finished at this time. Throws read-quorum. */
+  /**
+   * Reads the parity history and the stored counts. `finishedMs` is the time when the last scan cycle finished; the
+   * counts are not read again while it stays the same. Throws read-quorum.
+   */
   async load(finishedMs: number): Promise<void> {
     await this.history.load();
     if (finishedMs === this.#loadedFor) return;

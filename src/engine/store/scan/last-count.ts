@@ -4,7 +4,7 @@ import { decodeUsageJson, type BucketUsage } from '../../../shared/format/index.
 import { readScanState } from './scan-state.js';
 import type { Documents } from '../documents.js';
 
-/** Rewritten only when the count differs from the one before. */
+/** The usage count. The file is rewritten only when a cycle's count differs from the previous cycle's. */
 export const USAGE_PATH = 'buckets/.usage.json';
 
 export interface LastCount {
@@ -25,7 +25,10 @@ export async function readLastCount(objects: Documents): Promise<LastCount> {
   };
 }
 
-/** Ignores an unreadable scanner state, which the scanner itself reports. The count's own time is then used. */
+/**
+ * Treats an unreadable file as missing. The scanner itself reports an unreadable state. Without the state,
+ * `readLastCount` returns the time that is stored in the count.
+ */
 async function optional<T>(reading: Promise<T>): Promise<T | undefined> {
   return orUndefined(reading, 'metadata-corrupt', 'state-unreadable');
 }

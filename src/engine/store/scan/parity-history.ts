@@ -1,6 +1,7 @@
 /**
- * The parities that the STANDARD storage class has had. A setting can be lowered and raised again between two scans,
- * and the versions written meanwhile tolerate less than both the last count and the setting say.
+ * The parities that the STANDARD storage class has had. The parity setting can be lowered and raised again between two
+ * scans. The versions written meanwhile tolerate fewer drive failures than the last scan's count or the current setting
+ * would suggest, and only this history shows it.
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -31,7 +32,8 @@ export class ParityHistory {
   }
 
   /**
-   * The lowest parity from this entry on. An index past the end is from a history that was lost, so all entries count.
+   * The lowest parity among the entries from `index` on. An index past the end refers to an earlier history that was
+   * lost, so the lowest of all entries is returned.
    */
   lowestFrom(index: number): number {
     return Math.min(...new Set(this.#parities.slice(index < this.length ? index : 0)));
@@ -42,9 +44,13 @@ export class ParityHistory {
     await orUndefined(this.#read(), 'state-unreadable');
   }
 
-  /** Appends the current setting if it is new. Never rejects, because the scanner repeats it. */
+  /**
+   * Appends the current parity if it differs from the last entry. A failure is ignored, because the scanner calls this
+   * regularly.
+   */
   async record(): Promise<void> {
-    // Take the parity of the first pool that takes new objects, because pool 1 may be in a decommission.
+    // Take the parity of the first pool that takes new objects, because the first pool may be one that is being
+    // decommissioned.
     const leaving = await outcomeOf(this.context.leavingPools());
     const set = this.context.deployment.pools.find(({ index }) => !leaving.ok || !leaving.value.has(index))?.sets[0];
     if (set === undefined || set.size === 1) return;
@@ -60,7 +66,11 @@ export class ParityHistory {
     await outcomeOf(append());
   }
 
-  /** The index of the current setting, or `previous` while a multipart upload with less parity can still be completed. */
+  /**
+   * The index of the oldest entry whose parity a new version can still get. Normally that is the last entry. While a
+   * multipart upload that began with less parity can still be completed, it is `previous`, the result for the previous
+   * scan.
+   */
   async firstInUse(previous: number): Promise<number> {
     const index = Math.max(0, this.length - 1);
     const current = this.lowestFrom(index);

@@ -14,7 +14,7 @@ export interface RunningCycle {
   /** `ScanState.deepMs` after this cycle. */
   readonly deepMs: number;
   readonly doubtMs?: number | undefined;
-  /** The pools' drive arguments. Checkpoints do not apply to other pools. */
+  /** The pools' drive arguments on the command line. If they change, the cycle's checkpoints cannot be used. */
   readonly layout: string;
   /**
    * The first entry in the history of the parity setting that can apply to versions written during this cycle. Absent
@@ -90,7 +90,7 @@ export async function writeScanState(objects: Documents, state: ScanState, lock:
 }
 
 export const DAY_MS = 24 * 3_600_000;
-/** Cycles run twice a day, so a clock that is further ahead of the last one may be wrong. */
+/** Cycles run twice a day, so the clock may be wrong if it shows a time more than this after the last cycle. */
 const AHEAD_MAX_MS = 30 * DAY_MS;
 
 export function isClockSuspect({ doubtMs, startedMs }: RunningCycle, nowMs: number): boolean {
@@ -103,7 +103,8 @@ export function canResume(cycle: RunningCycle, layout: string, nowMs: number): b
 }
 
 /**
- * Until when nothing expires; undefined if the clock is trusted. After a jump the operator has a day to correct it.
+ * The time until which lifecycle expiration is paused; undefined if the clock is trusted. After the clock has jumped
+ * ahead, the pause gives the operator a day to correct the clock.
  * @param lastMs the last time that the scanner saw; 0 if there is none
  */
 export function clockSuspectUntil(

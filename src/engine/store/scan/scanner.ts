@@ -45,7 +45,10 @@ import type { Documents } from '../documents.js';
 export interface ScanTiming {
   /** A fixed pause between cycles, whether or not anything changed. */
   readonly cycleMs: number | undefined;
-  /** Without `cycleMs`: how often to look for changes, and the rest after a cycle as a multiple of its duration. */
+  /**
+   * Both apply without `cycleMs`. `pollMs` is how often to look for changes. `restFactor` is the pause before changes
+   * start another cycle, as a multiple of the last cycle's duration.
+   */
   readonly pollMs: number;
   readonly restFactor: number;
 }
@@ -72,7 +75,10 @@ const DEEP_STEP_MS = 3_600_000;
 /** Without changes, the scanner looks for bitrot and manual changes twice a day. */
 const IDLE_CYCLE_MS = 12 * 3_600_000;
 const TASK_POLL_MS = 2000;
-/** A node that scans alone saves no checkpoint for fewer keys: repeating them costs less. */
+/**
+ * A node that scans alone saves no checkpoint until it has scanned this many keys. Scanning fewer keys again after an
+ * interruption costs less than saving a checkpoint.
+ */
 const CHECKPOINT_KEYS_MIN = 200;
 const HISTORY_MAX = 16;
 
@@ -109,7 +115,7 @@ export class Scanner {
     this.#loop.start();
   }
 
-  /** Another node has started or finished a cycle, or ended a task. */
+  /** Called when another node has started or finished a cycle, or has ended a task. */
   wake(): void {
     this.#woken.abort();
     if (!this.#isLeader) this.#loop.wake();
@@ -218,7 +224,8 @@ export class Scanner {
   }
 
   /**
-   * Becomes or stays the leader. The lock is kept between rounds, because only the leader's memory tracks what changed.
+   * Becomes or stays the leader. The lock is kept between cycles, because the last cycle's change mark is only in the
+   * leader's memory.
    */
   async #lead(signal: AbortSignal): Promise<Held | undefined> {
     if (this.#isLeader) return this.#lock;
@@ -273,11 +280,11 @@ export class Scanner {
     this.#tookMs = clock.monotonicMs() - beganMs;
     const { error, counters } = await this.#publish(cycle, records);
     await announce();
-    // Clear the mark, which makes another cycle due, if this cycle has left work: it failed, has items to retry, or was
-    // resumed and so has not seen the changes to keys before its checkpoints.
+    // Clearing the saved change mark makes another cycle due. Do so if this cycle has left work: it failed, has items
+    // to retry, or was resumed and so has not seen the changes to keys before its checkpoints.
     if (resumed !== undefined || error !== '' || counters[RETRY_COUNTER] !== undefined) this.#seenChanges = '';
-    // In a cluster, take the mark again: it includes the drives' free space, which the scanner's own writes have
-    // changed.
+    // In a cluster, compute the change mark again: it includes the drives' free space, which the scanner's own writes
+    // have changed.
     else this.#seenChanges = isSingleNode(deployment) ? mark : await changeMark(deployment, changes);
   }
 
@@ -329,7 +336,10 @@ export class Scanner {
     });
   }
 
-  /** Runs this node's tasks. Returns all records when every task has ended, undefined if the cycle was superseded. */
+  /**
+   * Runs this node's tasks. Returns the records (progress and counts) of all sets once every task has ended, or
+   * undefined if the cycle is no longer the current one.
+   */
   async #participate(
     cycle: RunningCycle,
     group: ScanGroup,
@@ -359,7 +369,7 @@ export class Scanner {
     }
   }
 
-  /** Stores the usage count and the end of the cycle. A task that failed leaves the previous count in place. */
+  /** Stores the usage count and the end of the cycle. If a task has failed, the previous usage count is kept. */
   async #publish(cycle: RunningCycle, records: ScanRecords): Promise<JobStatus> {
     const { clock, log, listBuckets, deployment, inventory } = this.options;
     const nowMs = clock.now();

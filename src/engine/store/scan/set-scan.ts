@@ -35,7 +35,7 @@ export interface ScanActivity {
   checked: number;
 }
 
-/** The counter of items that a hook could not process. */
+/** The counter of items to retry in another cycle, because a hook failed on them or their heal could not run. */
 export const RETRY_COUNTER = 'retries';
 /** The counter of keys whose bitrot check was due, but did not cover every drive. */
 const UNVERIFIED_COUNTER = 'unverified';
@@ -138,7 +138,10 @@ export class SetScan {
     });
   }
 
-  /** Undefined if it is not the key's turn, or its heal could not run. */
+  /**
+   * Checks and heals the key. Returns undefined if no check of the key is due in this cycle, or if the heal could not
+   * run.
+   */
   async #checkKey(bucket: string, key: SetKey): Promise<readonly HealItem[] | undefined> {
     const { task } = this;
     const scan = this.#check.scanModeOf(key);

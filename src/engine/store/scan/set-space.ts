@@ -31,7 +31,8 @@ export function measuring(
 }
 
 /**
- * Measures the files outside the buckets, and sums up the drives that have measured everything. Throws aborted.
+ * Measures the files outside the buckets, and adds up the space of the drives that have measured every bucket
+ * completely. Throws aborted.
  * @param existing the buckets that exist now
  */
 export async function countSpace(
@@ -49,8 +50,9 @@ export async function countSpace(
   const add = async (drive: Drive | undefined, slot: number): Promise<string | undefined> => {
     if (drive?.state !== 'online') return `it was ${drive?.state ?? 'offline'} during the scan`;
     if (set.isHealing(drive)) return 'it was being rebuilt during the scan';
-    // The drive must have measured every bucket to its end, and the shares must cover every version. They do not if the
-    // scan continued from a checkpoint of release 0.4, which stored no shares.
+    // The drive must have measured every bucket to its end. Also, `shares` (the data and parity bytes per drive,
+    // computed from the versions' metadata) must cover every version. It does not if the scan continued from a
+    // checkpoint of mts 0.4, which stored no `shares`.
     const isPartial = ({ measured, sharesOf = 0, versions }: BucketCount): boolean =>
       measured?.[slot] === undefined || measured[slot].through !== undefined || sharesOf !== versions;
     if (counts.some(isPartial)) return 'it missed a part of the scan';

@@ -1,6 +1,6 @@
 /**
- * Combines what drives have measured with what the versions' records say. The records give the data and the parity; the
- * rest of the objects' allocated space is overhead.
+ * Combines the disk space that drives have measured with the versions' records in xl.meta. The records give the bytes
+ * of data and of parity; the rest of the objects' allocated space is overhead.
  *
  * A free version is a hidden record of data on a tier that awaits deletion.
  */
@@ -35,7 +35,7 @@ const PAIR_INODES = 2;
 /**
  * Adds one drive's share of the data and parity of a key.
  * @param versions newest first, without free versions
- * @param stored for each of `versions`
+ * @param stored the size and the numbers of data and parity shards of each of `versions`
  */
 export function addShares(
   shares: SpaceTally,
@@ -52,7 +52,10 @@ export function addShares(
   }
 }
 
-/** Divides the `objects` that one drive has measured in a bucket into their categories. */
+/**
+ * Divides `objects`, the space that one drive has measured for a bucket's objects, into current data, noncurrent data,
+ * parity and overhead. `shares` is the result of `addShares` for the bucket.
+ */
 export function divided({ objects, ...tally }: SpaceTally, shares: SpaceTally): SpaceTally {
   const { bytes = 0, inodes = 0 } = objects ?? {};
   const bytesOf = (kind: keyof SpaceTally): number => shares[kind]?.bytes ?? 0;
@@ -71,8 +74,8 @@ export function divided({ objects, ...tally }: SpaceTally, shares: SpaceTally): 
 }
 
 /**
- * Runs a sweep (a drive's pass over its files outside the buckets) to its end, and adds its steps to `tally`. Throws
- * the drive's errors, and those of `between`.
+ * Runs a sweep (a drive's pass over its files outside the buckets) to its end, and adds the space that each step has
+ * measured to `tally`. Throws the drive's errors, and those of `between`.
  */
 export async function sweepInto(
   tally: SpaceTally,

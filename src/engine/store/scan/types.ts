@@ -7,7 +7,7 @@ export type ScanOperation = 'keys' | 'versions' | 'checks';
 export interface ScanOperationCounts {
   /** Since this node started. */
   readonly total: number;
-  /** In the last minute, and the time that they took. */
+  /** The number of operations in the last minute, and the time that they took. */
   readonly recent: number;
   readonly recentMs: number;
 }
@@ -16,7 +16,7 @@ export interface ScannerStatus {
   /** True on the node that starts cycles and publishes their results. */
   readonly isLeader: boolean;
   readonly isRunning: boolean;
-  /** Cycles done, all servers and starts included. */
+  /** The number of cycles that the deployment has finished, on any node. A restart does not reset it. */
   readonly cycle: number;
   readonly startedMs: number | undefined;
   readonly finishedMs: number | undefined;

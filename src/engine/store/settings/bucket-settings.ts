@@ -78,7 +78,10 @@ export class BucketSettingsFile {
     return this.#write(bucket, { name: bucket, createdNs, isLockEnabled: false, documents }, lock);
   }
 
-  /** Restores settings from elsewhere. Throws bucket-locked if the bucket has object lock and they do not. */
+  /**
+   * Replaces all of the bucket's settings with the given ones. Throws bucket-locked if the bucket has object lock and
+   * `documents` has no object lock configuration.
+   */
   async restore(
     bucket: string,
     { createdMs, documents }: Pick<BucketSettings, 'createdMs' | 'documents'>,
@@ -113,7 +116,10 @@ export class BucketSettingsFile {
     this.#cache.delete(bucket);
   }
 
-  /** Replaces documents; an empty one unsets it. Throws bucket-locked. */
+  /**
+   * Replaces the given documents and keeps the others. An empty document unsets its setting. Throws bucket-locked if
+   * the change breaks the rules of object lock, for example by suspending versioning.
+   */
   async update(bucket: string, documents: BucketSettings['documents'], lock: Held, updatedMs?: number): Promise<void> {
     if (this.options.announce !== undefined) this.invalidate(bucket);
     const { metadata, settings } = await this.#loaded(bucket);
@@ -134,7 +140,8 @@ export class BucketSettingsFile {
     this.invalidate(bucket);
     await this.options.objects.write(pathOf(bucket), encodeBucketMetadata(metadata), lock);
     if (this.options.announce !== undefined) {
-      // The result is not cached: if this process was suspended after the commit, another one may have replaced it.
+      // Do not cache the written settings: if this process was suspended after the write, another server may have
+      // replaced them meanwhile.
       this.invalidate(bucket);
       return this.options.announce(bucket);
     }

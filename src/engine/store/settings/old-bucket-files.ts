@@ -1,7 +1,7 @@
 /**
- * Bucket settings as releases before 2020-05 stored them: one system object per document, in
- * `.minio.sys/buckets/<bucket>/`. They are read if a bucket has no `.metadata.bin` (or one without a creation time,
- * started by a 2020 release), and are merged into that file on the bucket's next change.
+ * Bucket settings as MinIO releases before 2020-05 stored them: one system object per document, in
+ * `.minio.sys/buckets/<bucket>/`. They are read if a bucket has no `.metadata.bin` (or has one without a creation time,
+ * which a MinIO release of 2020 wrote), and are merged into that file on the bucket's next change.
  */
 import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../../shared/bucket/index.js';
 import {

@@ -1,4 +1,4 @@
-/** Counts the space of a drive without a server. */
+/** Counts the disk space that one drive uses by reading it directly, without a running server. */
 import { isStorageError, unlessStorageError } from '../../../shared/base/index.js';
 import { parseXlMetaIndex } from '../../../shared/format/index.js';
 import { addTally, type SpaceCount, type SpaceTally } from '../../../shared/space/index.js';

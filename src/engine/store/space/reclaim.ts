@@ -1,6 +1,6 @@
 /**
- * Frees the space that nothing uses. It decides on the drives' current state, never on the scanner's last count. It
- * stores no progress, so it works on full drives; another run continues an interrupted one.
+ * Frees the disk space that nothing uses. Decisions are based on the drives' current state, never on the scanner's last
+ * count. A run stores no progress, so it works on full drives. After an interruption, the next run frees the rest.
  *
  * An orphan is data that no xl.meta refers to. It is moved to the quarantine, from where it can still be restored.
  */
@@ -32,7 +32,8 @@ const EXAMPLES_MAX = 100;
 /** The most orphans in one run. Each becomes a quarantine entry, and the whole quarantine is listed in one response. */
 const ORPHANS_MAX = 10_000;
 /**
- * Limits the memory of orphans already seen, which every drive reports again. Forgetting one only repeats its check.
+ * Every drive of a set reports the same orphans, so their paths are remembered, up to this many. A forgotten orphan is
+ * only checked a second time.
  */
 const SEEN_MAX = 100_000;
 const NOT_SHOWN = 'it has changed since the preview; run the command again';
@@ -44,7 +45,10 @@ export class Reclaim {
   readonly #kept: ReclaimResult['kept'] = { count: 0, examples: [] };
   readonly #failures: ReclaimResult['failures'] = { count: 0, examples: [] };
   readonly #seen = new Set<string>();
-  /** The number of inodes that a dry run found at each location, by its hash. A real run skips one that has grown. */
+  /**
+   * The number of inodes that a dry run found at each location, by a hash of the location. A real run skips a location
+   * that has more inodes than the dry run showed to the operator.
+   */
   readonly #shown: Map<string, number>;
   readonly #beganMs: number;
 
@@ -89,7 +93,10 @@ export class Reclaim {
     return { leftovers, caches, orphaned, recent: useOf(tally, 'recent'), ...lists, shown };
   }
 
-  /** A dry run records the location. A real run gets false if it has more inodes than the confirmed dry run found. */
+  /**
+   * In a dry run, records the location's number of inodes. In a real run, returns false if the location has more inodes
+   * than the dry run that the operator confirmed (`options.shown`) found there.
+   */
   #isShown(place: string, inodes: number): boolean {
     if (this.options.isDryRun && inodes > 0) this.#shown.set(hashOf(place), inodes);
     return this.options.shown === undefined || inodes <= (this.#shown.get(hashOf(place)) ?? 0);
@@ -118,8 +125,9 @@ export class Reclaim {
 
   async #removeUnused(set: ErasureSet): Promise<void> {
     const { context, signal } = this;
-    // First test that every drive supports sweeping, and remove nothing otherwise. MinIO's caches are erasure-coded
-    // objects, so a drive that was left out would keep useless shards of them.
+    // First test that every drive supports `Drive.sweep`, the call that removes the files, and remove nothing
+    // otherwise. MinIO's caches are erasure-coded objects, so a drive that was left out would keep useless shards of
+    // them.
     const probe = { kind: 'preview', path: 'format.json', olderThanMs: 0 } as const;
     await Promise.all(onlineDrives(set).map((drive) => sweepInto({}, drive, probe, () => undefined)));
     const lists = await Promise.all(
@@ -175,8 +183,8 @@ export class Reclaim {
   }
 
   /**
-   * Quarantines one orphan, or returns the reason why it must stay. An orphan that is too recent stays without a
-   * reason.
+   * Quarantines one orphan, or returns the reason why it must stay. An orphan that is too recent also stays, but no
+   * reason is returned for it.
    */
   async #quarantine(set: ErasureSet, bucket: string, orphan: Orphan, lock: Held): Promise<string | undefined> {
     const { path, dataDir } = orphan;
@@ -228,7 +236,7 @@ async function versionsOn(drive: Drive, bucket: string, path: string): Promise<s
   return versions.map((entry) => `${entry.header.versionId} ${entry.header.modTimeNs} ${entryDataDir(entry)}`).join();
 }
 
-/** Throws precondition-failed unless all are online. */
+/** The set's drives. Throws precondition-failed unless all of them are online. */
 function onlineDrives(set: ErasureSet): Drive[] {
   return set.drives.map((drive, slot) => {
     if (drive?.state === 'online') return drive;
@@ -237,7 +245,10 @@ function onlineDrives(set: ErasureSet): Drive[] {
   });
 }
 
-/** Also throws during a rebuild, in which a missing version proves nothing. */
+/**
+ * Like `onlineDrives`, but also throws while a drive is being rebuilt. That drive still lacks versions, so its metadata
+ * cannot prove that data is orphaned.
+ */
 function healthyDrives(set: ErasureSet): Drive[] {
   const drives = onlineDrives(set);
   const healing = drives.find((drive) => set.isHealing(drive));

@@ -2,11 +2,11 @@
 import type { ReclaimOptions, ReclaimResult, SpaceReport } from '../../../shared/space/index.js';
 
 export interface Space {
-  /** As the scanner last counted it. It reads no drive. */
+  /** The disk space as the scanner last counted it. No drive is read. */
   report(): SpaceReport;
   /**
-   * Removes MinIO's leftovers and caches, and moves data that no xl.meta refers to into the quarantine. Failures of
-   * drives are part of the result.
+   * Removes the temporary files and caches that MinIO has left behind, and moves data that no xl.meta refers to into
+   * the quarantine. A drive's failure is reported in the result, not thrown.
    */
   reclaim(options: ReclaimOptions, signal: AbortSignal): Promise<ReclaimResult>;
 }

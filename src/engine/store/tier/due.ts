@@ -1,4 +1,7 @@
-/** The tier work that the versions of a key need at a given time. No I/O. */
+/**
+ * Decides which transitions to a tier, restores from a tier, and expirations of restored copies are due for the
+ * versions of a key. Does no I/O.
+ */
 import {
   datedVersion,
   DAY_MS,
@@ -30,7 +33,8 @@ export interface TierAction {
 export interface TierRules {
   readonly transitions: readonly LifecycleRule[];
   /**
-   * The expiration rules, so that a version about to expire is not uploaded first. Empty if object lock may keep it.
+   * The expiration rules, so that a version about to expire is not uploaded first. Empty in a bucket with object lock,
+   * where a version can outlast its expiration date.
    */
   readonly expirations: readonly LifecycleRule[];
 }
@@ -71,7 +75,7 @@ export function dueActions(
   });
 }
 
-/** The record is decoded only if a rule's time has come. */
+/** Decodes the entry only when its size or tags are read, which happens once the version is old enough for a rule. */
 function dated(entry: XlVersionEntry): DatedVersion {
   let decoded: DatedVersion | undefined;
   const details = (): DatedVersion => (decoded ??= datedVersion(decodeVersion(entry)));

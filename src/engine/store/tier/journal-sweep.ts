@@ -13,13 +13,19 @@ import { KEY_CONCURRENCY } from './key-queue.js';
 import { withWorkLock, type KeyWorkContext } from './key-work.js';
 import { RemoteReferences } from './remote-deletion.js';
 
-/** A tier can still complete a request after its sender died, so an interrupted upload is deleted again this much later. */
+/**
+ * A tier can still complete a request after its sender died, so the remote object of an interrupted upload is deleted
+ * twice. This is the delay before the second deletion.
+ */
 const LATE_UPLOAD_MS = 60_000;
 
 export class JournalSweep {
-  /** By entry, when its remote object was first deleted. */
+  /** By the path of a journal entry: when the entry's remote object was first deleted. */
   #deletedMs = new Map<string, number>();
-  /** The tiers that failed in this sweep. They are left to the next one, because each attempt can take a timeout. */
+  /**
+   * The tiers that failed in this sweep. Their other entries are left to the next sweep, because each attempt could
+   * last until a timeout.
+   */
   readonly #failedTiers = new Set<string>();
 
   constructor(

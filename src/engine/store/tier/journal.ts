@@ -58,7 +58,7 @@ export class TierJournal {
     await documentsOf(this.context).remove(path, UNIQUE);
   }
 
-  /** Undefined if it has been removed. Throws state-unreadable. */
+  /** Undefined if the entry has been removed. Throws state-unreadable. */
   read(path: string): Promise<JournalEntry | undefined> {
     return documentsOf(this.context).load(path, entryDocument);
   }

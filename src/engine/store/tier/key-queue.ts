@@ -1,5 +1,5 @@
 /**
- * The keys that wait for tier work on this node. The queue is only in memory; after a crash, the scanner finds them
+ * The keys that wait for tier work on this node. The queue is only in memory; after a crash, the scanner finds the keys
  * again.
  */
 import { getOrInsert, type Schedule } from '../../../shared/base/index.js';
@@ -18,7 +18,10 @@ export interface RetryReason {
 }
 
 interface KeyQueueOptions {
-  /** Does the key's work on `tier`, or without one, the work that needs no tier. Never rejects. */
+  /**
+   * Does the key's work on `tier`. If `tier` is undefined, does only the work that needs no tier, and adds the key to
+   * the queues of the tiers on which it has work. Never rejects.
+   */
   readonly process: (bucket: string, key: string, tier: string | undefined) => Promise<RetryReason | undefined>;
   readonly onOverflow: () => void;
   readonly schedule: Schedule;
@@ -31,7 +34,9 @@ interface TierQueue {
 
 /** Each tier has its own queue, so one that stalls does not delay the others. Items are `BUCKET/KEY`. */
 export class KeyQueue {
-  /** By tier. New and retried keys start in the queue without one. */
+  /**
+   * By tier. New and retried keys start in the queue `undefined`, because it is not yet known which tiers they need.
+   */
   readonly #tierQueues = new Map<string | undefined, TierQueue>();
   readonly #waiting = new Map<string, { readonly retryReason: RetryReason; readonly items: Set<string> }>();
   readonly #running = new Map<string, Promise<void>>();

@@ -43,7 +43,7 @@ export async function withWorkLock<T>(
     timeoutMs,
     signal,
   });
-  // Not AbortSignal.any, which on Node 20 retains memory for as long as its longest-lived source.
+  // Do not use AbortSignal.any: on Node 20 it retains memory until the longest-lived of its source signals is gone.
   const stopped = new AbortController();
   const stop = (): void => stopped.abort();
   for (const source of [signal, lock.signal]) source.addEventListener('abort', stop);
@@ -56,7 +56,10 @@ export async function withWorkLock<T>(
   }
 }
 
-/** Whether to do an operation that is due on a tier now. If not, the caller must queue it. */
+/**
+ * Decides whether a due operation on a tier runs now. A skipped operation is not retried, unless the code that supplies
+ * the filter queues the key again.
+ */
 export type TierFilter = (operation: TierOperation, tier: string) => boolean;
 
 export const outage = (health: TierHealth, operation: TierOperation, tier: string): RetryReason => ({
@@ -121,7 +124,7 @@ class KeyWork {
     const { context, health } = this.tools;
     const { ref, signal } = this;
     const failures = new Map<string, StorageError>();
-    // A client can change a version during its copy, which then starts again.
+    // If a client changes a version while it is being copied, the next pass copies the version again.
     for (let pass = 0; ; pass++) {
       const remaining = (await keyVersions(context, ref)).filter(
         (entry) =>
@@ -174,13 +177,16 @@ class KeyWork {
       const restore = async (): Promise<void> =>
         this.#publish('s3:ObjectRestore:Completed', await copyFromTier(context, ref, { isPermanent: false, signal }));
       await this.#attempt('restore', tier, restore, async (error) => {
-        // Remove the mark of the failed restore, because clients keep waiting for as long as it is marked as ongoing.
+        // Unless the restore will be retried, clear its `ongoing` state. Clients would otherwise keep waiting for it.
         if (!isStorageError(error, 'tier-away', 'timed-out')) await dropRestore(context, ref, 'ongoing');
       });
     } else await this.#attempt('restore', tier, () => this.#expireCopy(ref));
   }
 
-  /** A restored copy may be the only one, so it is kept until a read from the tier succeeds. */
+  /**
+   * Removes an expired restored copy, but only after a test read from the tier has succeeded. If the tier has lost the
+   * data, the restored copy is the only one left.
+   */
   async #expireCopy(ref: ObjectRef & { readonly versionId: string }): Promise<void> {
     const { context, totals } = this.tools;
     const info = await statObject(context, ref.bucket, ref.key, { versionId: ref.versionId });
@@ -190,7 +196,10 @@ class KeyWork {
     totals[info.isLatest ? 'expiredCopiesCurrent' : 'expiredCopiesNoncurrent']++;
   }
 
-  /** Deletes the data of free versions, then the free versions. Returns false if the drives disagree on one. */
+  /**
+   * Deletes the remote data of the key's free versions, then the free versions. Data that another version still uses is
+   * kept. Returns false if, for some free version, the drives cannot tell whether its data is still used.
+   */
   async #free(
     onTier: (tier: string, remove: (target: TierTarget) => Promise<void>) => Promise<void>,
   ): Promise<boolean> {

@@ -1,5 +1,6 @@
 /**
- * Replaces a version with an xl.meta record that has no data on the drives. The same transaction removes the old data.
+ * Replaces a version's record in xl.meta with one whose data is only on a tier. The same transaction removes the
+ * version's data from the drives.
  */
 import type { Held } from '../../cluster/index.js';
 import type { ObjectVersion } from '../../../shared/format/index.js';

@@ -1,5 +1,6 @@
 /**
- * Deletes remote data that no version names any more. Every decision is made from all drives, under the key's lock.
+ * Decides which objects on a tier (remote objects) can be deleted because no version refers to them any more. Each
+ * decision is based on the xl.meta of all online drives, read under the key's lock.
  *
  * A free version is a hidden record of data on a tier that awaits deletion. The journal (journal.ts) is the stored list
  * of tier work that has no record in xl.meta.
@@ -24,7 +25,10 @@ import { TierJournal, type RemoteObject } from './journal.js';
 /** Remote objects in one journal entry. */
 const ENTRY_OBJECTS_MAX = 100;
 
-/** `undecided`: too few drives responded, or they disagree until the key is healed. */
+/**
+ * Whether a version refers to a remote object. `undecided`: too few drives responded, or they disagree until the key is
+ * healed.
+ */
 type Usage = 'used' | 'unused' | 'undecided';
 
 interface FreeVersion {
@@ -55,7 +59,10 @@ export class RemoteReferences {
     return this.sets.flatMap(({ free }) => free);
   }
 
-  /** @param drives `all` after an interrupted transition, which a single drive may have committed */
+  /**
+   * @param drives how many drives of each set must have responded before the remote object counts as unused. Pass `all`
+   * after an interrupted transition, because a single drive may have committed it.
+   */
   usage(location: TierLocation, drives: 'quorum' | 'all'): Usage {
     const counts = this.sets.map(({ set, responded, holders }) => ({
       isHeld: holders.has(nameOf(location)),
@@ -106,12 +113,12 @@ export async function removeFreeVersion(context: StoreContext, ref: ObjectRef, f
 }
 
 /**
- * Before a bucket is deleted with the records of its remote objects, copies their names to the journal. The caller
- * holds the bucket's lock. Returns whether there were any.
+ * Copies the names of a bucket's remote objects to the journal, because deleting the bucket destroys the records that
+ * name them. The caller holds the bucket's lock. Returns whether the bucket has any remote objects.
  */
 export async function journalRemoteObjects(context: StoreContext, bucket: string): Promise<boolean> {
   if (context.tiers === undefined) return false;
-  // A configuration that cannot be read may have tiers.
+  // Skip the listing only if it is certain that no tier is configured. An unreadable configuration may have tiers.
   const tiers = await outcomeOf(context.tiers.configured());
   if (tiers.ok && tiers.value.size === 0) return false;
   if (!tiers.ok && !(tiers.error instanceof StorageError)) throw tiers.error;

@@ -1,6 +1,7 @@
 /**
  * The names of remote objects, and tracking of the buckets that their data came from. A tier's bucket can have
- * transition rules of its own. If those lead back to a bucket that the data has left, it would circulate forever.
+ * transition rules of its own. If those rules led back to a bucket that the data has already left, the data would
+ * circulate forever. The buckets that it has left are its origins, each identified by its `bucketHash`.
  */
 import { findName } from '../../../shared/format/index.js';
 import { xxh3 } from '../../../shared/hash/index.js';
@@ -20,11 +21,14 @@ export function remoteName(hash: string, uuid: string): string {
   return `${hash}/${uuid.slice(0, 2)}/${uuid.slice(2, 4)}/${uuid}`;
 }
 
-/** The metadata to transition an object with, or undefined if it has to stay in the bucket with this hash. */
+/**
+ * The metadata that lists an object's origins, to be sent with its transition out of the bucket with this `hash`.
+ * Undefined if the object must not be transitioned: it has left this bucket before, or has ORIGINS_MAX origins.
+ */
 export function originMetadata({ key, metaUser }: ObjectInfo, hash: string): Record<string, string> | undefined {
   if (!REMOTE_NAME.test(key)) return {};
-  // Also take origins from the key and from `x-amz-meta-name`, because MinIO does not pass the list of origins on. It
-  // stores only the previous key, under that name.
+  // Also take origins from the key and from `x-amz-meta-name`, because MinIO does not pass the list of origins on.
+  // MinIO stores only the object's previous key, in `x-amz-meta-name`.
   const named = [key, findName(metaUser, 'x-amz-meta-name') ?? ''].flatMap((name) => REMOTE_NAME.exec(name)?.[1] ?? []);
   const origins = new Set([...named, ...(findName(metaUser, ORIGINS_HEADER)?.match(/[0-9a-f]{1,16}/g) ?? [])]);
   return origins.has(hash) || origins.size >= ORIGINS_MAX ? undefined : { [ORIGINS_HEADER]: [...origins].join(',') };

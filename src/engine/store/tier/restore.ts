@@ -56,8 +56,9 @@ function restored<V extends ObjectVersion>(
 }
 
 /**
- * A permanent copy leaves a free version for the remote data. Returns undefined if the version changed or needs no
- * copy. Throws tier-away, tier-data-lost, object-on-tier, and what reads and writes throw.
+ * Copies a version's data from its tier to the drives. A permanent copy also leaves a free version, so that the remote
+ * data is deleted later. Returns undefined if the version changed or needs no copy. Throws tier-away, tier-data-lost,
+ * object-on-tier, and what reads and writes throw.
  */
 export async function copyFromTier(
   context: StoreContext,

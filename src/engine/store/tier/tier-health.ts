@@ -4,10 +4,10 @@ import type { StoreContext } from '../context.js';
 import type { TierTarget } from '../types.js';
 
 const BACKOFF = { firstMs: 1000, maxMs: 30_000 };
-/** The attempts for an object that fails while the tier serves other requests. */
+/** How often an object is tried if it keeps failing while the tier serves other requests. */
 const ATTEMPTS_MAX = 3;
 
-/** Tracked separately: a full tier still reads and deletes. */
+/** Failures are tracked separately for each operation, because a full tier still serves reads and deletions. */
 export type TierOperation = 'transition' | 'restore' | 'deletion';
 
 /** The tier failed recently, so no request was sent. */
@@ -23,8 +23,9 @@ export class TierHealth {
   constructor(private readonly context: StoreContext) {}
 
   /**
-   * `work` may be called again. Throws tier-away, object-on-tier for a tier that cannot be used, and what `work` throws.
-   * If only this object fails, throws object-locked for a deletion, and otherwise tier-data-lost.
+   * Runs `work`, a request for one object, on the tier. `work` may be called several times. Throws tier-away during an
+   * outage, object-on-tier for a tier that cannot be used, and what `work` throws. If the tier is available and only
+   * this object fails, throws object-locked for a deletion, and otherwise tier-data-lost.
    */
   async using<T>(
     operation: TierOperation,

@@ -126,7 +126,7 @@ export class StoreTiering implements Tiering {
       if (before === 'remote') await this.#tools.journal.add({ kind: 'restore', bucket, key });
       if (info !== undefined) await options.onAccepted?.(info);
     } finally {
-      // Also resumes a restore that MinIO left unfinished.
+      // Queue the key even if its restore was already ongoing. This resumes a restore that MinIO left unfinished.
       if (before !== 'restored') this.notify(bucket, key);
     }
     return { before };
@@ -158,8 +158,8 @@ export class StoreTiering implements Tiering {
     };
     return {
       visit: (listed) => {
-        // Process the key even if nothing seems due: another pool can have a newer version, which makes these
-        // noncurrent.
+        // Process the key even if nothing seems due: another pool can have a newer version, which makes the listed
+        // versions noncurrent.
         const mayBeNoncurrent =
           hasNoncurrent && this.#context.deployment.pools.length > 1 && listed.versions[0]?.header.usesDataDir === true;
         return mayBeNoncurrent || this.#hasWork(rules, listed) ? process(listed.key) : undefined;
@@ -170,8 +170,8 @@ export class StoreTiering implements Tiering {
   #processQueued(bucket: string, key: string, tierQueue: string | undefined): Promise<RetryReason | undefined> {
     const filter: TierFilter = (operation, tier) => {
       if (this.#context.isIsolated === true && operation !== 'restore') return false;
-      // Only the queue without a tier passes keys on. Two tiers' queues could otherwise pass a failing key back and
-      // forth.
+      // Each tier has its own queue, and new keys start in a common queue (`tierQueue` is undefined). Only the common
+      // queue adds keys to a tier's queue. Otherwise the queues of two tiers could pass a failing key back and forth.
       if (tierQueue === undefined) this.#queue.add(bucket, key, tier);
       return tier === tierQueue;
     };

@@ -49,10 +49,11 @@ export async function transition(tools: TierContext, work: Transition): Promise<
   } finally {
     opened.close();
   }
-  // After an error the outcome is unknown. The journal entry stays, and is resolved from what the drives hold.
+  // If `commit` throws, it is unknown whether the version refers to the remote object. The journal entry then stays,
+  // and a later sweep of the journal deletes the remote object unless the drives' records refer to it.
   const moved = await commit(tools, work, { info, place: location, crc32: Buffer.from(crc.finish()).toString('hex') });
   if (moved === undefined) await target.remove(location, signal);
-  // An entry that stays is resolved later.
+  // If the journal entry cannot be removed now, a later sweep removes it.
   await journal.remove(entry).catch(() => undefined);
   return moved;
 }

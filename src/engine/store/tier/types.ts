@@ -1,4 +1,4 @@
-/** What tiering offers and what it needs. */
+/** The interface, counters and dependencies of tiering, which moves the data of versions to remote tiers and back. */
 import type { EventName } from '../../../shared/bucket/index.js';
 import type { BucketSettingsFile } from '../settings/bucket-settings.js';
 import type { StoreContext } from '../context.js';
@@ -43,7 +43,7 @@ export interface RecallRequest {
   readonly key: string;
   readonly tier: string;
   readonly signal: AbortSignal;
-  /** Called for each version. */
+  /** Called for each version that was moved back to the drives, with its size. */
   readonly onMoved: (bytes: number) => void;
 }
 

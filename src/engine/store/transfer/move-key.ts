@@ -40,7 +40,8 @@ import { isSameVersion, type VersionSource } from './version-source.js';
 /** Larger batches are copied without the key's lock, so that writers do not wait for them. */
 const LOCKED_COPY_BYTES_MAX = 1024 * 1024;
 /**
- * The limit for a batch of several versions. It bounds the inline shards in memory, and the data that is in both pools.
+ * The most bytes in a batch of several versions. This bounds the inline shards in memory, and the data that is in both
+ * pools.
  */
 const BATCH_BYTES_MAX = 32 * 1024 * 1024;
 
@@ -48,7 +49,7 @@ export interface MoveOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called between the blocks of a copy that runs without the lock. */
   readonly pace?: () => Promise<void>;
-  /** Replaces `Drive.info` when the destination of a small batch is chosen. */
+  /** Called instead of `Drive.info` to get a drive's free space when the destination of a small batch is chosen. */
   readonly infoOf?: ((drive: Drive) => Promise<DriveInfo>) | undefined;
   /** Called for each version that has left the source. */
   readonly onMoved?: (version: Version, isLatest: boolean) => void;
@@ -101,8 +102,8 @@ export function moveKey(
 }
 
 /**
- * Moves a version that was just written to a pool that is being decommissioned, and removes its older copies. The
- * caller holds the key's lock. Throws what a write throws.
+ * Moves a version out of a pool that is being decommissioned, just after it was written there, and removes its older
+ * copies from the other pools. The caller holds the key's lock. Throws what a write throws.
  *
  * @param versionId undefined for the latest version
  */
@@ -123,9 +124,11 @@ class KeyMove {
    * another version has left.
    */
   readonly #deferred = new Set<string>();
-  /** The latest versions of the other pools at the last step, and the copies to which that step gave a mark. */
+  /**
+   * From the last call of `#step`: the latest version of each other pool, and the IDs of the copies that got a mark.
+   */
   #lastStep: { readonly latest: readonly FoundVersion[]; readonly markedIds: readonly string[] } | undefined;
-  /** The outcome of the last copy without the lock. */
+  /** The outcome of the last copy that was made without the key's lock. */
   #staged: { readonly versions: readonly Version[]; readonly copy: StagedCopy | StorageError } | undefined;
   /** The most versions in the next batch. It halves when a batch fails, until the version at fault is alone. */
   #batchLimit = SEVERAL_MAX;
@@ -165,8 +168,8 @@ class KeyMove {
     if (found === undefined) return;
     const held = this.#held(found);
     const elsewhere = await this.#elsewhere(held.version);
-    // Pass the source's latest version on, because the written one can be a replica that is older than the versions
-    // that stay. Its copy must then be marked as superseded.
+    // Tell `#replace` the source's latest version. The written version can be a replica that is older than the versions
+    // that stay in the source, and its copy must then be marked as superseded.
     const latest = versionId === undefined ? undefined : await this.#find(this.from, undefined, false);
     await this.#replace([held], await this.#stage([held], elsewhere), elsewhere, latest ? [latest] : [], lock);
   }
@@ -213,8 +216,9 @@ class KeyMove {
   }
 
   /**
-   * Adds the next older versions to the batch of `first`. It ends before a version that needs a step of its own: one on
-   * which the drives disagree, that has failed, or whose copy in another pool may be the one to keep.
+   * Adds the next older versions to the batch of `first`. The batch ends before a version that must be moved on its
+   * own: one on which the drives disagree, one whose move has failed, or one whose copy in another pool may be the copy
+   * to keep.
    */
   async #withOlder(first: HeldVersion, { copies, latest }: Elsewhere): Promise<[HeldBatch, Elsewhere]> {
     const batch: [HeldVersion, ...HeldVersion[]] = [first];
@@ -241,8 +245,9 @@ class KeyMove {
   }
 
   /**
-   * Copies a batch without the lock. An error is kept for later, and counts only if the versions turn out to be
-   * unchanged under the lock: an overwrite also makes the data unreadable.
+   * Copies a batch without the lock. An error is saved, not thrown, because a client's overwrite during the copy also
+   * makes the old data unreadable. The next step throws the error only if it finds the versions unchanged under the
+   * lock.
    */
   async #stageUnlocked(batch: HeldBatch, elsewhere: Elsewhere): Promise<void> {
     const sources = batch.map(({ version, read }) => ({ version, read: paced(read, this.options.pace) }));
@@ -281,7 +286,10 @@ class KeyMove {
     return StagedCopy.stage(context, { ref, set }, batch, options.signal);
   }
 
-  /** @param staying the versions that stay in the source and may be newer */
+  /**
+   * Commits the copy, then removes the batch from the source and from any other pool.
+   * @param staying the versions that stay in the source and may be newer than the batch
+   */
   async #replace(
     batch: HeldBatch,
     copy: StagedCopy,
@@ -328,7 +336,10 @@ class KeyMove {
     }
   }
 
-  /** The version in another pool that clients already get instead of this one; the source then needs no copy. */
+  /**
+   * The copy of `held` in another pool that clients already get instead of `held`, if there is one. `held` can then be
+   * removed from the source without being copied.
+   */
   async #superseding(held: HeldVersion, { copies }: Elsewhere): Promise<Version | undefined> {
     for (const copy of copies) {
       if (copy.version.modTimeNs > held.version.modTimeNs) return copy.version;
@@ -434,7 +445,10 @@ function isWholeKey(batch: HeldBatch): boolean {
   );
 }
 
-/** Of two equal copies, reads and metadata changes use the one in the earlier pool. */
+/**
+ * True if reads and metadata changes use `copy` rather than the given version. They use the newer of two copies, and of
+ * two equal copies the one in the earlier pool.
+ */
 function isPreferred(copy: FoundVersion, { version, set }: Pick<HeldVersion, 'version' | 'set'>): boolean {
   return isLater(copy.version, version) || (!isLater(version, copy.version) && copy.set.poolIndex < set.poolIndex);
 }
@@ -500,7 +514,10 @@ function isFree(version: Version): boolean {
   return version.kind === 'delete-marker' && version.isFree;
 }
 
-/** False also after a transition or a restore, which keep the ID and the time. */
+/**
+ * True if both records describe the same write and have the same number of bytes on the drives. A transition to a tier
+ * or a restore keeps a version's ID and time, but changes that number.
+ */
 export function isSameData(a: Version, b: Version): boolean {
   return isSameVersion(a, b) && storedBytes(a) === storedBytes(b);
 }

@@ -1,7 +1,8 @@
 /**
- * While a key's versions are in two pools, those that may not be the latest get a "superseded" mark. A read that finds
- * a marked version needs all pools, so it never returns old data while one is offline. The marks are set so that this
- * holds even if a move is killed after any step and then canceled. See docs/internals/pools.md.
+ * While a key is moved from one pool (the source) to another (the destination), its versions are in both. The versions
+ * that may not be the latest get a "superseded" mark, a flag in their metadata. A read that finds a marked version
+ * needs all pools to respond, so it never returns old data while the pool with the latest version is offline. The marks
+ * are set so that this holds even if a move is killed after any step and then canceled. See docs/internals/pools.md.
  */
 import { errorMessage, inSlices, isStorageError } from '../../../shared/base/index.js';
 import {
@@ -51,13 +52,16 @@ export async function markNextOlder(
 
 /**
  * Marks the source's versions before they are copied, because after a crash a later write could not mark them if their
- * pool is offline. If a single version's mark fails for lack of space, the move continues, since it frees that space.
- * Returns the records to copy. For several versions, throws what a metadata update throws.
+ * pool is offline. Returns the records to copy. If the batch has only one version, a storage error is ignored: the
+ * source may be too full for the mark, and the move is what frees space. For several versions, throws what a metadata
+ * update throws.
  *
- * All copies but the first keep the mark. After a crash both pools have the batch, and changing the first version's
- * tags, for example, removes one of its two copies. The second version is then the latest in that pool.
+ * In the destination, every version of the batch except the first (the newest) keeps the mark. The reason is that after
+ * a crash both pools can have the whole batch. A later change of the first version, of its tags for example, removes
+ * one of its two copies. In the pool that loses its copy, the second version would then look like the latest.
  *
- * @param isSuperseded true if a version that is newer than the batch stays outside the destination
+ * @param isSuperseded true if a version that is newer than the batch stays outside the destination. The copy of the
+ * first version then keeps the mark too.
  */
 export async function markBeforeCopy(
   context: StoreContext,
@@ -80,8 +84,10 @@ export async function markBeforeCopy(
 }
 
 /**
- * The record for the destination. Its revision number is raised so that the next change of the copy outranks the marked
- * source, whose mark can use up several numbers if a drive is offline. With equal numbers, the unmarked record wins.
+ * The record for the destination. Of two copies of a version, reads use the one with the higher revision number (a
+ * counter of metadata changes), or the unmarked one if the numbers are equal. Marking has raised the source's number to
+ * `markRevision`, by more than one if a drive was offline. So the copy's number is raised just enough that the next
+ * change of the copy wins over the source.
  */
 function copyOf(version: Version, markRevision: number, hasMark: boolean): Version {
   const record = hasMark ? withSupersededMark(version) : withoutSupersededMark(version);

@@ -1,10 +1,13 @@
-/** Lets overwrites, and the moves of small versions, share the free space that a drive has reported. */
+/**
+ * Briefly caches the free space that each drive reports, so that overwrites and the moves of small versions between
+ * pools need not query every drive each time.
+ */
 import type { Clock } from '../../../shared/base/index.js';
 import type { Drive, DriveInfo } from '../../drive/index.js';
 
 /**
- * How long a report is reused. The choice of a pool leaves some space free, and small versions cannot use that up in so
- * short a time.
+ * How long a report is reused. A pool is chosen only if it has some space to spare, and small versions cannot use up
+ * that margin in so short a time.
  */
 const AGE_MAX_MS = 250;
 

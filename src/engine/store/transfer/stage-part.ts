@@ -1,4 +1,7 @@
-/** Writes one part of a version that is being copied to `.minio.sys/tmp` on a set's drives, and verifies it there. */
+/**
+ * Stages one part of a version that is being copied: writes it to `.minio.sys/tmp` on a set's drives, and verifies it
+ * there.
+ */
 import { StorageError } from '../../../shared/base/index.js';
 import { halfOf, writeQuorum, type ErasureSet } from '../../cluster/index.js';
 import { FRAME_HASH_SIZE, framedFileSize, shardSize } from '../../../shared/erasure/index.js';
@@ -23,10 +26,13 @@ export interface Staging {
   readonly erasure: ErasureLayout;
 }
 
-/** By slot: why a drive has no intact part file; undefined if it has one. */
+/** By slot (a drive's position in the set): why a drive has no intact part file; undefined if it has one. */
 export type SlotFailures = readonly (StorageError | undefined)[];
 
-/** The directory of a transaction's part files, in the terms of the drive calls that read data. */
+/**
+ * The directory of a transaction's part files, as the `volume`, `path` and `dataDir` arguments that a drive's read
+ * methods take.
+ */
 export function stagedLocation({ transaction, dataDir }: Pick<Staging, 'transaction' | 'dataDir'>): {
   readonly volume: string;
   readonly path: string;

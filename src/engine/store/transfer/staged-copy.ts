@@ -53,7 +53,10 @@ export class StagedCopy {
   readonly #transaction: string;
   /** By version ID. */
   readonly #data = new Map<string, StagedData>();
-  /** From the start of the commit, the transaction removes its own files. */
+  /**
+   * True once the staged files were discarded or the commit has begun. From then on `discard` does nothing, because the
+   * commit's transaction cleans up the files itself.
+   */
   #isFinished = false;
 
   private constructor(
@@ -66,9 +69,9 @@ export class StagedCopy {
   }
 
   /**
-   * Writes and verifies the stored bytes. Delete markers, free versions and versions whose data is only on a tier have
-   * none. Pass several versions only if `takesSeveral` is true for the set's drives. Throws write-quorum, storage-full,
-   * aborted and what a source throws.
+   * Writes the versions' stored bytes to temporary files, and verifies them. Delete markers, free versions and versions
+   * whose data is only on a tier have no such bytes. Pass several versions only if `takesSeveral` is true for the set's
+   * drives. Throws write-quorum, storage-full, aborted and what a source throws.
    */
   static async stage(
     context: StoreContext,
@@ -163,7 +166,10 @@ export class StagedCopy {
   }
 }
 
-/** By slot: the version's record with the drive's inline shard, or why the drive has no part files of it. */
+/**
+ * For each drive of the set: the version's record with the drive's inline shard, or why the drive has no part files of
+ * it.
+ */
 function putsOf(version: Version, data: StagedData | undefined, set: ErasureSet): (OneChange | StorageError)[] {
   assert((version.kind === 'object') === (data !== undefined), 'the committed versions are the staged ones');
   const entry = encodeVersion(version.kind === 'object' && data ? recordOf(version, data) : version, { shardIndex: 1 });
@@ -175,7 +181,7 @@ function putsOf(version: Version, data: StagedData | undefined, set: ErasureSet)
   });
 }
 
-/** Without the fields that only old releases wrote. */
+/** The version's parts, without the fields that only old MinIO releases wrote. */
 function partsOf({ parts, size }: ObjectVersion): ObjectPart[] {
   if (parts.length === 0) return [{ number: 1, size, actualSize: size }];
   return parts.map((part) => ({

@@ -25,12 +25,13 @@ export interface LockedKey {
 }
 
 /**
- * Full drives take one mark at a time. Concurrent marks could each hold a preallocated spare file on one drive and wait
- * for one on another, until all of them fail.
+ * When the drives are full, marks are written one at a time. A write to a full drive needs one of that drive's
+ * preallocated spare files. Concurrent writes could each hold a spare file on one drive while they wait for one on
+ * another drive, until all of them fail.
  */
 const oneAtATime = new Slots(1);
 
-/** False if the version does not exist. */
+/** Marks the version with this ID. Returns false if it does not exist. */
 export function mark(context: StoreContext, key: LockedKey, set: ErasureSet, id: string): Promise<boolean> {
   return inTurnIfFull(async () => {
     const found = await findIn(context, key.ref, set, id, true);
@@ -71,7 +72,10 @@ function inTurnIfFull<T>(write: () => Promise<T>): Promise<T> {
   });
 }
 
-/** As `markFound`, in reverse. The caller has seen, under the lock, that no other pool has the key. */
+/**
+ * Removes the marks from `versions`, which must meet the same conditions as for `markFound`. The caller has seen, under
+ * the lock, that no other pool has the key.
+ */
 export function unmark(context: StoreContext, key: LockedKey, versions: readonly FoundVersion[]): Promise<void> {
   const marked = versions.filter(({ version }) => mayBeSuperseded(version));
   const updates = marked.map((found) => ({ found, next: withoutSupersededMark(found.version) }));
@@ -86,8 +90,9 @@ function rewrite(context: StoreContext, key: LockedKey, updates: readonly Record
 }
 
 /**
- * Marks the newest matching version in a pool that objects are moving out of, in case the move is canceled. While the
- * move runs, reads never rely on that pool alone, so a failure to mark it does not fail the caller.
+ * In a pool that objects are being moved out of, marks the newest version for which `isSuperseded` is true. The mark is
+ * needed only if the move is canceled: while the move runs, reads never rely on that pool alone. A storage error is
+ * therefore ignored.
  */
 export async function markInSource(
   context: StoreContext,

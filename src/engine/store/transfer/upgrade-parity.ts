@@ -45,9 +45,9 @@ export function needsUpgrade(version: Version, set: ErasureSet): version is Obje
 }
 
 /**
- * False if the version is gone or needs no upgrade. Every drive must take the new shards, because a bare write quorum
- * of them would tolerate fewer failures than the old ones. Throws what reads and writes throw, and precondition-failed
- * if the version changed meanwhile.
+ * False if the version is gone or needs no upgrade. Every drive must store its new shard: if only a write quorum did,
+ * the version could tolerate fewer drive failures than before. Throws what reads and writes throw, and
+ * precondition-failed if the version changed meanwhile.
  */
 export async function upgradeVersion(
   context: StoreContext,
@@ -73,7 +73,7 @@ export async function upgradeVersion(
         await withLock(context, lockName(safetyRef), (own) => safety.commit(own, record, set.size));
         await copy.commit(lock, current, set.size);
       } catch (error) {
-        // If this fails too, the job finds the safety copy later.
+        // If the repair fails too, the parity upgrade job later finds the safety copy and calls `settleSafetyCopy`.
         await orUndefined(restoreIfSplit(context, { ref: safetyRef, set }, lock));
         throw error;
       }
@@ -94,15 +94,20 @@ export async function settleSafetyCopy(context: StoreContext, set: ErasureSet, n
   await withLock(context, lockName(originalOf(found.version).ref), (lock) => restoreIfSplit(context, safety, lock));
 }
 
-/** @param lock of the original's key */
+/**
+ * If the drives may disagree on the original version's parity, writes that version again from the safety copy. Then
+ * removes the safety copy.
+ * @param lock the lock of the original version's key
+ */
 async function restoreIfSplit(context: StoreContext, safety: KeyInSet, lock: Held): Promise<void> {
   const { set } = safety;
   const saved = await findInSet(context, safety, undefined, true);
   if (saved === undefined) return;
   const { ref, versionId } = originalOf(saved.version);
   const version = await splitRecord({ ref, set }, { versionId, modTimeNs: saved.version.modTimeNs });
-  // Write the version again from the safety copy, unless the version now has more stored bytes than that copy. A
-  // restore from a tier has then written its data again, on a write quorum.
+  // Write the version again from the safety copy, unless the version has more stored bytes than that copy. In that case
+  // its data was only on a tier when the safety copy was made, and a restore has since written the data to a write
+  // quorum.
   if (version !== undefined && storedBytes(version) <= storedBytes(saved.version)) {
     const read = storedReader(context, safety.ref, saved, {});
     await (await StagedCopy.stage(context, { ref, set }, { version, read })).commit(lock);

@@ -10,7 +10,10 @@ export interface VersionSource<V extends Version = Version> {
   readonly bucket: string;
   readonly key: string;
   readonly version: V;
-  /** The stored bytes of a range. It can be called any number of times; each buffer is valid until the next. */
+  /**
+   * The stored bytes of a range. It can be called any number of times; each buffer is valid until the next one is
+   * requested.
+   */
   readonly read: (range: ByteRange) => AsyncIterable<Uint8Array>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Records in a version's metadata that a change must be replicated, in the commit that makes the change, and reports it
- * afterwards. A target is a server that the bucket replicates to; a site is a peer in site replication.
+ * Records in a version's metadata that a change must be replicated, in the commit that makes the change, and reports
+ * the change to `onRecorded` afterwards. A target is a server that the bucket replicates to; a site is a peer in site
+ * replication.
  */
 import type { Clock } from '../../../shared/base/index.js';
 import {
@@ -35,7 +36,7 @@ export interface RecordedChange {
   readonly key: string;
   /** For each target that lacks the change: how much its backlog has grown. */
   readonly targets: readonly { readonly arn: string; readonly count: number; readonly bytes: number }[];
-  /** The size of the version, where it is a replica from another server. */
+  /** The size of the version, if it is a replica from another server. */
   readonly receivedBytes?: number;
   /** The version that a client has permanently deleted, on this site or on another. */
   readonly deleted?: { readonly versionId: string; readonly modifiedMs: number };
@@ -44,11 +45,17 @@ export interface RecordedChange {
 export interface RecorderOptions {
   readonly settings: { read(bucket: string): Promise<BucketSettings> };
   readonly clock: Clock;
-  /** The request waits for it, holding no lock. Never rejects. */
+  /**
+   * Called after the operation. The client's request waits for this callback, but holds no lock meanwhile. Never
+   * rejects.
+   */
   readonly onRecorded: ((change: RecordedChange) => Promise<void>) | undefined;
 }
 
-/** For one operation on one key. Its methods are called under the object's lock, with the bucket's current rules. */
+/**
+ * For one operation on one key. The methods that return a record are called under the object's lock, and apply the
+ * bucket's current replication rules.
+ */
 export class ChangeRecorder {
   #change: RecordedChange | undefined;
   #deleted: RecordedChange['deleted'];
@@ -94,7 +101,7 @@ export class ChangeRecorder {
     return this.#track(settings, undefined, afterMarking(settings, location, marker, this.#nowNs));
   }
 
-  /** A delete marker that is not replicated. */
+  /** Like `marked`, for a delete marker that must not be replicated. */
   async markedLocally(marker: DeleteMarker): Promise<DeleteMarker> {
     const settings = await this.#settings();
     return settings === undefined ? marker : notForwarded(settings, this.key, marker);
@@ -135,14 +142,17 @@ export class ChangeRecorder {
     return tombstone === undefined ? 'remove' : this.#track(settings, version, tombstone);
   }
 
-  /** The tombstone of a version that only the targets may have; undefined if no rule replicates its deletion. */
+  /**
+   * For the deletion of a version that this server lacks but a target may have: the tombstone to write; undefined if no
+   * rule replicates its deletion.
+   */
   async deletedAbsent(versionId: string): Promise<DeleteMarker | undefined> {
     const unknown = { kind: 'delete-marker', versionId, modTimeNs: 0n, metaSys: new Map(), isFree: false } as const;
     const outcome = await this.deleted(unknown, {});
     return typeof outcome === 'object' ? outcome : undefined;
   }
 
-  /** The operation turned out to change nothing. */
+  /** Call this if the operation turned out to change nothing, so that no change is reported. */
   discard(): void {
     this.#change = undefined;
   }
@@ -151,7 +161,7 @@ export class ChangeRecorder {
     return msToNs(this.options.clock.now());
   }
 
-  /** Undefined for a bucket without rules. */
+  /** Undefined for a bucket without replication rules. */
   async #settings(): Promise<BucketSettings | undefined> {
     const settings = await this.options.settings.read(this.bucket);
     return replicationRules(settings).length === 0 ? undefined : settings;

@@ -1,5 +1,6 @@
 /**
- * Deletes several versions of a key in one transaction. Each deletion is decided on the state before all of them.
+ * Deletes several versions of a key in one transaction. Each deletion is decided from the key's versions as they were
+ * before any deletion of the batch.
  *
  * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated.
  */
@@ -28,7 +29,7 @@ interface Decided extends WaitingDeletion {
   readonly steps: 'remove' | readonly OneChange[];
 }
 
-/** Returns the deletions that must be made alone. */
+/** Returns the deletions that cannot share the transaction. The caller must make them one at a time. */
 export async function deleteVersions(
   context: StoreContext,
   ref: ObjectRef,
@@ -89,8 +90,8 @@ async function commit(
 ): Promise<void> {
   const removed = decided.flatMap(({ versionId, steps }) => (steps === 'remove' ? versionId : []));
   for (const set of sets) {
-    // Remove from every pool: an interrupted move can leave a copy on a few drives, which recovery would later
-    // complete.
+    // Remove from every pool: an interrupted move between pools can leave a copy on a few drives. Crash recovery would
+    // later complete that copy, and the deleted version would reappear.
     await removeFrom(context, ref, set, removed, lock, { isDeletion: true });
     const marked = decided.flatMap(({ found, steps }) =>
       steps !== 'remove' && found?.set === set ? { found, steps } : [],

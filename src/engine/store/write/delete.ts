@@ -2,7 +2,7 @@
  * DeleteObject: writes a delete marker, or removes a version or the object, depending on the bucket's versioning.
  *
  * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated. "Marker" always
- * means a delete marker; the "superseded" mark is explained in superseded.ts.
+ * means a delete marker. The "superseded" mark is a flag on a version that says that another pool may have a newer one.
  */
 import { orUndefined } from '../../../shared/base/index.js';
 import { isExpiryMarker } from '../../../shared/bucket/index.js';
@@ -86,15 +86,18 @@ async function deleteLocked(context: StoreContext, { ref, options }: Deletion, l
     if (needsMarker) return putMarker(context, ref, NULL_VERSION_ID, lock, options);
     if (versioning === 'unversioned' || (await options.recorder?.recordsDeletions()) !== true)
       return removeUnversioned(context, ref, lock);
-    // The key has no versions (a directory object, for example), but its deletion must be replicated. So remove it as
-    // the null version, which records the deletion.
+    // The key is excluded from the bucket's versioning (a directory object, for example), but its deletion must be
+    // replicated. So remove it as the null version, which records the deletion.
     const nullRef = { ...ref, versionId: NULL_VERSION_ID };
     const { wasMissing } = await removeVersion(context, nullRef, NULL_VERSION_ID, lock, options);
     return { isDeleteMarker: false, ...(wasMissing && WAS_MISSING) };
   });
 }
 
-/** Removes the delete markers that lifecycle rules have put next to the given marker, which hides the same version. */
+/**
+ * Removes the delete markers of lifecycle rules that are directly before or after the marker `markerId` in the key's
+ * versions. They are redundant, because that marker hides the same version.
+ */
 async function removeExpiryMarkers(context: StoreContext, ref: ObjectRef, markerId: string, lock: Held): Promise<void> {
   const versions = await keyVersions(context, ref);
   const index = versions.findIndex(({ header }) => header.versionId === markerId);
@@ -132,7 +135,7 @@ async function removeVersion(
   let found: FoundVersion | undefined;
   const cleared = new Set<number>();
   for (;;) {
-    // Query all drives, because an object lock counts even if only some drives record it.
+    // Query all drives, because a retention or a legal hold applies even if only some drives record it.
     const next = await locate(context, ref, { inline: false, queryAll: true, cleared });
     rejectIfLocked(context, ref, next, mayBypass);
     if (next !== undefined && found === undefined && versionId === NULL_VERSION_ID)
@@ -150,8 +153,8 @@ async function removeVersion(
       );
       break;
     }
-    // Several pools can have a copy. Remove even a copy that too few drives have: it may be from an interrupted move,
-    // which recovery would complete.
+    // Several pools can have a copy. Remove even a copy that too few drives have: it may be from an interrupted move
+    // between pools. Crash recovery would complete that copy, and the deleted version would reappear.
     const sets =
       next === undefined ? setsOf(context, ref).filter((set) => !cleared.has(set.poolIndex)) : [next.queried];
     for (const { poolIndex } of sets) cleared.add(poolIndex);
@@ -167,8 +170,8 @@ async function removeVersion(
 }
 
 /**
- * No marker is written if the key does not exist or its latest version is already a marker.
- * A marker from another server keeps its time.
+ * No marker is written if the key does not exist or its latest version is already a marker. The exception is a marker
+ * that another server sends with its modification time: it is always written, and keeps that time.
  */
 async function putMarker(
   context: StoreContext,
