@@ -1,4 +1,4 @@
-/** Request line and headers -> a named operation. Pure: nothing is looked up, nothing is read. */
+/** Maps the method, path, query and headers of a request to the name of an S3 operation. It does no I/O. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { shortened } from '../../shared/base/index.js';
 import { S3Error } from './errors.js';
@@ -17,8 +17,8 @@ export function route(method: string, target: RequestTarget, headers: IncomingHt
   const level: Level = target.bucket === '' ? 'service' : target.key === '' ? 'bucket' : 'object';
   const candidates = byLevelAndMethod.get(`${level} ${method}`) ?? [];
   const { query } = target;
-  // `?part` without a value is the unsupported GetPart, which would otherwise be routed as ListParts. With a value, it
-  // is an application's own parameter in a link.
+  // `?part` without a value is the unsupported operation GetPart, which would otherwise be routed as ListParts.
+  // `?part=VALUE` is not refused, because an application may add such a parameter of its own to an object's URL.
   if (level === 'object' && query.get('part') === '') throw notImplemented('part');
   for (const row of candidates) {
     if (row.header !== undefined && headers[row.header] === undefined) continue;
@@ -39,9 +39,15 @@ function refuseOtherSubresource(level: Level, target: RequestTarget): void {
   for (const [name] of target.query.pairs) if (SUBRESOURCES[level].has(name)) throw notImplemented(name);
 }
 
-/** Parameters that select what a write applies to. If one were ignored, the write would change the object itself. */
+/**
+ * Parameters that select what a write applies to, such as one part of an upload. If such a parameter were ignored, the
+ * request would run as a plain PUT or DELETE and overwrite or delete the object itself.
+ */
 const SELECTOR = /^(?:annotationName|attributes|encryption|partNumber|uploadId|uploads|versionId)$/i;
-/** A sub-resource is a word without a value. Cache busters have a value, or are numbers or hexadecimal IDs. */
+/**
+ * Matches a parameter name that looks like a sub-resource, such as `tagging`. It excludes numbers and hexadecimal IDs,
+ * which clients append to a URL as cache busters.
+ */
 const WORD = /^(?![\da-f-]*\d[\da-f-]*$)[a-z][\w-]{2,}$/i;
 /** Words that clients send without a value, and that name no sub-resource. */
 const OPTIONAL =

@@ -8,8 +8,8 @@ import type { Resource } from './errors.js';
 import type { OperationName } from './operations.js';
 
 /**
- * Upper bounds of the time to the first byte, in seconds: MinIO's from 0.05 on, and finer ones below, where a healthy
- * server responds.
+ * Upper bounds of the histogram of the time to first byte, in seconds. Those from 0.05 up are the same as MinIO's. The
+ * smaller ones are added because a healthy server responds in less than 0.05 seconds.
  */
 export const FIRST_BYTE_BOUNDS_SECONDS = [
   0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
@@ -39,7 +39,10 @@ export interface TrafficReport {
   readonly rejected: Readonly<Record<Rejection, number>>;
   /** Requests refused for lack of each resource. */
   readonly overloaded: Readonly<Record<Resource, number>>;
-  /** Requests that wait for a slot or for memory, or because an administrator has frozen the S3 API. */
+  /**
+   * Requests that wait because of the limit on concurrent requests, for memory, or because an administrator has frozen
+   * the S3 API.
+   */
   readonly waiting: number;
 }
 
@@ -101,8 +104,8 @@ export class Traffic {
   }
 
   /**
-   * Call once for each `begin`. A bucket gets counters only after a success, because clients can invent any number of
-   * names.
+   * Call once for each `begin`. A bucket gets its own counters only after a request to it has succeeded. Otherwise
+   * clients could create counters for any number of bucket names that do not exist.
    */
   end(request: BegunRequest, served: Served): void {
     const { operation, bucket } = request;

@@ -1,7 +1,8 @@
 /**
- * `.minio.sys/buckets/<bucket>/.metadata.bin`: u16 LE 1, u16 LE 1, then a msgpack map of 25 members: `Name` str, `Created`
- * time, `LockEnabled` bool (obsolete), eleven documents (bin, empty where not set), and for each the time of its last
- * change. Releases of 2020 wrote 10 of these members, 2021 14.
+ * `.minio.sys/buckets/<bucket>/.metadata.bin`: u16 LE 1, u16 LE 1, then a msgpack map. MinIO 2025-10 writes 25 members:
+ * `Name` str, `Created` time, `LockEnabled` bool (obsolete), eleven configuration documents (bin, empty if not set),
+ * and for each document the time of its last change. Releases of 2020 wrote 10 of these members, and releases of 2021
+ * wrote 14. mts can add the documents in OPTIONAL, each with its time.
  */
 import { HEAD, readerAfterHead } from './msgpack/head.js';
 import { eachMember } from './msgpack/reader.js';
@@ -71,9 +72,9 @@ export interface BucketMetadata {
   readonly name: string;
   /** ZERO_TIME_NS if unknown. */
   readonly createdNs: bigint;
-  /** Obsolete: true in files of early 2020 means object lock and versioning. */
+  /** Obsolete. In files of early 2020, true means that both object lock and versioning are enabled. */
   readonly isLockEnabled: boolean;
-  /** A missing document is not set. */
+  /** A document that is absent from this map is not configured. */
   readonly documents: ReadonlyMap<BucketDocumentName, BucketDocument>;
   /** Members of other releases, encoded, to be written back as they are. */
   readonly unknown?: ReadonlyMap<string, Uint8Array>;
@@ -111,7 +112,7 @@ export function decodeBucketMetadata(bytes: Uint8Array): BucketMetadata {
   return { ...head, documents, ...(unknown.size > 0 && { unknown }) };
 }
 
-/** As RELEASE.2025-10-15 writes it. */
+/** Encodes as RELEASE.2025-10-15 does, and adds any OPTIONAL documents and unknown members. */
 export function encodeBucketMetadata(metadata: BucketMetadata): Uint8Array {
   const { documents, unknown = new Map<string, Uint8Array>() } = metadata;
   const writer = new MsgpackWriter(1024);

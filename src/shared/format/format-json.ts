@@ -17,7 +17,7 @@ import { corrupt } from './corrupt.js';
 import { parseJson } from './json-document.js';
 import { isUuid } from './uuid.js';
 
-/** How keys map to erasure sets: CRC-32 or SipHash of the key. The last two use the same hash. */
+/** How keys map to erasure sets: by the CRC-32 of the key (`CRCMOD`), or by its SipHash (both `SIPMOD` values). */
 export type FormatAlgorithm = 'CRCMOD' | 'SIPMOD' | 'SIPMOD+PARITY';
 
 export type FormatGeneration = 'fs 1' | 'fs 2' | 'xl 1' | 'xl 2' | 'xl 3';
@@ -96,8 +96,8 @@ export function encodeFormatJson(format: Omit<FormatJson, 'generation'>): Uint8A
 }
 
 /**
- * Returns a peer's format.json with the drive ID replaced; all other members, including unknown ones, are preserved.
- * Throws metadata-corrupt if `bytes` is not an erasure format.
+ * Takes the format.json of another drive of the pool and replaces its drive ID; all other members, including unknown
+ * ones, are preserved. Throws metadata-corrupt if `bytes` is not an erasure format.
  */
 export function withDriveId(bytes: Uint8Array, driveId: string): Uint8Array {
   const document = parseObject(bytes);
@@ -106,7 +106,7 @@ export function withDriveId(bytes: Uint8Array, driveId: string): Uint8Array {
   return Buffer.from(JSON.stringify({ ...document, xl: { ...xl, [member]: driveId } }));
 }
 
-/** As the releases of 2016 and 2017 wrote it. `ids`: those of the set's drives, in their order. */
+/** Encodes generation `xl 1`, as the releases of 2016 and 2017 did. `ids` has the IDs of the set's drives, in order. */
 export function encodeXl1(driveId: string, ids: readonly string[]): Uint8Array {
   return Buffer.from(JSON.stringify({ version: '1', format: 'xl', xl: { version: '1', disk: driveId, jbod: ids } }));
 }

@@ -24,7 +24,10 @@ export interface FsJson {
 
 const VERSIONS = ['1.0.0', '1.0.1', '1.0.2'];
 
-/** Decodes an fs.json of any release. Throws metadata-corrupt: after a crash it may be empty or cut off, and the object has no metadata then. */
+/**
+ * Decodes an fs.json of any release. Throws metadata-corrupt, for example if a crash left the file empty or truncated.
+ * Callers then treat the object as having no metadata.
+ */
 export function decodeFsJson(bytes: Uint8Array): FsJson {
   const document = JsonDocument.parse(bytes, 'fs.json');
   const version = document.text('version');

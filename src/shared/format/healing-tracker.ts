@@ -1,8 +1,10 @@
 /**
- * `.minio.sys/buckets/.healing.bin`: on a replaced drive, during and after its rebuild. One msgpack map; its
- * members are the keys of HealingTracker in MinIO's spelling, in this order: `ID` str, `PoolIndex`, `SetIndex`, `DiskIndex` int,
- * `Path`, `Endpoint` str, `Started`, `LastUpdate` time, counters uint (COUNTERS below, with `Bucket` and `Object` str after
- * the first six and `QueuedBuckets`, `HealedBuckets` arrays of str and `HealID` str after the next six), `Finished` bool.
+ * `.minio.sys/buckets/.healing.bin`: the progress of the rebuild of a replaced drive, kept on that drive during and
+ * after the rebuild. It is one msgpack map with these members, in this order:
+ * - `ID` str; `PoolIndex`, `SetIndex`, `DiskIndex` int; `Path`, `Endpoint` str; `Started`, `LastUpdate` time
+ * - the counters in TOTALS, uint; `Bucket`, `Object` str
+ * - the counters in RESUMES, uint; `QueuedBuckets`, `HealedBuckets` arrays of str; `HealID` str
+ * - the counters in SKIPS, uint; `Finished` bool
  */
 import { corrupt } from './corrupt.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';

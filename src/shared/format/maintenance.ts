@@ -1,11 +1,11 @@
 /**
  * `.minio.sys/mts/maintenance.json`: the drives and nodes that an operator has taken out of service. Every drive in use
- * has a plain copy, because the state must be readable and changeable without a quorum. Of two copies, the one with the
- * higher `generation` is newer.
+ * has a full copy as a plain file, not an erasure-coded object, because the state must be readable and changeable
+ * without a quorum. Of two copies, the one with the higher `generation` is newer.
  */
 import { storedDocument } from '../encoding/index.js';
 
-/** In the system volume. */
+/** Relative to `.minio.sys`. */
 export const MAINTENANCE_PATH = 'mts/maintenance.json';
 
 export interface MaintenanceSubject {
@@ -15,7 +15,7 @@ export interface MaintenanceSubject {
 }
 
 export interface MaintenanceEntry extends MaintenanceSubject {
-  /** The generation of the state that added it. */
+  /** The `generation` of the `MaintenanceState` in which this entry was added. */
   readonly generation: number;
   readonly by: string;
   readonly sinceMs: number;
@@ -28,7 +28,10 @@ export interface MaintenanceState {
   /** Increases, under a lock, when something is taken out of service. */
   readonly generation: number;
   readonly entries: readonly MaintenanceEntry[];
-  /** For each drive or node that was brought back: the generation of its last entry. Adding to it needs no lock. */
+  /**
+   * For each drive or node that was returned to service: the generation of its last entry. A merge drops its entries up
+   * to that generation. Adding to this list needs no lock.
+   */
   readonly ended: readonly (MaintenanceSubject & { readonly generation: number })[];
 }
 
@@ -43,8 +46,9 @@ export const isSameSubject = (a: MaintenanceSubject, b: MaintenanceSubject): boo
   a.kind === b.kind && a.name === b.name;
 
 /**
- * Combines two copies of one deployment's state, with the same result in any order. The entries are those of the higher
- * generation, never a union: each list was checked against the quorums as a whole, and two lists together were not.
+ * Combines two copies of one deployment's state, with the same result in any order. The entries come from the copy with
+ * the higher generation and are never a union. Each copy's entries were checked to leave enough drives in service for a
+ * quorum, but the entries of two copies together might not.
  */
 export function mergeMaintenance(a: MaintenanceState, b: MaintenanceState): MaintenanceState {
   const [older, newer] = a.generation < b.generation ? [a, b] : [b, a];

@@ -13,7 +13,7 @@ export interface ErasureLayout {
   readonly dataShards: number;
   /** Shards that hold parity (m). */
   readonly parityShards: number;
-  /** Object bytes coded together; 1 MiB today, 10 MiB before 2021. */
+  /** The number of object bytes that are erasure-coded as one block: 1 MiB since 2021, 10 MiB before. */
   readonly blockSizeBytes: number;
   /** `distribution[i]` is the 1-based index of the shard that the i-th drive of the set holds. */
   readonly distribution: readonly number[];
@@ -60,7 +60,7 @@ export interface ObjectVersion {
   readonly metaUser: ReadonlyMap<string, string>;
   /** MinIO's internal metadata as stored, unknown keys included. Match names case-insensitively. */
   readonly metaSys: ReadonlyMap<string, Uint8Array>;
-  /** Unix seconds of the release that wrote the record, if recorded. */
+  /** The release date, in Unix seconds, of the MinIO release that wrote this version's metadata, if recorded. */
   readonly writtenBy?: number;
 }
 

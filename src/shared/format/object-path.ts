@@ -4,7 +4,7 @@ import { isUuid } from './uuid.js';
 
 /** Stands for the trailing slash of a key: `dir/` is kept in `dir__XLDIR__`, so that it can live beside `dir` and `dir/x`. */
 const DIRECTORY_SUFFIX = '__XLDIR__';
-/** Directory in the system volume that holds the multipart uploads in progress. */
+/** Directory in the system volume (`.minio.sys`) that holds the multipart uploads in progress. */
 export const MULTIPART_FOLDER = 'multipart';
 
 /** The object's directory in its bucket, from its key. */

@@ -1,10 +1,10 @@
 /** Converts the `meta` of xl.json and fs.json to the current model. */
 import { isInternalName } from './xl-meta/meta-sys.js';
 
-/** Where the first releases kept the etag; it wins over `etag`. */
+/** The name under which the first MinIO releases stored the ETag. If both are present, it overrides `etag`. */
 const MD5_NAME = 'md5Sum';
 
-/** Splits it into the client's metadata and MinIO's own, as xl.meta has them. */
+/** Splits `meta` into the client's metadata and MinIO's internal metadata, which xl.meta stores separately. */
 export function splitOldMetadata(meta: ReadonlyMap<string, string>): {
   readonly metaUser: Map<string, string>;
   readonly metaSys: Map<string, Uint8Array>;

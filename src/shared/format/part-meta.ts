@@ -3,16 +3,17 @@
  *
  * | member | type           | meaning                                                       |
  * |--------|----------------|---------------------------------------------------------------|
- * | `e`    | str            | etag of the part (sealed where the upload is encrypted)       |
+ * | `e`    | str            | etag of the part (encrypted if the upload is encrypted)       |
  * | `n`    | int            | part number                                                   |
  * | `s`    | int            | stored size                                                   |
- * | `as`   | int            | the client's size, -1 where unknown                           |
+ * | `as`   | int            | size before compression and encryption, -1 where unknown      |
  * | `mt`   | time           | when it was uploaded                                          |
  * | `i`    | bin            | compression index; absent where there is none                 |
  * | `crc`  | map str to str | checksums, e.g. `CRC32C` -> base64; absent where there is none |
  *
- * From RELEASE.2022-09-17 to RELEASE.2024-08-03 it was the record of the whole upload, an array whose eighteenth element has this part alone,
- * with the members `ETag`, `Number`, `Size`, `ActualSize`, `ModTime`, `index` and `crc`.
+ * From RELEASE.2022-09-17 to RELEASE.2024-08-03 the file was instead a msgpack array that describes the whole upload.
+ * Its eighteenth element is a list that contains only this part, as a map with the members `ETag`, `Number`, `Size`,
+ * `ActualSize`, `ModTime`, `index` and `crc`.
  */
 import { corrupt } from './corrupt.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';
@@ -68,7 +69,7 @@ function isArray([tag = 0]: Uint8Array): boolean {
   return (tag & 0xf0) === 0x90 || tag === 0xdc;
 }
 
-/** Leaves the reader before the only part. */
+/** For the older array format: advances the reader to the map of the file's only part. */
 function enterUploadRecord(reader: MsgpackReader): void {
   if (reader.arrayLength() <= PARTS_AT) throw corrupt('a part.N.meta has no part list');
   for (let i = 0; i < PARTS_AT; i++) reader.skip();

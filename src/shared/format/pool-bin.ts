@@ -1,7 +1,7 @@
 /**
  * The system object `pool.bin`, on every pool: u16 LE 1, u16 LE 1, then a msgpack map: `v` int 1, `pls` array of maps
  * {`id` int, `cl` str (the pool's arguments), `lu` time, `dec` nil or a map about its decommissioning}.
- * mts adds `mtsId` str, which MinIO skips when it reads and drops when it writes.
+ * mts adds `mtsId` str to each pool's map, which MinIO skips when it reads and drops when it writes.
  */
 import { corrupt } from './corrupt.js';
 import { HEAD, readerAfterHead } from './msgpack/head.js';
@@ -23,15 +23,16 @@ interface Decommission {
 export interface PoolState {
   readonly index: number;
   readonly commandLine: string;
-  /** The UUID of the pool's first drive, which outlasts a change of its arguments. */
+  /** The UUID of the pool's first drive. It identifies the pool even if the pool's command-line arguments change. */
   readonly id?: string | undefined;
   readonly lastUpdateNs: bigint;
   readonly decommission?: Decommission;
 }
 
 /**
- * True if a pool must not receive new data: it is being decommissioned, or was. That includes a failed decommission:
- * MinIO resumes it at startup and skips the finished buckets, so new objects in those would never be moved.
+ * True if a pool must not receive new data: its decommission was started and not canceled. That includes a failed
+ * decommission: MinIO resumes it at startup and skips the finished buckets, so new objects in those buckets would never
+ * be moved.
  */
 export function isDecommissioning(pool: PoolState): boolean {
   return pool.decommission !== undefined && !pool.decommission.isCanceled;
@@ -61,8 +62,8 @@ export function decodePoolBin(bytes: Uint8Array): PoolState[] {
 }
 
 /**
- * As RELEASE.2025-10-15 writes it.
- * @param locksOutMinio writes a version with which MinIO refuses to start
+ * Encodes as RELEASE.2025-10-15 does, and adds `mtsId`.
+ * @param locksOutMinio sets `v` to a format version that MinIO does not know, so that MinIO refuses to start
  */
 export function encodePoolBin(pools: readonly PoolState[], locksOutMinio = false): Uint8Array {
   const writer = new MsgpackWriter(512);

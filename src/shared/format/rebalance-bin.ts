@@ -7,7 +7,7 @@ import { eachMember, MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 import { ZERO_TIME_NS } from './time.js';
 
-/** By their stored numbers. */
+/** The file stores a status as its index in this list. */
 const STATUSES = ['None', 'Started', 'Completed', 'Stopped', 'Failed'] as const;
 
 export interface PoolRebalance {
@@ -29,7 +29,7 @@ export interface PoolRebalance {
 
 export interface Rebalance {
   readonly id: string;
-  /** The zero time unless it was stopped. */
+  /** When the rebalance was stopped; ZERO_TIME_NS if it was not. */
   readonly stoppedNs: bigint;
   /** The share of free space that every pool should reach, from 0 to 1. */
   readonly freeGoal: number;

@@ -3,7 +3,7 @@ import { HEAD, readerAfterHead } from './msgpack/head.js';
 import { eachMember, type MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 
-/** By their stored number. */
+/** The file stores a state as its index in this list. */
 const STATES = ['', 'Pending', 'Canceled', 'Ongoing', 'Completed', 'Failed'] as const;
 
 export interface ResyncRecord {
@@ -28,7 +28,7 @@ const TEXTS = { id: 'id', bkt: 'bucket', obj: 'key' } as const;
 
 export const resyncPath = (bucket: string): string => `buckets/${bucket}/.replication/resync.bin`;
 
-/** By the ARN of the target. Throws metadata-corrupt. */
+/** Returns the last resync of each replication target, by the target's ARN. Throws metadata-corrupt. */
 export function decodeResyncBin(bytes: Uint8Array): Map<string, ResyncRecord> {
   const reader = readerAfterHead(bytes, 'resync.bin');
   const records = new Map<string, ResyncRecord>();

@@ -1,10 +1,14 @@
-/** MinIO's site replication configuration. The `sites` module reads and writes all of it. */
+/**
+ * The path of MinIO's site replication configuration, and a check of whether it lists sites. The code that reads and
+ * writes the whole document is in src/server/sites.
+ */
 
-/** In the system volume. */
+/** Relative to `.minio.sys`. */
 export const SITE_REPLICATION_PATH = 'config/site-replication/state.json';
 
 /**
- * True if the document lists sites; MinIO leaves an empty one behind after a removal. Also true if it cannot be parsed.
+ * True if the document lists sites, or cannot be parsed. Its existence alone proves nothing, because MinIO leaves a
+ * document without sites behind when site replication is removed.
  */
 export function listsSites(bytes: Uint8Array): boolean {
   try {

@@ -1,13 +1,14 @@
 /**
  * `.minio.sys/config/tier-config.bin`: u16 LE 1, u16 LE 1 or 2, then a msgpack map whose member `Tiers` has each tier
- * by name. `Type` is a number, and the member named after the type has the tier's settings. The others are nil.
+ * by name. A tier is a map with a numeric `Type` and the members `S3`, `Azure`, `GCS` and `MinIO`. The member that
+ * matches the type has the tier's settings, and the other three are nil.
  */
 import { corrupt } from './corrupt.js';
 import { eachMember, MsgpackReader } from './msgpack/reader.js';
 import { MsgpackWriter } from './msgpack/writer.js';
 
 const HEAD = Uint8Array.of(1, 0, 2, 0);
-/** By their numbers. */
+/** The file stores a tier's type as its index in this list. */
 const TYPES = ['', 'S3', 'Azure', 'GCS', 'MinIO'] as const;
 const COMMON_MEMBERS = ['Endpoint', 'AccessKey', 'SecretKey', 'Bucket', 'Prefix', 'Region'] as const;
 const REMOTE_MEMBERS = [...COMMON_MEMBERS, 'StorageClass'] as const;
@@ -24,7 +25,7 @@ export interface Tier {
   readonly encoded?: Uint8Array;
 }
 
-/** By name. Throws metadata-corrupt. */
+/** Returns the tiers by name. Throws metadata-corrupt. */
 export function parseTierConfig(bytes: Uint8Array): ReadonlyMap<string, Tier> {
   const [format, formatHigh, version, versionHigh] = bytes;
   if (format !== 1 || formatHigh !== 0 || (version !== 1 && version !== 2) || versionHigh !== 0)

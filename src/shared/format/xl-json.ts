@@ -17,6 +17,8 @@
  * | `blake2b`          | 2016 to early 2018      | the whole part file                    |
  * | `highwayhash256`   | 2018                    | the whole part file                    |
  * | `highwayhash256S`  | since 2019              | each frame, in the part file; no `hash` |
+ *
+ * A frame is one block of a part file, stored with its own bitrot hash in front of it.
  */
 import { FILE_HASH_SIZES, type FileHashAlgorithm } from '../hash/index.js';
 import { corrupt } from './corrupt.js';

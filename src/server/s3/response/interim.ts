@@ -1,9 +1,10 @@
 /**
- * Keeps a connection active while a response takes long, so that the client's read timeout does not expire. Unlike an
- * early 200 followed by whitespace, `100 Continue` leaves the status open, and clients of PutObject read only the
- * status.
+ * Keeps a connection active while a response takes long, so that the client's read timeout does not expire. It sends
+ * the interim response `100 Continue`, after which the final status can still be an error. An early 200 followed by
+ * whitespace would not do: clients of PutObject read only the status, so they would miss an error in the body.
  *
- * OkHttp fails at the second interim response, so there is only one, whose header is sent a byte at a time.
+ * OkHttp fails if it receives a second interim response. So only one is sent, and it is kept unfinished: the value of
+ * its `x-mts-progress` header grows by one byte at each interval until the final response is ready.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -15,7 +16,8 @@ const START = 'HTTP/1.1 100 Continue\r\nx-mts-progress: ';
 
 /**
  * The user agents that get an interim response. RFC 9110 requires every client to skip one, but undici fails, so only
- * HTTP libraries that are known to comply are listed. Go's is left out: its timeout covers the whole wait anyway.
+ * HTTP libraries that are known to comply are listed. Go's HTTP client is left out because it would gain nothing: its
+ * timeout covers the whole wait for the final response, even if bytes arrive in the meantime.
  */
 const TOLERANT_AGENT =
   /^$|\b(?:botocore|boto3|aws-cli|minio-(?:py|java)|python-requests|python-urllib3?|curl|aws-sdk-js)\/|\bhttp[#/]Apache\b/i;

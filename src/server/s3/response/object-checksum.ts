@@ -28,7 +28,8 @@ export function checksumMetadata(checksum: ObjectChecksum | undefined): Map<stri
     algorithm: checksum.name,
     checksum: checksum.raw,
     isTrailing: false,
-    // The stored flag is set only for multipart objects. A single-part checksum covers the full object without it.
+    // The stored flag is set only for multipart objects. A single-part checksum always covers the full object, so it
+    // needs no flag.
     isFullObject: isMultipart && checksum.scope === 'FULL_OBJECT',
     ...(isMultipart ? { partCount: checksum.partCount } : {}),
     ...(checksum.parts.length > 0 ? { parts: checksum.parts } : {}),

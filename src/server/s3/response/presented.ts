@@ -10,7 +10,9 @@ export async function presented(context: S3Context, bucket: string, info: Object
   return isTransformed(info) ? { ...info, metaUser: await withEtag(context, bucket, info) } : info;
 }
 
-/** For listings: if the KMS is unreachable, objects are still listed, but their ETags are not decrypted. */
+/**
+ * Like `presented`, for listings. If the KMS is unreachable, the object is still listed, but its ETag is not decrypted.
+ */
 export async function listed<V extends VersionInfo>(context: S3Context, bucket: string, version: V): Promise<V> {
   if (version.kind !== 'object') return version;
   try {
@@ -57,7 +59,10 @@ export async function readable(
   };
 }
 
-/** Like `readable`, for metadata only: if the server lacks the key, returns what is known without it. */
+/**
+ * Like `readable`, for metadata only. If the server lacks the KMS key or does not know the object's compression or
+ * encryption format, it falls back to `presented`, which changes only the ETag.
+ */
 export async function visible(
   context: S3Context,
   bucket: string,
@@ -80,13 +85,14 @@ function withChecksum(info: ObjectInfo, content: Content): ObjectInfo['metaSys']
     const record = content.checksumRecord();
     return new Map(record === undefined ? kept : [...kept, [CHECKSUM_RECORD_KEY, record]]);
   } catch (error) {
-    // A checksum that cannot be decrypted is omitted; the bytes are authenticated anyway.
+    // Omit a checksum that cannot be decrypted. Corrupt object data is still detected, because its encryption is
+    // authenticated.
     if (isStorageError(error, 'content-corrupt')) return new Map(kept);
     throw error;
   }
 }
 
-/** The client's bytes; the whole object if no range is given. */
+/** Reads the decrypted and decompressed bytes of `range`, or of the whole object if no range is given. */
 export function readBytes(
   object: OpenedObject,
   content: Content | undefined,

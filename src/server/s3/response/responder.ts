@@ -15,7 +15,10 @@ import { send } from './send.js';
 export interface ResponderOptions {
   /** Region that signatures must name and GetBucketLocation returns; empty accepts any. */
   readonly region: string;
-  /** The web console shares its origin with objects shown in a browser, whose scripts must not run in that origin. */
+  /**
+   * True if the web console is served from the same origin as the S3 API. Objects that a browser displays are then
+   * sandboxed, so that their scripts do not run in the console's origin.
+   */
   readonly isBesideConsole?: boolean | undefined;
   /** Allowed CORS origins, with `*` wildcards: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
   readonly origins?: (() => readonly string[]) | undefined;
@@ -56,8 +59,8 @@ export class Responder {
     if (this.#options.region !== '' && !exchange.isWebsite) headers['x-amz-bucket-region'] = this.#options.region;
     if (exchange.corsRules === undefined) corsHeaders(message, headers, this.#options.origins);
     else Object.assign(headers, bucketCorsHeaders(message, exchange.corsRules));
-    // The sandbox is needed only for pages that a browser navigates to, which never have an Authorization header. PDF
-    // files are exempt: they have no origin, and their viewer fails in a sandbox.
+    // The sandbox is needed only for pages that a browser navigates to, and a navigation has no Authorization header.
+    // PDF files are exempt: their scripts cannot access the origin, and the browser's PDF viewer fails in a sandbox.
     if (
       this.#options.isBesideConsole === true &&
       !exchange.isWebsite &&
@@ -86,7 +89,7 @@ export class Responder {
     if (s3Error instanceof OverloadError) {
       const { resource, cause } = s3Error;
       connections.markIdle(exchange.message.socket);
-      // The message is the same for all requests, so that the log limits its rate.
+      // The log rate-limits repeats of one message, so the request ID goes in a field and not in the message.
       this.#options.log.warn(`the server is overloaded and refuses requests: ${OVERLOADS[resource]}`, {
         resource,
         requestId,

@@ -4,7 +4,7 @@ import { endResponse, flushResponse } from '../../../shared/net/index.js';
 import type { S3Response, StreamedBody } from '../handler.js';
 
 export interface SendOptions {
-  /** False: the caller ends the response. */
+  /** True if `send` ends the response; false if the caller does. */
   readonly isLast: boolean;
   readonly monotonicMs: () => number;
 }

@@ -1,4 +1,6 @@
-/** Authentication: verifies one of four kinds of request signature, or throws AccessDenied. */
+/**
+ * Authentication: verifies a request's signature, of version 2 or 4, in the Authorization header or a presigned URL.
+ */
 import { accessDenied, S3Error } from '../errors.js';
 import { removeHeader } from '../request/headers.js';
 import { header, type RawRequest } from '../request/request.js';
@@ -46,7 +48,10 @@ export interface SignatureInfo {
   readonly presignedMs?: number | undefined;
 }
 
-/** How an authenticated request was signed. Follows the order in which `authenticate` picks the signature to verify. */
+/**
+ * How a request was signed. Call it after `authenticate`, which removes the Authorization header from a request with a
+ * presigned URL.
+ */
 export function signatureOf({ message: { headers }, target: { query } }: RawRequest): SignatureInfo {
   if (headers.authorization !== undefined)
     return { version: headers.authorization.startsWith('AWS ') ? 'AWS' : ALGORITHM, authType: 'REST-HEADER' };
@@ -57,7 +62,7 @@ export function signatureOf({ message: { headers }, target: { query } }: RawRequ
       presignedMs: parseAmzDate(query.get('X-Amz-Date') ?? ''),
     };
   if (query.has(V2_KEY)) return { version: 'AWS', authType: 'REST-QUERY-STRING' };
-  // A POST form: its fields take the place of headers.
+  // The request is a POST form upload, whose form fields are passed here as `headers`.
   return { version: headers['awsaccesskeyid'] === undefined ? ALGORITHM : 'AWS', authType: 'POST' };
 }
 

@@ -17,7 +17,9 @@ import { parseTarget, type RequestTarget } from '../request/query.js';
 import { SigningKeys } from './sigv4/signing-key.js';
 import { identityLookup, withSignerLookup } from './signer.js';
 
-/** An action outside S3. S3 actions are decided by `Access`, with their bucket's policy. */
+/**
+ * A policy action of the admin or KMS API. S3 actions are authorized elsewhere, because bucket policies apply to them.
+ */
 export type ServerAction = `${'admin' | 'kms'}:${string}`;
 
 export interface SignedRequest {
@@ -31,7 +33,10 @@ export interface SignedRequest {
    * if the credentials were revoked.
    */
   refresh(): void;
-  /** The result of the requester's policies on an action, for one bucket or KMS key or none. */
+  /**
+   * Evaluates the requester's policies for an action. `wanted.bucket` names the bucket or KMS key that the action
+   * applies to, if there is one.
+   */
   evaluate(
     action: ServerAction,
     wanted?: { readonly bucket?: string; readonly details?: RequestDetails | undefined },
@@ -41,8 +46,8 @@ export interface SignedRequest {
 }
 
 /**
- * Returns a function that authenticates one request. It accepts any region that was signed, including the empty one of
- * MinIO's admin clients. It throws S3Errors and the errors of `Authority`.
+ * Returns a function that authenticates one request. The function accepts a signature for any region, including the
+ * empty region that MinIO's admin clients use. It throws S3Errors and the errors of `Authority`.
  * Presigned URLs are refused. Applications presign paths that their users choose, so a user who chose the path of an
  * admin call could otherwise make that call with the application's permissions.
  */

@@ -1,6 +1,6 @@
 /**
- * Signs on behalf of users who hold no keys: requests from a web session, and the presigned URLs that it issues. The
- * API handlers verify these signatures like any other.
+ * Signs requests inside the server for users whose clients do not sign, such as the users of the web console and of
+ * SFTP. It also creates presigned URLs for them. The API handlers verify these signatures like any other.
  */
 import type { IncomingMessage } from 'node:http';
 import { encodeUri, parseTarget } from '../request/query.js';
@@ -24,7 +24,7 @@ export class OwnRequests {
   readonly #keys = new SigningKeys();
   readonly #region: string;
 
-  /** @param region the server's; empty accepts any */
+  /** @param region the server's region; if it is empty, the server accepts any region and `us-east-1` is signed */
   constructor(region: string) {
     this.#region = region === '' ? 'us-east-1' : region;
   }

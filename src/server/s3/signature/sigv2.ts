@@ -1,6 +1,6 @@
 /**
- * Signature version 2, in the Authorization header and in presigned URLs, for old clients. Specified in "Signing and
- * authenticating REST requests".
+ * Signature version 2, in the Authorization header and in presigned URLs, for old clients. Amazon's S3 documentation
+ * specifies it in "Signing and authenticating REST requests".
  */
 import { createHmac } from 'node:crypto';
 import { S3Error } from '../errors.js';
@@ -17,9 +17,9 @@ import {
 } from './sigv4/verify.js';
 
 /**
- * A presigner can move ("hoist") x-amz- headers into the query string. These may then be unsigned: ACLs, which grant
- * nothing, and user metadata. The `snowball` metadata is excluded, because it turns a PUT into the extraction of a tar
- * archive.
+ * A presigner can move ("hoist") x-amz- headers into the query string. This matches the hoisted headers that the
+ * signature need not cover: `x-amz-acl`, which grants no access on this server, and user metadata. The `snowball`
+ * metadata must be signed, because it turns a PUT into the extraction of a tar archive.
  */
 const PLAIN_METADATA = /^x-amz-(?:acl$|meta-(?!(?:minio-)?snowball-))/;
 
@@ -68,7 +68,8 @@ export function verifyPresignedV2(request: RawRequest, context: AuthContext): Ve
 }
 
 function check(request: RawRequest, date: string, signature: string, identity: Verified['identity']): Verified {
-  // Version 2 does not sign the query, so hoisted parameters must be signed as the headers that they become.
+  // Version 2 signs only the query parameters in SIGNED_PARAMETERS. So hoisted parameters are first turned back into
+  // headers, which the signature covers.
   const metadata = restoreHoistedHeaders(request).filter((name) => PLAIN_METADATA.test(name));
   const { hostBucket } = request.target;
   const rawPath = hostBucket === '' ? request.target.rawPath : `/${hostBucket}${request.target.rawPath}`;

@@ -27,7 +27,10 @@ interface StsAnswer {
 
 type StsAction = (asked: StsRequest) => Promise<StsAnswer>;
 
-/** Limits the token type, which is stored with the credentials and is part of the token that every request carries. */
+/**
+ * Limits the `TokenRevokeType` parameter, a label by which temporary credentials can later be revoked. It is stored
+ * with the credentials and is part of the session token that every request carries.
+ */
 const REVOKE_TYPE_BYTES_MAX = 256;
 
 function credentialOptions({ value }: StsRequest): Parameters<Authority['issueTemporary']>[1] {

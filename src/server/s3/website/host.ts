@@ -6,8 +6,8 @@ import { S3Error } from '../errors.js';
 import { parseTarget, type RequestTarget } from '../request/query.js';
 
 /**
- * The bucket that a Host header names: `BUCKET.DOMAIN`, or a domain itself for the bucket with that full name. Empty
- * for any other host.
+ * The bucket that a Host header names. `BUCKET.DOMAIN` names BUCKET. A host that is itself one of `domains` and
+ * contains a dot, such as `example.com`, names the bucket `example.com`. Empty for any other host.
  */
 export function websiteBucket(host: string | undefined, domains: readonly string[]): string {
   const name = /^([a-z\d.-]*[a-z\d])\.?(?::\d{1,5})?$/.exec(host?.toLowerCase() ?? '')?.[1] ?? '';

@@ -2,8 +2,8 @@
 import type { S3Response } from '../handler.js';
 
 /**
- * The headers that a website sends. The others are internal: metadata from `--preserve`, for example, names local
- * users.
+ * The headers that a website sends. All others are withheld from visitors. For example, the `mc-attrs` and
+ * `s3cmd-attrs` metadata, which an upload with `--preserve` stores, contains user names from the uploader's machine.
  */
 const PAGE_HEADERS =
   /^(?:content-.+|cache-control|expires|etag|last-modified|accept-ranges|x-amz-version-id|x-amz-meta-(?!(?:mc|s3cmd)-attrs$).+)$/i;
@@ -18,13 +18,17 @@ const DECLARATIONS: readonly (readonly [type: RegExp, declaration: RegExp])[] = 
   [/^text\/x[ms]l/i, /^<\?xml\s[^<>]*?encoding\s*=[\s"']*([\w-]+)/],
 ];
 
-/** @param readRange reads the start of the same object, if the response is a range that lacks it */
+/**
+ * @param readRange reads a range of the same object. It fetches the first bytes, to detect the charset, if `object` is
+ * not a 200 response with a body (for example, the response to a HEAD or a range request).
+ */
 export async function asPage(
   object: S3Response,
   readRange: (range: string) => Promise<S3Response>,
 ): Promise<S3Response> {
   const headers = Object.fromEntries(Object.entries(object.headers ?? {}).filter(([name]) => PAGE_HEADERS.test(name)));
-  // A 304 must not carry the type: a cache would replace the one that it has stored, and lose the charset.
+  // Omit Content-Type from a 304. A cache would use it to replace its stored Content-Type, and so lose the charset that
+  // is added below.
   if (object.status === 304) delete headers['Content-Type'];
   const page = { ...object, headers };
   const { 'Content-Type': type = '', 'Content-Encoding': encoding, 'Content-Length': length } = headers;

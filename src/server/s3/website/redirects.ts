@@ -6,7 +6,10 @@ import { trimKey } from '../parameters/values.js';
 import { encodePath } from '../request/query.js';
 import type { RawRequest } from '../request/request.js';
 
-/** Keeps `?`, `#` and escapes, which sites use in replacements such as `#!/`. */
+/**
+ * URL-encodes the replacement key of a routing rule. It keeps `?`, `#` and existing percent escapes, because sites use
+ * replacements such as `#!/`.
+ */
 const asUrl = (text: string): string => encodeURI(text).replace(/%25([\da-f]{2})/gi, '%$1');
 
 /** The query as it was sent. Only bytes that a browser would have escaped are escaped. */

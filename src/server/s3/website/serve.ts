@@ -1,6 +1,6 @@
 /**
- * Resolves a website request to a redirect or an object. It has no access to objects of its own: each read is an
- * anonymous GetObject or HeadObject in the S3 pipeline.
+ * Resolves a website request to a redirect or an object. This module never reads objects from the store directly: each
+ * read is an anonymous GetObject or HeadObject that goes through normal S3 request handling (the `pipeline`).
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { bucketWebsite, type HostedWebsite } from '../../../shared/bucket/index.js';
@@ -16,7 +16,10 @@ import { folderRedirect, redirectTo, ruleRedirect } from './redirects.js';
 
 type Pipeline = (request: RawRequest) => Promise<S3Response> | S3Response;
 
-/** What policy conditions see. Credentials, S3's own headers and the query never reach the pipeline. */
+/**
+ * The request headers that are passed to the pipeline so that policy conditions can test them. Credentials, x-amz-
+ * headers and the query are never passed.
+ */
 const CONTEXT_HEADERS = /^(?:host|user-agent|referer|forwarded|x-forwarded-.+|x-real-ip)$/;
 const CONDITIONS = ['if-match', 'if-none-match', 'if-modified-since', 'if-unmodified-since'];
 
@@ -91,7 +94,10 @@ class PageRequest {
     return asPage(object, (range) => this.#read(key, 'GET', { range }));
   }
 
-  /** Browsers resume downloads with If-Range, which the S3 API does not have. */
+  /**
+   * True if the Range header applies: the request has no If-Range, or its If-Range matches the object. Browsers resume
+   * downloads with If-Range, which the S3 API does not support, so it is checked here.
+   */
   async #isRangeCurrent(key: string): Promise<boolean> {
     return header(this.request, 'if-range') === undefined || this.#matchesIfRange(await this.#read(key, 'HEAD'));
   }

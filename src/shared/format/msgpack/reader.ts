@@ -96,7 +96,7 @@ export class MsgpackReader {
     return true;
   }
 
-  /** A byte string: a view, not a copy. A str is accepted too, as in Go. */
+  /** A byte string: a view, not a copy. A MessagePack str is accepted too, as in MinIO's Go decoder. */
   bin(): Uint8Array {
     const length = this.#binLength();
     const start = this.bytes.byteOffset + this.#offset;

@@ -117,12 +117,12 @@ export class MsgpackWriter {
     this.raw(value);
   }
 
-  /** A byte string with a 32-bit length, however short: the head of xl.meta's index. */
+  /** Writes only the tag and length of a byte string, always with a 32-bit length, as xl.meta's version list needs. */
   bin32Length(size: number): void {
     this.#tagged32(0xc6, size);
   }
 
-  /** An unsigned integer with 32 bits, however small: checksums. */
+  /** Writes an unsigned integer in the 32-bit form even if a shorter form would fit. Used for checksums. */
   uint32(value: number): void {
     this.#tagged32(0xce, value);
   }

@@ -1,14 +1,15 @@
 /**
  * The brief form of an xl.meta: all that a listing shows of an ordinary object, in a quarter of the bytes. Drives
- * return it for listings; it is never stored.
+ * return it for listings; it is never stored. In an xl.meta, each version has a short header and a record (its full
+ * metadata). The brief form can take the place of the whole file or of the record.
  *
  * | bytes    | meaning                                                             |
  * |----------|---------------------------------------------------------------------|
- * | 1        | 1, with which no xl.meta and no record begins                       |
+ * | 1        | the value 1, which is never the first byte of an xl.meta or record  |
  * | 8        | mod time, milliseconds since 1970: float64 BE                       |
  * | 8        | size: float64 BE                                                    |
- * | 1 + n    | the version's header                                                |
- * | 1 + n    | etag                                                                |
+ * | 1 + n    | the length n, then the version's header                             |
+ * | 1 + n    | the length n, then the ETag                                         |
  * | the rest | the checksum record (checksum-record.ts), where there is one        |
  */
 import { CHECKSUM_RECORD_KEY } from '../checksum-record.js';
@@ -72,7 +73,9 @@ export function entryInBrief(bytes: Uint8Array): XlVersionEntry | undefined {
   return isBrief(bytes) ? new BriefEntry(bytes) : undefined;
 }
 
-/** Parses the header on demand: listings rarely need it, because it is the same on all drives. */
+/**
+ * Parses the header on demand. Listings rarely need it parsed, because `headerBytes` is usually equal on all drives.
+ */
 class BriefEntry implements XlVersionEntry {
   readonly record: Buffer;
   readonly headerBytes: Uint8Array;

@@ -1,5 +1,5 @@
 /**
- * The record of one version in xl.meta, decoded.
+ * Decodes the record of one version in xl.meta: a msgpack map with the version's full metadata.
  *
  * | member  | type | meaning                                                                          |
  * |---------|------|----------------------------------------------------------------------------------|

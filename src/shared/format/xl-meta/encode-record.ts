@@ -1,5 +1,6 @@
 /**
- * The record of one version in xl.meta, encoded as RELEASE.2025-10-15 does. Members of an object, in this order:
+ * Encodes one version in xl.meta as RELEASE.2025-10-15 does. A version's entry consists of a short header and a record,
+ * which has its full metadata. The record of an object has these members, in this order:
  *
  * | member       | type                | meaning                                                                |
  * |--------------|---------------------|------------------------------------------------------------------------|
@@ -9,12 +10,12 @@
  * | `EcM` `EcN`  | int                 | data shards, parity shards                                             |
  * | `EcBSize`    | int                 | block size, bytes                                                      |
  * | `EcIndex`    | int                 | this drive's shard index from 1: all that differs between drives       |
- * | `EcDist`     | array of uint       | shard index by slot                                                    |
- * | `CSumAlgo`   | uint                | 1: HighwayHash-256 in frames                                           |
+ * | `EcDist`     | array of uint       | the shard index of each drive of the set, in the drives' order         |
+ * | `CSumAlgo`   | uint                | 1: a HighwayHash-256 bitrot hash before each block of a shard          |
  * | `PartNums`   | array of int        | part numbers, ascending                                                |
  * | `PartETags`  | nil, array of str   | unfinished uploads of 2021 only                                        |
  * | `PartSizes`  | array of int        | stored size of each part                                               |
- * | `PartASizes` | array of int        | client's size of each part, -1 where unknown                           |
+ * | `PartASizes` | array of int        | size of each part before compression and encryption, -1 where unknown  |
  * | `PartIdx`    | array of bin        | compression indexes; absent where no part has one                      |
  * | `Size`       | int                 | sum of PartSizes                                                       |
  * | `MTime`      | int                 | nanoseconds since 1970                                                 |
@@ -51,7 +52,8 @@ const writer = new MsgpackWriter(4096);
 
 /**
  * Encodes a version for the drive that stores shard `shardIndex` (from 1; ignored for a delete marker). For the other
- * drives of the set, withShardIndex derives their entries from this one. Legacy versions are never re-encoded.
+ * drives of the set, withShardIndex derives their entries from this one. It must not be called for a legacy version
+ * (one converted from xl.json).
  */
 export function encodeVersion(version: Version, options: { readonly shardIndex: number }): XlVersionEntry {
   assert(version.kind !== 'object' || version.dataDir !== LEGACY_DATA_DIR, 'a legacy version is never re-encoded');
@@ -85,8 +87,8 @@ export function entryOfRecord(record: Uint8Array): XlVersionEntry {
 
 /**
  * The entry that an xl.json becomes in an xl.meta. Its header has a signature, a short hash of the record. MinIO
- * releases of 2021 to 2025 include the hashes of the drive's part files in it, which differ on every drive. They are
- * left out here, so that drives can be compared by their headers.
+ * releases of 2021 to 2025 compute that signature over the hashes of the drive's part files too, so it differs on every
+ * drive. This function leaves those hashes out of the signature, so that drives can be compared by their headers.
  */
 export function entryOfXlJson(object: XlJson): XlVersionEntry {
   const record = encodeLegacyRecord(object, RELEASE_SECONDS);
@@ -110,8 +112,9 @@ export function withLegacyMetadata(
 }
 
 /**
- * Upgrades a record of metadata version 1 or 2 to version 3: releases of 2023-12 to 2024-10 wrote a wrong compression
- * index for parts of up to 8 MiB, and version 3 guarantees that there is none. Reading works without an index.
+ * Upgrades a record of metadata version 1 or 2 to version 3 by removing the compression index of each part of up to 8
+ * MiB. Releases of 2023-12 to 2024-10 wrote wrong indexes for such parts, and version 3 guarantees that a record has no
+ * wrong index. A part can be read without its index.
  */
 export function withoutFaultyIndexes(record: Uint8Array): Uint8Array {
   if (!bufferOf(record).includes(INDEX_MEMBER)) return record;
@@ -165,7 +168,7 @@ export function signatureOfVersion(version: Version): Uint8Array {
   return signatureOf(writer.view(), undefined, version.metaSys);
 }
 
-/** Writes the V2Obj map; for the signature without metadata. */
+/** Writes the V2Obj map. `withMetadata` is false when the encoding is only used to compute the signature. */
 function writeObject(version: ObjectVersion, shardIndex: number, withMetadata: boolean): void {
   const { erasure, parts } = version;
   const hasIndex = parts.some((part) => part.index !== undefined);

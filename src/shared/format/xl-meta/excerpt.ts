@@ -3,7 +3,7 @@
  *
  * | bytes    | meaning                                                    |
  * |----------|------------------------------------------------------------|
- * | 1        | 2, with which no xl.meta begins                            |
+ * | 1        | the value 2, which is never the first byte of an xl.meta   |
  * | 8        | `horizonNs`: int64 BE                                      |
  * | the rest | an xl.meta with the selected versions, in the file's order |
  *
@@ -30,9 +30,12 @@ const FEW_VERSIONS = 8;
  */
 const NEWEST_COUNT = 2;
 
-/** Every excerpt also has the records of the two newest versions, and of the next newer version of each listed one. */
+/**
+ * The versions that an excerpt must have. It also always has the records of the two newest versions, and for each ID in
+ * `versionIds` the record of the next newer version.
+ */
 export interface VersionSelection {
-  /** With their inline data. */
+  /** The versions to include, each with its record and its inline data. */
   readonly versionIds: readonly string[];
   /** Adds the inline data of the two newest versions. */
   readonly latest?: boolean;
@@ -61,11 +64,11 @@ export function hasManyVersions(start: Uint8Array): boolean {
 }
 
 /**
- * Undefined if the file must be parsed whole: its layout is from 2021, or nearly all its versions are free versions.
- * Throws metadata-corrupt.
+ * Builds an excerpt. Undefined if the file must be parsed whole instead: it has a layout from before late 2021 or an
+ * unusual version header, or at most two of its versions are not free versions. Throws metadata-corrupt.
  *
  * @param index the file up to its inline data
- * @param file undefined to leave out all inline data
+ * @param file reads the inline data; undefined to leave out all inline data
  */
 export function excerptOf(index: Uint8Array, selection: VersionSelection, file?: FileBytes): Uint8Array | undefined {
   const opened = openIndex(index);
@@ -134,7 +137,10 @@ export function withNewestVersions(index: Uint8Array): Uint8Array {
   return excerptOf(index, { versionIds: [] })?.subarray(HEAD_SIZE) ?? index;
 }
 
-/** The ID of each object version, by the names that its inline data can have: early 2021 used the data directory's. */
+/**
+ * Maps each name under which an object version's inline data may be stored to that version's ID. The name is the
+ * version ID itself, except that MinIO of early 2021 used the name of the version's data directory.
+ */
 function inlineNames({ versions }: XlMeta): Map<string, string> {
   const names = new Map<string, string>();
   for (const entry of versions) {

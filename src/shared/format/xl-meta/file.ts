@@ -7,24 +7,27 @@
  * | 4      | u16 LE        | major version, 1 (the text `1   ` at 4..7 is version 1.0)                    |
  * | 6      | u16 LE        | minor version, 0 to 3                                                        |
  * | 8      | bin           | the index; in minor 0 not in a bin, and to the end of the file               |
- * | ...    | uint          | CRC: low 32 bits of XXH64 of the index (without the bin's head); since 2     |
+ * | ...    | uint          | CRC: low 32 bits of XXH64 of the index (without bin head); since minor 2     |
  * | ...    | section       | inline data, to the end of the file (inline-data.ts); since minor 1          |
  *
- * Index of minor 3 (late 2021 onwards): header version uint, metadata version uint, number of versions int, then for each
- * version bin(header), bin(record), newest first. Index of minor 0 to 2: map {`Versions`: array of records}, not sorted.
+ * The index lists the object's versions. A version's record is its full metadata, and its header is a short summary.
+ * Index of minor 3 (late 2021 onwards): header version uint, metadata version uint, number of versions int, then for
+ * each version bin(header), bin(record), newest first. Index of minor 0 to 2: map {`Versions`: array of records}, not
+ * sorted. The header version and the metadata version are the formats of the headers and of the records:
  *
- * | header, metadata version | written by                          | read by MinIO since                  |
- * |--------------------------|-------------------------------------|--------------------------------------|
- * | 2, 1                     | RELEASE.2021-11-24, and mts         | the same                             |
- * | 2, 2                     | RELEASE.2022-10-29                  | the same                             |
- * | 3, 2                     | RELEASE.2024-04-28                  | the same                             |
- * | 3, 3                     | RELEASE.2025-01-18, and mts as below | the same                            |
+ * | header, metadata version | first MinIO release that writes and reads it |
+ * |--------------------------|----------------------------------------------|
+ * | 2, 1                     | RELEASE.2021-11-24                           |
+ * | 2, 2                     | RELEASE.2022-10-29                           |
+ * | 3, 2                     | RELEASE.2024-04-28                           |
+ * | 3, 3                     | RELEASE.2025-01-18                           |
  *
- * A release rejects a newer format, and the whole object with it. mts writes the oldest of these, so that users who try
- * it can roll back to an old release. Only a file with a version written by a current release keeps the current format.
+ * A MinIO release cannot read an object whose file has a newer format. So mts writes 2, 1, which lets users who try mts
+ * roll back to an old release. It writes 3, 3 (the "current format") only for a file that contains a version written by
+ * RELEASE.2025-01-18 or later.
  *
- * An object of 2016 to 2020 has an xl.json instead (xl-json.ts), and releases of 2020 and later may have renamed it to xl.meta: it is
- * read here as the file that a newer release would make of it, with one legacy version.
+ * An object of 2016 to 2020 has an xl.json instead (xl-json.ts), which releases of 2020 and later may have renamed to
+ * xl.meta. Such JSON is read here as an xl.meta with a single version of type `legacy`.
  */
 import { unlessStorageError } from '../../base/index.js';
 import { xxh64Low32 } from '../../hash/index.js';
@@ -125,7 +128,7 @@ export function serializeXlMeta({ versions, inline }: XlMeta): Uint8Array {
   });
 }
 
-/** The versions of the headers and of the records in an index. */
+/** The format versions of an index: its header version and its metadata version. */
 type IndexFormat = readonly [header: number, metadata: number];
 
 export const writtenFormat = (isCurrent: boolean): IndexFormat =>

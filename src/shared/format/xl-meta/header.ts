@@ -1,11 +1,12 @@
 /**
- * The header of one version in xl.meta: what can be known of it without opening its record.
+ * The header of one version in xl.meta: a summary that can be read without decoding the version's record (its
+ * full metadata). It is a msgpack array:
  *
  * | element | type   | meaning                                                            |
  * |---------|--------|--------------------------------------------------------------------|
  * | 0       | bin 16 | version id, zeros for the null version                             |
  * | 1       | int    | mod time, nanoseconds since 1970                                   |
- * | 2       | bin 4  | signature                                                          |
+ * | 2       | bin 4  | signature: a hash of the record, by which drives are compared      |
  * | 3       | uint   | type: 1 object, 2 delete marker, 3 legacy                          |
  * | 4       | uint   | flags: 1 free version, 2 uses a data dir, 4 inline data            |
  * | 5       | uint   | parity shards, 0 for what is not an object (header version 3 only) |
@@ -98,8 +99,9 @@ export function lengthened(short: Uint8Array, record: Uint8Array): Buffer | unde
 }
 
 /**
- * Fills in the shard counts of a version 3 header from its record; undefined if they are already set or do not apply.
- * MinIO leaves them at 0 in headers that it converts from version 2.
+ * Returns a copy of a version 3 header with the shard counts filled in from its record, because MinIO leaves them at 0
+ * in headers that it converts from version 2. Undefined if they are already set, the version is not an object, or the
+ * layout of the header or record is unusual.
  */
 export function withShards(bare: Uint8Array, record: Uint8Array): Buffer | undefined {
   if (bare[USUAL_SIZE - 1] !== 0 || bare.length !== USUAL_SIZE || bare[TYPE_AT] !== OBJECT_TYPE) return undefined;
@@ -115,7 +117,7 @@ function fillShards(header: Buffer, record: Uint8Array): boolean {
   return true;
 }
 
-/** A header of version 3 as one of version 2. */
+/** Converts a version 3 header to version 2, by dropping the shard counts. */
 export function shortened(header: Uint8Array): Uint8Array {
   const short = new Uint8Array(header.subarray(0, -2));
   short[0] = 0x95;

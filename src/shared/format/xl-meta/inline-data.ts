@@ -1,6 +1,6 @@
 /**
- * The data section at the end of xl.meta: byte 01, then a map from version id to the shard stream (bitrot frames
- * included). It is absent where no version is inline.
+ * The inline data section at the end of xl.meta: byte 01, then a msgpack map from version ID to this drive's shard of
+ * that version, including its bitrot hashes. The section is absent if no version is inline.
  */
 import { isStorageError } from '../../base/index.js';
 import { MsgpackReader } from '../msgpack/reader.js';
@@ -31,16 +31,21 @@ export interface FileBytes {
   read(position: number, target: Uint8Array): Uint8Array;
 }
 
-/** More than the name of an entry and the head of its data take. */
+/** An upper bound on the bytes before an entry's data: the entry's name, and the msgpack tag and length of the data. */
 const ENTRY_HEAD_BYTES = 128;
-/** Reading this much costs about as much as one more system call. */
+/**
+ * Unwanted entries of at least this size are skipped instead of read. Reading this much costs about as much as the
+ * extra system call that skipping needs.
+ */
 const SKIPPED_BYTES_MIN = 8 * 1024;
 const WINDOW_BYTES = 64 * 1024;
 
 /**
- * Like `parseInlineData`, for some entries only. The data of the others is skipped, unless it is small.
+ * Like `parseInlineData`, but returns only the wanted entries. The data of other entries is not read, unless it is
+ * small.
  *
- * @param names the wanted names, each with the ID of its version
+ * @param names maps the name of each wanted entry to the ID of its version. A name is normally that ID itself; MinIO of
+ * early 2021 used the name of the version's data directory.
  */
 export function findInlineData(
   file: FileBytes,
@@ -84,7 +89,7 @@ export interface Piece {
   readonly end: number;
 }
 
-/** Where the data of each version lies in the section that begins at `offset`, with its id. Throws metadata-corrupt. */
+/** The byte range of each entry (version ID and data) of the section at `offset`. Throws metadata-corrupt. */
 export function inlinePieces(bytes: Uint8Array, offset: number): Piece[] {
   const pieces: Piece[] = [];
   if (offset >= bytes.length || bytes[offset] !== SECTION_VERSION) return pieces;

@@ -1,9 +1,9 @@
-/** Whether an erasure layout found on a drive is one that a set could have. */
+/** Validates an erasure layout that was read from a drive. */
 import { SET_DRIVES_MAX } from '../../base/index.js';
 import { corrupt } from '../corrupt.js';
 import type { ErasureLayout } from '../model.js';
 
-/** Every release wrote 1 or 10 MiB; more would only make readers reserve memory for nothing. */
+/** Every MinIO release wrote blocks of 1 or 10 MiB. A larger size is corrupt and would make readers waste memory. */
 const BLOCK_SIZE_BYTES_MAX = 10 * 1024 * 1024;
 
 /** Rejects an impossible layout, because the layout determines buffer sizes and drive indexes. */

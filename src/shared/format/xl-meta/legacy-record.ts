@@ -1,11 +1,13 @@
 /**
- * A legacy version: the xl.json of an object of 2016 to 2020, embedded unchanged in xl.meta when a newer release added
- * another version. It is never created from anything else. Its parts are in `<object>/legacy/` or in the object's
- * directory.
+ * A legacy version: the contents of the xl.json of an object of 2016 to 2020, which a newer release moved into xl.meta
+ * when it added another version. Legacy versions are created only from an xl.json. Their parts are in
+ * `<object>/legacy/` or in the object's directory.
  *
- * V1Obj: `Version`, `Format`, `Stat` {Size, ModTime, Name, Dir, Mode}, `Erasure` {Algorithm, DataBlocks, ParityBlocks,
- * BlockSize, Index, Distribution, Checksums}, `Minio` {Release}, `Meta`, `Parts`, `VersionID`, `DataDir`. Checksums: [{PartNumber,
- * Algorithm, Hash}] with the algorithm 1 sha256, 2 highwayhash256, 3 frames (no hash), 4 blake2b.
+ * The version's record (its metadata in xl.meta) has a map `V1Obj`: `Version`, `Format`, `Stat` {Size, ModTime, Name,
+ * Dir, Mode}, `Erasure` {Algorithm, DataBlocks, ParityBlocks, BlockSize, Index, Distribution, Checksums}, `Minio`
+ * {Release}, `Meta`, `Parts`, `VersionID`, `DataDir`.
+ * Checksums is [{PartNumber, Algorithm, Hash}]. The algorithms 1 (sha256), 2 (highwayhash256) and 4 (blake2b) hash the
+ * whole part file. With 3 ("frames"), the part file has a bitrot hash before each block, and Hash is empty.
  */
 import { FILE_HASH_SIZES, type FileHashAlgorithm } from '../../hash/index.js';
 import { corrupt } from '../corrupt.js';
@@ -21,7 +23,7 @@ import { signatureOf } from './signature.js';
 /** The name of a legacy version's data dir, which is not a UUID. */
 export const LEGACY_DATA_DIR = 'legacy';
 
-/** By their numbers; undefined where the hashes are in frames. */
+/** The bitrot algorithms by their stored numbers; undefined for frames, which have no whole-file hash. */
 const HASH_ALGORITHMS: ReadonlyMap<number, FileHashAlgorithm | undefined> = new Map([
   [1, 'sha256'],
   [2, 'highwayhash256'],
@@ -191,7 +193,10 @@ export function legacySignature(record: Uint8Array): Uint8Array {
   return signatureOf(writer.view(), meta, undefined);
 }
 
-/** Copies the map that comes next, save for members that `replaced` takes from the reader and writes itself. */
+/**
+ * Copies the next map from `reader` to `writer`. `replaced` is called with each member's name. If it returns true, it
+ * has read the member's value and written a replacement; otherwise the value is copied.
+ */
 function copyMap(reader: MsgpackReader, writer: MsgpackWriter, replaced: (name: string) => boolean): void {
   const length = reader.mapLength();
   writer.mapLength(length);

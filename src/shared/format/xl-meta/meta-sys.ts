@@ -1,4 +1,7 @@
-/** What MinIO's internal metadata says about a version itself. Names match case-insensitively, as releases vary. */
+/**
+ * Reads the state of a version from MinIO's internal metadata. Names are matched case-insensitively, because MinIO
+ * releases differ in how they capitalize them.
+ */
 
 /** Internal metadata begins with this; everything else is the client's. */
 const INTERNAL_PREFIX = 'x-minio-internal-';
@@ -37,7 +40,7 @@ export function isPurged(metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   return (findName(metaSys, PURGE_STATUS_KEY)?.length ?? 0) > 0;
 }
 
-/** False if the data is on a tier and no copy was restored. An expired copy counts until MinIO removes it. */
+/** False if the data is on a tier and no copy was restored. An expired restored copy counts until it is removed. */
 export function usesDataDir(metaUser: ReadonlyMap<string, string>, metaSys: ReadonlyMap<string, Uint8Array>): boolean {
   if (!isTransitioned(metaSys)) return true;
   const restore = findName(metaUser, RESTORE_KEY);

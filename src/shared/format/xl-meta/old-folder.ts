@@ -1,7 +1,7 @@
 /**
- * Releases of 2018 to 2020 stored keys that end in a slash as empty directories without metadata. This synthesizes
- * their xl.meta, as current releases write it for an empty object; only the shard index differs between the drives of a
- * set.
+ * MinIO releases of 2018 to 2020 stored keys that end in a slash as empty directories without metadata. This
+ * synthesizes an xl.meta for such a key, as current releases write it for an empty object; only the shard index differs
+ * between the drives of a set.
  */
 import { NULL_VERSION_ID } from '../model.js';
 import { encodeVersion } from './encode-record.js';
@@ -12,7 +12,7 @@ import { INLINE_DATA_KEY } from './meta-sys.js';
 const UNKNOWN_TIME_NS = 1_000_000_000n;
 const EMPTY_MD5 = 'd41d8cd98f00b204e9800998ecf8427e';
 
-/** @param slot of the drive in its set, from 0 */
+/** @param slot the drive's position in its erasure set, from 0 */
 export function encodeOldFolder(setSize: number, slot: number): Uint8Array {
   const parityShards = Math.floor(setSize / 2);
   const distribution = Array.from({ length: setSize }, (_, i) => i + 1);

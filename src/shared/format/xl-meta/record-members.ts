@@ -33,8 +33,9 @@ export function entryPartCount(entry: TypedRecord): number {
 }
 
 /**
- * The same version's entry for the drive with another shard. No whole-file hash of that shard is known, so a legacy
- * version is marked as having a bitrot hash before each block. A delete marker is returned unchanged.
+ * Converts a version's entry into the entry for the drive that holds shard `shardIndex`. A legacy version may list
+ * hashes of whole part files, which are unknown for the other shard, so its new entry declares a bitrot hash before
+ * each block instead. A delete marker is returned unchanged.
  */
 export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVersionEntry {
   assert(shardIndex >= 1 && shardIndex <= 127, 'a shard index takes one byte');
@@ -50,15 +51,19 @@ export function withShardIndex(entry: XlVersionEntry, shardIndex: number): XlVer
 }
 
 /**
- * Four bytes that are equal on all drives for the same version: the signature, excluding a legacy version's
- * drive-specific data. For an unreadable legacy record, it is the stored signature.
+ * Four bytes that are equal on all drives for the same version. Normally they are the signature in its header, a hash
+ * of the record. A legacy version's stored signature can cover the drive's own part file hashes, so it is recomputed
+ * without them, unless the record is unreadable.
  */
 export function entryIdentity(entry: XlVersionEntry): Uint8Array {
   if (entry.header.type !== 'legacy') return entry.header.signature;
   return unlessStorageError(() => legacySignature(framedLegacyRecord(entry.record, 1))) ?? entry.header.signature;
 }
 
-/** Release time of the record's writer in Unix seconds; 0 if absent. It is the last member and always 32 bits wide. */
+/**
+ * The record's member `v`: the date of the MinIO release that wrote it, in Unix seconds; 0 if absent. It is read from
+ * the end of the record, because it is the last member and always 32 bits wide.
+ */
 export function releaseOfRecord({ buffer, byteOffset, length }: Uint8Array): number {
   if (length < 7) return 0;
   const end = new DataView(buffer, byteOffset + length - 7, 7);

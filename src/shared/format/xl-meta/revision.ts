@@ -1,9 +1,11 @@
 /**
- * The order of changes in place, such as new tags, which keep a version's ID and mod time. Each such change by mts
- * writes the internal metadata `x-minio-internal-mts-revision`: `<number> <digest> <replaced digest>...`.
+ * Determines which of two records of one version is newer. A record is the version's metadata in one drive's xl.meta. A
+ * change in place, such as new tags, keeps the version's ID and mod time, so those two cannot decide it. Each such
+ * change by mts therefore writes the internal metadata `x-minio-internal-mts-revision`, with the value `<number>
+ * <digest> <replaced digest>...`. The number rises with the changes.
  *
- * MinIO and earlier releases of mts copy that value unchanged when they change the version's record. The digest covers
- * the rest of the record, so a digest that no longer matches reveals such a change.
+ * MinIO and earlier releases of mts copy that value unchanged when they change the record. The digest covers the
+ * record's other metadata and its data directory, so a digest that does not match reveals a change by one of them.
  */
 import { xxh64 } from '../../hash/index.js';
 import type { Version } from '../model.js';
@@ -12,8 +14,8 @@ import { INLINE_DATA_KEY } from './meta-sys.js';
 export const REVISION_KEY = 'x-minio-internal-mts-revision';
 
 /**
- * The most replaced digests to keep. Each is of a record that an offline drive may still hold. If only mts has changed
- * the record, there is just one: that of the original.
+ * The maximum length of `Revision.replaced`. Each digest there identifies an earlier record that an offline drive may
+ * still hold. If only mts has changed the record, there is just one: the digest of the original record.
  */
 const REPLACED_MAX = 8;
 const SYNTAX = /^\d{1,15}( [0-9a-f]{1,16})+$/;
@@ -23,9 +25,12 @@ export interface Revision {
   readonly number: number;
   /** The digest of the record as it is now. */
   readonly digest: string;
-  /** True if mts made the last change. False for a new version, and after a change by MinIO, which raises no number. */
+  /**
+   * True if mts made the last change, so that `number` identifies this record. False for a version that was never
+   * changed, and after a change by MinIO, which leaves the number as it was.
+   */
   readonly isNumbered: boolean;
-  /** The digests of earlier records that had no number of their own, the latest first. */
+  /** The digests of the version's earlier records for which `isNumbered` was false, the latest first. */
   readonly replaced: readonly string[];
 }
 

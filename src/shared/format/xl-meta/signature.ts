@@ -1,6 +1,7 @@
 /**
- * The signature of a version: four bytes that are equal on all drives for the same version, although records differ in
- * their shard index and in the order of their metadata. It is compared, never checked against what it signs.
+ * The signature of a version: a four-byte hash of its record (its metadata in xl.meta). It is equal on all drives for
+ * the same version, although their records differ in the shard index and in the order of the metadata. It is only
+ * compared between drives, and never used to verify a record.
  */
 import { xxh3, xxh64 } from '../../hash/index.js';
 

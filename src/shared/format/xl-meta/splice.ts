@@ -24,7 +24,7 @@ import { inlinePieces, type Piece } from './inline-data.js';
 import type { XlVersionEntry } from './types.js';
 
 interface VersionPiece extends Piece {
-  /** The offset of the encoded header, after the head of its bin. */
+  /** The offset of the version's encoded header, after the msgpack tag and length that precede it. */
   readonly headerStart: number;
   readonly headerEnd: number;
 }
@@ -44,7 +44,8 @@ export class SpliceableMeta {
 
   /**
    * Returns undefined if the file must be edited through `parseXlMeta` instead: if it has an older layout, is
-   * corrupted, or has a free version, which a change of another version may have to remove.
+   * corrupted, or has a free version. A change to another version may require removing the free version, which this
+   * class does not do.
    */
   static open(bytes: Uint8Array): SpliceableMeta | undefined {
     try {
@@ -144,7 +145,10 @@ export class SpliceableMeta {
     return this.versions.find(({ headerStart }) => isAt(this.bytes, versionIdAt(headerStart), id));
   }
 
-  /** Where a version belongs in sort order. It compares only fields that headers of versions 2 and 3 both have. */
+  /**
+   * Where a version belongs in sort order. `headerAt` reads header format 3, but works for format 2 here, because the
+   * comparison uses only fields that both formats have.
+   */
   #positionOf({ header }: XlVersionEntry, kept: readonly VersionPiece[]): number {
     const at = kept.findIndex(({ headerStart }) => compareHeaders(header, headerAt(this.bytes, headerStart)) <= 0);
     return at === -1 ? kept.length : at;

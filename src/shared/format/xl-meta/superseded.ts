@@ -1,7 +1,7 @@
 /**
  * The internal metadata `x-minio-internal-mts-superseded` marks a version for which another pool may have a newer
- * version of the key. The mark is written first, and the write of the newer version can still fail. So it only tells
- * readers to ask the other pools. MinIO ignores it.
+ * version of the key. The mark is written before the newer version, whose write can still fail. So the mark does not
+ * prove that a newer version exists; it only tells readers to check the other pools. MinIO ignores it.
  */
 import { NULL_VERSION_ID, type Version } from '../model.js';
 import type { XlVersionEntry } from './types.js';
@@ -21,7 +21,10 @@ export function withoutSupersededMark<T extends Version>(version: T): T {
   return { ...version, metaSys: new Map([...version.metaSys].filter(([name]) => name !== SUPERSEDED_KEY)) };
 }
 
-/** The record is not decoded, so user metadata that contains the name gives a false positive. */
+/**
+ * Searches the version's encoded metadata for SUPERSEDED_KEY without decoding it, so user metadata that contains that
+ * text gives a false positive.
+ */
 export const hasSupersededMark = ({ record }: XlVersionEntry): boolean =>
   Buffer.from(record.buffer, record.byteOffset, record.length).includes(KEY_BYTES);
 

@@ -4,8 +4,8 @@ import { findName, INLINE_DATA_KEY, isTransitioned, usesDataDir } from './meta-s
 import { tierLocation, type TierLocation } from './tiered.js';
 
 /**
- * The CRC-32 of the data on the tier, which only mts writes. The value also has the name of the remote object, so that
- * the checksum is ignored if the version later refers to other data.
+ * The metadata entry with the CRC-32 of the data on the tier. Only mts writes it. The value also has the name of the
+ * remote object, so that the checksum is ignored if the version later refers to other data.
  */
 const CHECKSUM_KEY = 'x-minio-internal-transition-crc32';
 const RESTORE_KEY = 'x-amz-restore';

@@ -1,6 +1,7 @@
 /**
- * Versions whose data was transitioned to a tier, a remote server. Their records stay on the drives. When such a
- * version is deleted, a hidden *free version* replaces its record, and makes the scanner delete the data from the tier.
+ * Versions whose data was transitioned to a tier, a remote server. Their records (their metadata in xl.meta) stay on
+ * the drives. When such a version is deleted, a hidden *free version* replaces its record, and makes the scanner delete
+ * the data from the tier.
  */
 import { unlessStorageError } from '../../base/index.js';
 import type { ObjectVersion } from '../model.js';
@@ -49,7 +50,11 @@ export function sharesTierData(a: Pick<Metadata, 'metaSys'>, b: Pick<Metadata, '
   );
 }
 
-/** Strips the tier metadata from a restored version, because a copy made elsewhere has no data on the tier. */
+/**
+ * Turns a version that has a restored copy on the drives into an ordinary version, by removing its tier and restore
+ * metadata. Use it if the result must not refer to the tier: for a permanent restore, or for a copy that is stored
+ * elsewhere. Any other version is returned unchanged.
+ */
 export function withoutTier<T extends ObjectVersion>(version: T): T {
   const tier = tierOf(version);
   if (tier === undefined || tierAloneOf(version) !== undefined) return version;
@@ -67,8 +72,9 @@ export function withoutTier<T extends ObjectVersion>(version: T): T {
 }
 
 /**
- * Adds a free version for each deleted version whose data on a tier no version of `next` refers to.
- * @param idOf the ID of the free version; undefined if that data must not be deleted
+ * Adds a free version to `next` for each deleted version in `gone` that has data on a tier, unless a version in `next`
+ * still refers to that data.
+ * @param idOf returns the ID for the new free version, or undefined if the data on the tier must not be deleted
  */
 export function withFreeVersions(
   next: XlMeta,
@@ -103,8 +109,8 @@ function freeVersionOf(gone: XlVersionEntry, versionId: string): XlVersionEntry 
 }
 
 /**
- * Removes each free version whose data on the tier an ordinary version still refers to, so that the data is not
- * deleted.
+ * Removes a free version if an ordinary version still refers to the same data on the tier, so that the scanner does not
+ * delete that data.
  */
 export function withoutContradiction(meta: XlMeta): XlMeta {
   if (!meta.versions.some(({ header }) => header.isFreeVersion)) return meta;

@@ -1,6 +1,6 @@
 /**
- * xl.meta between bytes and versions: an entry keeps header and record encoded, so that a drive can insert, compare and
- * remove versions without decoding what is in them.
+ * A partly decoded xl.meta. Each version is an entry with a header (a short summary) and a record (its full metadata).
+ * The record stays encoded, so that a drive can insert, compare and remove versions without decoding it.
  */
 
 /** `legacy`: an object that was converted from the xl.json of a MinIO release before 2020. */
@@ -14,7 +14,7 @@ export interface XlVersionHeader {
   readonly isFreeVersion: boolean;
   readonly usesDataDir: boolean;
   readonly isInline: boolean;
-  /** 0 for what is not an object. */
+  /** 0 unless `type` is `object`, as is `parityShards`. */
   readonly dataShards: number;
   readonly parityShards: number;
   /**
@@ -26,15 +26,21 @@ export interface XlVersionHeader {
 
 export interface XlVersionEntry {
   readonly header: XlVersionHeader;
-  /** The encoded header (msgpack array): equal on all drives for the same version (see signature), so comparing bytes compares versions. */
+  /**
+   * The encoded header (msgpack array). It is equal on all drives for the same version, so versions can be compared by
+   * these bytes. The exception is a legacy version: see `XlVersionHeader.signature`.
+   */
   readonly headerBytes: Uint8Array;
-  /** The encoded record (msgpack map). It differs between drives only in the shard index and the order of its maps. */
+  /**
+   * The encoded record (msgpack map). It differs between drives only in the shard index, in the order of its maps and,
+   * for a legacy version, in the hashes of the part files.
+   */
   readonly record: Uint8Array;
 }
 
 export interface XlMeta {
   /** Newest first, as xl.meta sorts them. */
   readonly versions: readonly XlVersionEntry[];
-  /** Version id -> shard stream (bitrot frames included). */
+  /** The data that is stored inside xl.meta: version ID -> this drive's shard, including its bitrot hashes. */
   readonly inline: ReadonlyMap<string, Uint8Array>;
 }

@@ -6,8 +6,8 @@ import { isPurged, PURGE_STATUS_KEY } from './meta-sys.js';
 import type { XlMeta, XlVersionEntry } from './types.js';
 
 /**
- * With the version inserted in its place, replacing one with the same id. `inline` is its shard stream (bitrot frames
- * included), undefined where its data is in part files or it has none.
+ * Returns a copy with the version inserted in sort order, replacing any version with the same ID. `inline` is the shard
+ * to store inside xl.meta, including its bitrot hashes; undefined if the version has part files or no data.
  */
 export function insertVersion(meta: XlMeta, entry: XlVersionEntry, inline?: Uint8Array): XlMeta {
   return changeVersions(meta, [{ entry, inline }], []);
@@ -18,7 +18,7 @@ export function removeVersion(meta: XlMeta, versionId: string): XlMeta {
   return changeVersions(meta, [], [versionId]);
 }
 
-/** `removeVersion` for each ID, then `insertVersion` for each added version, in one pass over the others. */
+/** `removeVersion` for each ID, then `insertVersion` for each added version, in one pass over `meta.versions`. */
 export function changeVersions(
   meta: XlMeta,
   added: readonly { readonly entry: XlVersionEntry; readonly inline?: Uint8Array | undefined }[],
@@ -45,6 +45,6 @@ export function changeVersions(
  */
 export function isHidden({ header, record }: XlVersionEntry): boolean {
   if (header.isFreeVersion) return true;
-  // Few records have that status, so a byte search avoids decoding the rest.
+  // Few versions have a purge status (a deletion that awaits replication), so search the bytes before decoding.
   return bufferOf(record).includes(PURGE_STATUS_KEY) && isPurged(decodeVersion({ record }).metaSys);
 }

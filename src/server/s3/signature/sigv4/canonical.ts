@@ -20,10 +20,11 @@ export interface SignedParts {
 }
 
 /**
- * The strings that the client may have signed, the likeliest first: the path as S3 encodes it and, where that differs,
- * the path as it was sent (some clients sign what they send); headers with runs of spaces joined, as specified, and
- * with runs of any white space joined, as botocore and the SDK for JavaScript do; repeated parameters sorted by value,
- * as specified, and as they were sent, as minio-go and mc do.
+ * The strings that the client may have signed. The first follows the specification. The others combine these deviations
+ * of real clients:
+ * - The path is signed as it was sent, instead of in S3's canonical encoding.
+ * - Runs of any white space in header values are collapsed, not only runs of spaces (botocore, the JavaScript SDK).
+ * - Repeated query parameters keep the order in which they were sent, instead of being sorted by value (minio-go, mc).
  */
 export function* stringsToSign(
   request: RawRequest,
@@ -89,7 +90,10 @@ function canonicalQuery(query: Query, leaveOut: string | undefined, order: (a: P
     .join('&');
 }
 
-/** Sorting whole pairs would put `a-b=` before `a=`: '=' is greater than '-'. Names come first. */
+/**
+ * Sorts by name, then by value. Sorting the joined `name=value` strings would wrongly put `a-b=` before `a=`, because
+ * '-' is less than '='.
+ */
 const comparePairs = (a: Pair, b: Pair): number => compareNames(a, b) || compare(a[1], b[1]);
 const compareNames = ([a]: Pair, [b]: Pair): number => compare(a, b);
 

@@ -14,7 +14,9 @@ import { S3Error } from '../../errors.js';
 import { ChunkSignatures } from './chunk-signatures.js';
 import type { SeedSignature } from './verify.js';
 
-/** A chunk header is at most 16 digits and a signature; a trailer a name and a base64 digest. */
+/**
+ * Ample for any valid line: a chunk header has up to 16 digits and a signature, a trailer a name and a base64 digest.
+ */
 const LINE_BYTES_MAX = 4096;
 /** Lines after the last chunk; clients send only a checksum, its signature and some empty lines. */
 const TRAILER_LINES_MAX = 32;
@@ -40,7 +42,7 @@ export class ChunkParser {
   #line = '';
   #remaining = 0;
   #total = 0;
-  /** As they were sent, without the signature. */
+  /** The trailer lines as they were sent, without the `x-amz-trailer-signature` line. */
   readonly #trailerLines: string[] = [];
   #trailerLineCount = 0;
 

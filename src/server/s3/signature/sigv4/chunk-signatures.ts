@@ -1,7 +1,8 @@
 /**
  * The signatures of an `aws-chunked` body. Each covers the signature that was sent before it, so chunks cannot be
- * omitted, repeated or reordered, and yet each can be checked by itself as soon as its hash is known. After `delegate`,
- * a digest thread hashes the large chunks: `takeRanges` says where they are, and `onHash` receives the results.
+ * omitted, repeated or reordered, and yet each can be checked by itself as soon as its hash is known. After `delegate`
+ * is called, a worker thread (the "digest thread") hashes the large chunks: `takeRanges` returns their positions in the
+ * payload, and `onHash` receives their hashes in the same order.
  */
 import { createHash, hash, type Hash } from 'node:crypto';
 import { assert } from '../../../../shared/base/index.js';
@@ -11,7 +12,10 @@ import { EMPTY_SHA256 } from './canonical.js';
 import { sign, signaturesEqual } from './signing-key.js';
 import type { SeedSignature } from './verify.js';
 
-/** Smaller chunks are checked at once, which limits the memory of the signatures that wait for a digest thread. */
+/**
+ * Chunks below this size are hashed on this thread. Otherwise a body of many tiny chunks would fill memory with
+ * signatures that wait for the digest thread.
+ */
 const DELEGATED_BYTES_MIN = 8 * 1024;
 
 interface Link {
@@ -57,7 +61,11 @@ export class ChunkSignatures implements RangeOwner {
     this.#refuseMismatch();
   }
 
-  /** The signature must cover one of the hashes. @throws S3Error SignatureDoesNotMatch */
+  /**
+   * Checks the signature of the trailers. `hashes` has a SHA-256 for each form in which the client may have signed
+   * them, and one match is enough.
+   * @throws S3Error SignatureDoesNotMatch
+   */
   checkTrailers(hashes: readonly string[], signature: string): void {
     const link = { previous: this.#latest.signature, signature };
     this.#hasMismatch ||= !hashes.some((hex) => this.#matches('AWS4-HMAC-SHA256-TRAILER', link, hex));

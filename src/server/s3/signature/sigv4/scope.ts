@@ -13,12 +13,15 @@ export interface CredentialScope {
   readonly scope: string;
 }
 
-/** The error code for a malformed part, which depends on where it was sent. */
+/**
+ * The error code for a malformed signature field: the first for an Authorization header, the second for a presigned
+ * URL.
+ */
 export type MalformedAuthCode = 'AuthorizationHeaderMalformed' | 'AuthorizationQueryParametersError';
 
 /**
- * @param region the server's; an empty one accepts any.
- * @throws S3Error of code `malformedCode`
+ * @param region the server's region; if it is empty, the credential may name any region
+ * @throws S3Error of code `malformedCode`, or AuthorizationHeaderMalformed for a wrong region
  */
 export function parseCredentialScope(
   credential: string,

@@ -5,8 +5,8 @@ import { deriveSigningKey } from '../../../../shared/base/index.js';
 import type { CredentialScope } from './scope.js';
 
 /**
- * Limits the cache by bytes, because the client chooses the region, which is part of each entry's name. This holds
- * about 2,000 ordinary entries; a miss costs 8 microseconds.
+ * Limits the cache by bytes and not by entries: each entry's name contains the region, which a client can make very
+ * long. The limit allows about 2,000 ordinary entries; a miss costs 8 microseconds.
  */
 const CACHED_BYTES_MAX = 1024 * 1024;
 const ENTRY_BYTES = 400;
@@ -22,13 +22,13 @@ export class SigningKeys {
     sizeCalculation: ({ secretKey }, name) => ENTRY_BYTES + name.length + secretKey.length,
   });
 
-  /** The HMAC key of a scope. A changed secret is noticed. */
+  /** The signing key for a credential scope. It is derived again if the secret key has changed since it was cached. */
   get(secretKey: string, credential: CredentialScope): Buffer {
     const name = `${credential.accessKey}/${credential.scope}`;
     const cached = this.#cache.get(name);
     if (cached !== undefined && cached.secretKey === secretKey) return cached.key;
     const key = deriveSigningKey(secretKey, credential.date, credential.region, credential.service);
-    // A copy: a string that was cut out of a header keeps the whole header in memory.
+    // Copy `name`, because it is built from substrings of a header, and V8 would keep the whole header in memory.
     this.#cache.set(Buffer.from(name, 'utf16le').toString('utf16le'), { secretKey, key });
     return key;
   }

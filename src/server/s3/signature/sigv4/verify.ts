@@ -206,13 +206,13 @@ const HARMLESS =
   /^x-amz-(?:acl|cf-id|checksum-[a-z0-9-]+|expected-bucket-owner|id-2|request-id|request-payer|sdk-checksum-algorithm|user-agent)$/;
 
 /**
- * Host and all other x-amz- headers must be signed, and every signed header must have a value. Otherwise the holder of
- * a presigned PUT could add x-amz-copy-source and read with the signer's permissions.
+ * `Host` and every x-amz- header that is not HARMLESS must be signed. Otherwise the holder of a presigned PUT could add
+ * x-amz-copy-source and read with the signer's permissions. Every signed header must also be present in the request.
  */
 function refuseUnsignedHeaders(request: RawRequest, signedHeaders: readonly string[]): void {
   if (!signedHeaders.includes('host')) throw notSigned('host');
   for (const name in request.message.headers) {
-    // The signature covers its value as the payload hash.
+    // This header need not be listed as signed, because its value is signed as the payload hash.
     if (name === 'x-amz-content-sha256') continue;
     if (name.startsWith('x-amz-') && !signedHeaders.includes(name) && !HARMLESS.test(name)) throw notSigned(name);
   }
