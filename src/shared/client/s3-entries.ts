@@ -63,7 +63,8 @@ export function versionEntry(row: XmlElement, decode: Decoder): Stated<VersionEn
 /** Orders the versions of one key: the latest first, then by descending time. */
 function newestFirst(versions: VersionEntry[]): VersionEntry[] {
   const byTime = (a: VersionEntry, b: VersionEntry): number => b.modifiedAt.getTime() - a.modifiedAt.getTime() || 0;
-  // If several rows claim to be the latest, take the newest. SeaweedFS also marks the null version of a deleted key.
+  // If several rows have `IsLatest`, take the newest. SeaweedFS sets it both on a key's delete marker and on the null
+  // version that the marker hides.
   const [latest] = versions.filter(({ isLatest }) => isLatest).sort(byTime);
   return versions.sort((a, b) => Number(b === latest) - Number(a === latest) || byTime(a, b));
 }

@@ -190,7 +190,7 @@ export class S3Listings extends S3Connection {
     return parts;
   }
 
-  /** Fetches sizes and times missing from a listing with one HEAD per object. */
+  /** Fetches sizes and times missing from a listing with one HEAD per object. Drops objects that were deleted since. */
   async #complete<T extends ObjectEntry>(
     bucket: string,
     rows: readonly (Stated<T> & { readonly key: string; readonly versionId?: string })[],
@@ -213,8 +213,9 @@ export class S3Listings extends S3Connection {
   }
 
   /**
-   * Ceph encodes the keys of incomplete uploads without declaring it, and SeaweedFS writes `+` for a plus in one row and for
-   * a space in another. So if a key could mean two things, the page is requested again without encoding.
+   * Requests one page with URL-encoded keys. If a key in the response is ambiguous, requests the page again without
+   * encoding. For example, Ceph encodes the keys of incomplete uploads without setting `EncodingType`, and SeaweedFS
+   * writes `+` for a plus in one row and for a space in another.
    */
   async #list(request: S3Request, options: ListOptions, ...names: string[]): Promise<XmlElement> {
     const { prefix = '', delimiter = '', maxKeys, marker, signal } = options;
@@ -232,8 +233,10 @@ export class S3Listings extends S3Connection {
   }
 
   /**
-   * The key after which the next page starts. Ceph encodes the keys of a listing but not this one, and decoding `10%3A00`
-   * would then skip keys. Empty if it is unclear, in which case the listing continues after its last row.
+   * Returns the key after which the next page starts, from the element `name`. Ceph URL-encodes the keys in the rows
+   * but not this marker, so decoding a marker such as `10%3A00` would skip keys. An ambiguous marker is therefore
+   * matched against `lastRows`, the page's last key and last common prefix. If neither matches, the result is empty,
+   * and the listing continues after its last row.
    */
   #markerKey(root: XmlElement, name: string, lastRows: readonly (string | undefined)[]): string {
     const text = textOf(root, name);
@@ -285,7 +288,10 @@ export class S3Listings extends S3Connection {
     return this.#advance(asked, query);
   }
 
-  /** Detects marker cycles by saving a marker each time the page count doubles. */
+  /**
+   * Returns the marker for the next page, and throws if the server's markers form a cycle. The markers after pages 1,
+   * 2, 4, 8 and so on are saved as `landmark`, and each new marker is compared with the last one saved.
+   */
   #advance(asked: Marker | undefined, query: Query): Marker {
     const location = JSON.stringify(query);
     if (location === asked?.landmark)

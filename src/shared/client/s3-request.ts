@@ -6,8 +6,9 @@ import type { Query } from './sign.js';
 
 /**
  * A request body: bytes, or a stream that can be opened again for another attempt. `sizeBytes` is exact. `isFast` says
- * that the stream delivers data as fast as it is sent, so that it can go in large frames. A chunk's memory may be
- * reused once the next is requested. The connection closes the stream when the request fails.
+ * that the stream never keeps the connection waiting for data, so a chunk-signed (`aws-chunked`) upload can use large
+ * chunks. The stream may reuse a buffer once the next is requested. The connection closes the stream when the request
+ * fails.
  *
  * If the server requires a checksum, the data is read a second time. `read` is used for that if given, so that the
  * progress count or rate limit of `open` does not apply twice.
@@ -32,13 +33,19 @@ export interface S3Request {
   readonly signal?: AbortSignal | undefined;
   /** Path on the server instead of bucket and key; health checks (`/minio/health/...`) and metrics are sent unsigned. */
   readonly plainPath?: string | undefined;
-  /** 1 sends the request once only. A request with its own number of attempts does not wait during an outage. */
+  /**
+   * The maximum number of attempts; 1 disables retries. If it is set, the request fails after these attempts instead of
+   * waiting for an unreachable server to come back.
+   */
   readonly attempts?: number | undefined;
   /** The server copies data before it responds, so a long silence is not a failure. */
   readonly isSlow?: boolean | undefined;
   /** Keeps a service from decompressing an object that is stored with `Content-Encoding: gzip`. */
   readonly acceptsGzip?: boolean | undefined;
-  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
+  /**
+   * Reads the response on a connection for large downloads, which saves CPU time but may have to be opened first. The
+   * body of a successful response must then be read with `chunksOf` from body.ts.
+   */
   readonly isLargeDownload?: boolean | undefined;
 }
 

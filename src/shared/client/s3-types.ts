@@ -1,4 +1,4 @@
-/** Parameters and results of S3 operations. Wire field names are confined to s3.ts. */
+/** Parameters and results of S3 operations. */
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 
 export interface BucketEntry {
@@ -6,7 +6,10 @@ export interface BucketEntry {
   readonly createdAt: Date;
 }
 
-/** One row of a listing. A size or time that it omits or garbles is fetched with HEAD, or the listing is rejected. */
+/**
+ * One row of a listing. If the server omits or garbles the size or time, the client fetches it with a HEAD request, and
+ * fails the listing if that response lacks it too.
+ */
 export interface ObjectEntry {
   readonly key: string;
   readonly sizeBytes: number;
@@ -26,7 +29,7 @@ export interface VersionEntry extends ObjectEntry {
 export interface UploadEntry {
   readonly key: string;
   readonly uploadId: string;
-  /** SeaweedFS does not state it. */
+  /** Undefined if the server omits the time, as SeaweedFS does. */
   readonly startedAt: Date | undefined;
 }
 
@@ -106,7 +109,10 @@ export interface GetOptions extends VersionChoice {
   readonly partNumber?: number | undefined;
   /** If the server ignores the range, the whole object is returned instead of an error. */
   readonly acceptsWholeObject?: boolean | undefined;
-  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
+  /**
+   * Reads the response on a connection for large downloads, which saves CPU time but may have to be opened first. The
+   * body of a successful response must then be read with `chunksOf` from body.ts.
+   */
   readonly isLargeDownload?: boolean | undefined;
 }
 
@@ -162,7 +168,7 @@ export interface VersioningExceptions {
 }
 
 export interface VersioningState extends VersioningExceptions {
-  /** Empty for a bucket that never had versions. */
+  /** Empty if versioning was never enabled for the bucket. */
   readonly status: '' | 'Enabled' | 'Suspended';
   readonly mfaDelete: string;
 }

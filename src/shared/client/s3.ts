@@ -1,6 +1,6 @@
 /**
- * The S3 operations of the command line, over one lean client: importing an SDK costs more than most commands take.
- * Every method throws S3Error or ConnectionError; names in comments are those of the S3 API reference.
+ * The S3 operations of the mts client. It uses no SDK, because importing one takes longer than most commands run. A
+ * failed request throws S3Error or ConnectionError. Operation names in comments are those of the S3 API reference.
  */
 import { createHash } from 'node:crypto';
 import { isXmlText } from '../encoding/index.js';
@@ -90,12 +90,12 @@ export class S3 extends S3Listings {
     await this.finish({ method: 'PUT', bucket, query: { versioning: '' }, body, headers: md5Header(body) });
   }
 
-  /** GetBucketVersioning: `''` for a bucket that never had it. */
+  /** GetBucketVersioning, only the status: `''` if versioning was never enabled. */
   async versioningOf(bucket: string): Promise<VersioningState['status']> {
     return (await this.versioningState(bucket)).status;
   }
 
-  /** GetBucketVersioning, all of it. */
+  /** GetBucketVersioning, including MFA delete and MinIO's exclusions. */
   async versioningState(bucket: string): Promise<VersioningState> {
     const root = await this.document({ method: 'GET', bucket, query: { versioning: '' } }, 'VersioningConfiguration');
     const status = textOf(root, 'Status');
@@ -233,7 +233,10 @@ export class S3 extends S3Listings {
     return [...done.map(({ key, versionId }) => removed(key, versionId)), ...reported];
   }
 
-  /** For servers without DeleteObjects, and for keys that it cannot carry. */
+  /**
+   * Sends one DeleteObject per item. Used if the server does not support DeleteObjects or its ETag condition, and for
+   * keys that XML cannot represent.
+   */
   async #deleteEach(bucket: string, items: readonly DeleteItem[], options: WriteOptions): Promise<DeleteOutcome[]> {
     return Promise.all(
       items.map(async ({ key, versionId, etag }) => {
@@ -307,8 +310,9 @@ export class S3 extends S3Listings {
   }
 
   /**
-   * CompleteMultipartUpload; parts in ascending order. If the response to an earlier attempt was lost, the upload no longer
-   * exists, and the object shows whether it was completed. `startedMs` is the time of the caller's first attempt.
+   * CompleteMultipartUpload; `parts` must be in ascending order. If an earlier attempt succeeded but its response was
+   * lost, the retry fails with NoSuchUpload. This method then sends HeadObject, and succeeds if the object matches the
+   * upload. `startedMs` is the time of the caller's first attempt.
    */
   async completeUpload(
     bucket: string,
@@ -342,10 +346,12 @@ export class S3 extends S3Listings {
         throw new S3Error(error.status, { ...error.fields, Message });
       });
       if (there.etag === compositeEtag(parts.map(({ etag }) => etag))) return there;
-      // Another digest, or another count of parts, belongs to an object of another writer.
+      // The ETag is not the expected one. If it looks like an MD5, another client wrote the object, unless encryption
+      // explains the difference (SSE-C or SSE-KMS) and the number of parts matches.
       const [digest, count] = /^[0-9a-f]{32}(?:-(\d+))?$/i.exec(there.etag) ?? [];
       if (digest !== undefined && (isEtagMd5(there.headers) || Number(count) !== parts.length)) throw error;
-      // For other ETag formats, require the same length and, by the server's clock, an object no older than this call.
+      // The ETag proves nothing either way. Accept the object if it has the expected size and, by the server's clock,
+      // was written after the first attempt began.
       const ageMs = Date.parse(there.headers.date ?? '') - (there.modifiedAt?.getTime() ?? Number.NaN);
       if (sizeBytes !== undefined && there.sizeBytes === sizeBytes && ageMs <= Date.now() - startedMs + CLOCK_GRAIN_MS)
         return there;
@@ -359,8 +365,8 @@ export class S3 extends S3Listings {
   }
 
   /**
-   * Aborts an upload after a failure. Ignores errors so that they do not mask the original one, and resolves to false if
-   * a later attempt may succeed.
+   * Aborts an upload after a failure. Never rejects, so that the original error is not masked. Resolves to false if the
+   * abort failed for a temporary reason and is worth retrying.
    */
   dropUpload(bucket: string, key: string, uploadId: string): Promise<boolean> {
     return this.abortUpload(bucket, key, uploadId, AbortSignal.timeout(CLEANUP_MS)).then(

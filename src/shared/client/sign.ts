@@ -1,6 +1,6 @@
 /**
- * Signatures of requests: AWS Signature Version 4 (headers, presigned URLs, POST policies, chunked bodies) and Version 2
- * for servers and aliases that still require it. Pure functions of the request, the credentials and a time.
+ * AWS Signature Version 4, for headers, presigned URLs and POST policies. A signature depends only on the request, the
+ * credentials, the region and a time. Version 2 is in sign-v2.ts.
  */
 import { createHmac, hash } from 'node:crypto';
 import { deriveSigningKey } from '../base/index.js';
@@ -21,7 +21,7 @@ export const hmacHex = (key: Uint8Array, text: string): string => createHmac('sh
 
 let lastDate = { seconds: NaN, text: '' };
 
-/** `20261123T130454Z` */
+/** Formats a time for `x-amz-date`, such as `20261123T130454Z`. */
 export function amzDate(date: Date): string {
   const seconds = Math.floor(date.getTime() / 1000);
   if (seconds !== lastDate.seconds) lastDate = { seconds, text: date.toISOString().replace(/[-:]|\.\d{3}/g, '') };
@@ -54,7 +54,7 @@ export interface SignableRequest {
   /** Encoded path as it is sent, beginning with `/`. */
   readonly path: string;
   readonly query: Query;
-  /** Lower-case names. `host` is added here. */
+  /** Lower-case names, without `host`, which the signing functions take from the field above. */
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -69,7 +69,7 @@ const scopeOf = (context: SigningContext): string =>
 
 const signingKeys = new WeakMap<Credentials, { readonly origin: string; readonly key: Buffer }>();
 
-/** The key of the day, region and service. */
+/** The signing key for the context's day and region. The last key is cached for each credentials object. */
 export function signingKey({ credentials, date, region }: SigningContext): Buffer {
   const day = amzDate(date).slice(0, 8);
   const origin = `${day}/${region}/${credentials.secretKey}`;
@@ -98,7 +98,10 @@ function signatureV4(
   return { signature: hmacHex(signingKey(context), toSign), signedHeaders };
 }
 
-/** Headers that authorise the request; content-length and what proxies change stay outside the signature. */
+/**
+ * Returns the request's headers plus `authorization` and the `x-amz-*` headers that it needs. All of `request.headers`
+ * are signed, so the caller adds `content-length` and headers that a proxy may change afterwards.
+ */
 export function signHeaders(
   request: SignableRequest,
   context: SigningContext,
@@ -116,7 +119,7 @@ export function signHeaders(
   return { headers, signature };
 }
 
-/** The query of a presigned URL; only `host` is signed beside it. */
+/** The query of a presigned URL. The only signed header is `host`. */
 export function presignQuery(request: SignableRequest, context: SigningContext, expirySeconds: number): Query {
   const query: Query = {
     ...request.query,
@@ -131,7 +134,10 @@ export function presignQuery(request: SignableRequest, context: SigningContext, 
   return { ...query, 'X-Amz-Signature': signature };
 }
 
-/** The fields of a browser upload that a policy (base64) allows. Without a session token that field is left out. */
+/**
+ * The form fields for a browser upload (POST Object): a base64 policy with these conditions, its signature, and the
+ * `x-amz-*` fields that go with the signature.
+ */
 export function postPolicyFields(
   conditions: readonly unknown[],
   context: SigningContext,

@@ -1,9 +1,10 @@
 /**
- * A removed site that is offline does not learn of its removal, and keeps sending changes. A member rejects them only
- * if it has learned of the removal, so the two must not both be offline.
+ * Checks whether sites can be removed from site replication. A site that is offline during its removal does not learn
+ * of it, and keeps sending changes when it returns. A remaining site rejects those changes only if it has learned of
+ * the removal. So a removed site and a remaining site must not both be offline.
  */
 
-/** Why these sites cannot be removed now; undefined if they can. All are names of sites. */
+/** Returns why the sites in `removed` cannot be removed now, or undefined if they can. Both lists hold site names. */
 export function siteRemovalRefusal(removed: readonly string[], offline: readonly string[]): string | undefined {
   const member = offline.find((name) => !removed.includes(name));
   const leaving = offline.find((name) => removed.includes(name));

@@ -1,11 +1,11 @@
-/** The one record of the optional features that a server lacks. It is learned from the server's answers, bucket by bucket. */
+/** Tracks which optional features a server lacks. This is learned from its responses, for each bucket separately. */
 import { isS3Error } from './errors.js';
 import { isTransient } from './retry.js';
 
 interface Refusable {
   /** Matches the code and message of an error that names the feature. */
   readonly naming: RegExp;
-  /** The feature needs a permission, so AccessDenied may mean it. */
+  /** The feature needs its own permission, so it may be the cause of an AccessDenied. */
   readonly needsPermission?: true;
 }
 
@@ -26,7 +26,9 @@ const REFUSABLE = {
 /** A request can be sent with or without each of these. */
 export type Feature = keyof typeof REFUSABLE;
 
-/** Features that are not dropped by retrying: a response shows their lack, or only one kind of request needs them. */
+/**
+ * Features that `attempt` does not handle. The code that uses one detects its absence and reports that with `learn`.
+ */
 type Trait = 'ranges' | 'MD5 as ETag' | 'DeleteObjects' | 'bodies without Content-MD5';
 
 /** The features that a request leaves out, each with the reason. */
@@ -42,7 +44,10 @@ export class Support {
     return this.#reasons.size > 0 && this.#reasons.has(`${bucket}/${feature}/`);
   }
 
-  /** @param value for a feature of which a bucket may refuse one value and accept another, such as a storage class */
+  /**
+   * Records that the bucket lacks a feature.
+   * @param value the refused value, if a bucket may refuse one value and accept another, as with storage classes
+   */
   learn(bucket: string, feature: Feature | Trait, reason = '', value = ''): void {
     this.#reasons.set(`${bucket}/${feature}/${value}`, reason);
   }
@@ -56,8 +61,10 @@ export class Support {
   }
 
   /**
-   * Calls `send` with one feature fewer after each refusal, and returns what the accepted request has left out.
-   * @param wanted the value of each feature that the request would use; empty if it has no values
+   * Calls `send`, and after each refusal calls it again with one more feature omitted. Returns the result and the
+   * features that the accepted request omitted.
+   * @param wanted the features that the request would use, each with its value (such as the name of a storage class),
+   * or with `''` if the feature takes no value
    */
   async attempt<T>(
     bucket: string,
@@ -72,8 +79,8 @@ export class Support {
     }
     const named: Feature[] = [];
     /**
-     * The feature that was dropped last because of an error that named none. If the request then succeeds, it was the
-     * cause.
+     * The feature that was dropped last, if it was a guess because the error named no feature. If the next request
+     * succeeds, the guess was right, and is remembered for the bucket.
      */
     let suspect: Feature | undefined;
     for (;;) {
@@ -95,7 +102,8 @@ export class Support {
         const feature = byName ?? (isVague || isDenied ? candidates[0] : undefined);
         if (feature === undefined) throw error;
         if (byName !== undefined) named.push(byName);
-        // Do not remember this for the bucket after AccessDenied or for tags: the refusal may concern only this object.
+        // Do not remember a guess that follows AccessDenied or that drops the tags: the refusal may concern only this
+        // object.
         suspect = byName !== undefined || isDenied || feature === 'tags' ? undefined : feature;
         omitted.set(feature, `the server refuses it (${error.message})`);
       }

@@ -4,9 +4,12 @@ import type { Socket } from 'node:net';
 import type { Writable } from 'node:stream';
 import type { Download } from './downloads.js';
 
-/** The operating system would try for two minutes. */
+/** Without this limit, the operating system would try to connect for two minutes. */
 const CONNECT_TIMEOUT_MS = 30_000;
-/** After the event loop was blocked, timers run before the data that has arrived meanwhile is read. */
+/**
+ * The longest delay before a timeout is checked a second time. After the event loop was blocked, timers run before the
+ * data that arrived meanwhile is read, so the first check alone could blame a server that has responded.
+ */
 const RECHECK_MS_MAX = 1_000;
 
 /** What the request is waiting for, as far as the socket does not show it. */

@@ -1,6 +1,6 @@
 /**
- * HTTP for the S3 client: kept-alive connections, fixed name resolution, proxies, extra headers, and the debug trace.
- * It neither signs nor retries requests.
+ * HTTP for the S3 client: kept-alive connections, fixed addresses for host names, proxies, extra headers, and the debug
+ * trace. It neither signs nor retries requests.
  */
 import * as http from 'node:http';
 import { connect, isIP, type LookupFunction, type OnReadOpts, type Socket } from 'node:net';
@@ -58,7 +58,10 @@ interface Link {
   readonly proxy: Proxy | undefined;
   readonly isForwarded: boolean;
   readonly addressing: AddressOptions;
-  /** Set once a response has repeated the headers that delimit its body. */
+  /**
+   * Set once a response from this origin has repeated a header that delimits its body, such as Content-Length. Node.js
+   * rejects such a response, so later responses are repaired before it parses them.
+   */
   repeatsFraming: boolean;
 }
 
@@ -97,7 +100,7 @@ export class Transport {
     return answer;
   }
 
-  /** True if a TLS server listens at the host and port of this http:// URL. Behind a proxy, that is unknown. */
+  /** True if a TLS server listens at the host and port of this http:// URL. Always false if a proxy is used. */
   async speaksTls(url: URL): Promise<boolean> {
     if (this.#linkTo(url).proxy !== undefined) return false;
     const socket = process
@@ -127,7 +130,7 @@ export class Transport {
     const link = this.#linkTo(target.origin);
     const { proxy } = link;
     const encoded = encodeHeaders(texts);
-    // Do not send `Expect` together with non-ASCII headers: Node.js would then encode those twice.
+    // Do not send `Expect` together with non-ASCII headers: Node.js would then encode the non-ASCII values twice.
     const waits = request.expectsContinue === true && encoded === undefined;
     const headers = encoded ?? (waits ? { ...texts, expect: '100-continue' } : texts);
     const options: RequestOptions = {
@@ -312,8 +315,8 @@ export class Transport {
 let turn: Promise<void> | undefined;
 
 /**
- * Delays the responses of one turn of the event loop so that they continue together. Each step of their callers then
- * runs for all of them in a row, while its code is in the CPU's caches.
+ * Resolves at the end of this turn of the event loop, so that all responses that arrived in the turn are handed to
+ * their callers together. The callers then run the same code back to back, which makes better use of the CPU caches.
  */
 const endOfTurn = (): Promise<void> =>
   (turn ??= new Promise((resume) =>
@@ -337,7 +340,7 @@ const isProxyError = ({ statusCode = 0, headers }: http.IncomingMessage): boolea
 function proxyError({ statusCode: status }: http.IncomingMessage): Error {
   const advice =
     status === 407 ? 'the user name and password in its URL' : 'that it allows and reaches the server, or set NO_PROXY';
-  // The status decides whether the request is retried.
+  // The retry logic reads `status` to decide whether to retry the request.
   return Object.assign(new Error(`the proxy responded with HTTP ${status}; check ${advice}`), { status });
 }
 
@@ -353,7 +356,7 @@ function destroyOnAbort(outgoing: http.ClientRequest, signal: AbortSignal): void
   let requests = requestsBySignal.get(signal);
   if (requests === undefined) {
     requestsBySignal.set(signal, (requests = new InFlightMap()));
-    // Concurrent callers add listeners too, which Node.js would report as a leak from the eleventh on.
+    // Other code adds listeners to the same signal, and Node.js would warn of a leak from the eleventh on.
     setMaxListeners(0, signal);
   }
   if (requests.size === 0) signal.addEventListener('abort', abortRequests);
@@ -378,7 +381,7 @@ async function writeChunks(
   activity: Activity,
 ): Promise<void> {
   let resume = (): void => {};
-  // A request that fails before it has a socket does not call back.
+  // If the request fails before it has a socket, `write` never calls its callback, so also resume on `close`.
   outgoing.on('close', () => resume());
   activity.isAwaitingSource = true;
   for await (const chunk of chunks) {
@@ -402,7 +405,7 @@ function writeBytes(outgoing: http.ClientRequest, body: Uint8Array | undefined, 
   }
 }
 
-/** Calls `send` when the server asks for the body or stays silent, but not if it has responded. */
+/** Calls `send` when the server sends `100 Continue` or stays silent, but not if it sends a final response first. */
 function afterContinue(outgoing: http.ClientRequest, send: () => void): void {
   let timer = setTimeout(() => {
     outgoing.off('continue', onContinue);
@@ -417,13 +420,13 @@ function afterContinue(outgoing: http.ClientRequest, send: () => void): void {
   outgoing.once('continue', onContinue).once('response', cancel).once('close', cancel);
 }
 
-/** TLS is loaded only when it is needed, because that takes as long as a request. */
+/** `node:https` is loaded only for https URLs, because loading it takes as long as a request. */
 const moduleFor = ({ protocol }: URL): Pick<typeof http, 'request' | 'Agent'> =>
   protocol === 'https:' ? process.getBuiltinModule('node:https') : http;
 
 /**
- * The headers as Node.js must get them, or undefined if they are all ASCII. Once it knows the length of the body,
- * Node.js corrupts a Content-Disposition outside ASCII, so Content-Length comes last.
+ * Encodes non-ASCII header values for Node.js. Returns undefined if all values are ASCII. Content-Length is moved to
+ * the end, because Node.js corrupts a non-ASCII Content-Disposition if it already knows the length of the body.
  */
 function encodeHeaders(texts: HttpRequest['headers']): Record<string, string> | undefined {
   if (Object.values(texts).every(isAscii)) return undefined;

@@ -1,4 +1,4 @@
-/** Reads the XML responses of S3 servers. Unlike a request, a response may repeat or omit elements. */
+/** Reads the XML responses of S3 servers. No schema is enforced, so a response may repeat or omit elements. */
 import { isStorageError } from '../base/index.js';
 import { parseXmlText, type XmlElement, type XmlLimits } from '../encoding/index.js';
 import { parsePlainXml } from './plain-xml.js';
@@ -8,7 +8,10 @@ export type { XmlElement };
 /** The callers limit a response's size. S3 responses are about eight levels deep. */
 const RESPONSE_LIMITS: XmlLimits = { depth: 64, elements: Infinity, textLength: Infinity };
 
-/** Some services name the root after the operation, because the AWS SDKs ignore its name. */
+/**
+ * Maps nonstandard names of root elements to the standard ones. Some services name the root after the operation, which
+ * goes unnoticed because the AWS SDKs ignore the root's name.
+ */
 const STANDARD_ROOTS: ReadonlyMap<string, string> = new Map([
   ['CompleteMultipartUploadResponse', 'CompleteMultipartUploadResult'],
   ['CreateMultipartUploadResponse', 'InitiateMultipartUploadResult'],

@@ -1,8 +1,8 @@
 /**
- * A setting's subsystem and target, and their display name.
+ * Parses and formats the name of a subsystem and target, and formats invalid values for error messages.
  *
  * A subsystem is a group of settings, such as `api`. A target is one instance of a subsystem, such as `primary` in
- * `notify_webhook:primary`. Every subsystem has an unnamed one.
+ * `notify_webhook:primary`. Every subsystem also has an unnamed target.
  */
 import { closest, UsageError } from '../base/index.js';
 import { MAIN_TARGET } from './stored.js';
@@ -14,7 +14,7 @@ export interface ConfigTarget {
   readonly target: string;
 }
 
-/** `api` or `notify_webhook:primary`. Throws a UsageError. */
+/** Parses a name such as `api` or `notify_webhook:primary`. Throws a UsageError. */
 export function parseConfigTarget(text: string): ConfigTarget {
   const [name = '', named = ''] = text.split(/:(.*)/s);
   const target = named || MAIN_TARGET;

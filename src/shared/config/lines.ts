@@ -31,7 +31,8 @@ export function setLines(stored: StoredSettings, text: string): Edit {
     if (switchOf(configTarget.subsystem) !== undefined && !values.has('enable')) values.set('enable', 'on');
     const after = withValues(before, configTarget.subsystem.name, configTarget.target, values);
     checkWhole(after, configTarget);
-    // An exported configuration lists every default.
+    // Report a setting that this server ignores only if its value is not the default. An exported configuration lists
+    // every default, so importing one would otherwise report them all.
     const idle = [...values].filter(([key, value]) => {
       const setting = key === COMMENT.key ? undefined : settingNamed(configTarget.subsystem, key);
       return setting?.isIdle === true && value !== setting.default;
@@ -63,7 +64,7 @@ export function resetLines(stored: StoredSettings, text: string): Edit {
   });
 }
 
-/** Replaces the value of each secret setting in lines as they were entered. */
+/** Replaces the value of each secret setting in `text` with the result of `mask`, and leaves the rest unchanged. */
 export function maskedLines(text: string, mask: (secret: string) => string): string {
   return text.replace(/^[ \t]*([^\s:]+).*$/gm, (line, name: string) => {
     const settings = [...(subsystemNamed(name)?.settings ?? []), COMMENT];
@@ -99,7 +100,10 @@ function editLines(
   return { stored: after, targets, idle };
 }
 
-/** A value extends to the next key, so spaces need quotes only if the value contains a key. */
+/**
+ * Parses the `key=value` pairs of a line. A value extends to the next `key=` of this subsystem, so it may contain
+ * spaces. It needs quotes only if it contains such a `key=` itself.
+ */
 function valuesIn(configTarget: ConfigTarget, text: string): Map<string, string> {
   const { subsystem } = configTarget;
   const keys = [...subsystem.settings, COMMENT].map(({ key }) => key).join('|');
@@ -131,8 +135,9 @@ function valuesIn(configTarget: ConfigTarget, text: string): Map<string, string>
 }
 
 /**
- * Throws for a mistyped key, which would otherwise become part of the preceding value, along with its own value,
- * perhaps a secret. Free text such as a DN may contain `NAME=`, so there only near misses of keys with `_` are refused.
+ * Throws if the unquoted text of a value contains ` NAME=`, which is probably a mistyped key. That key and its value,
+ * perhaps a secret, would otherwise be stored as part of the preceding value. Strings and paths, such as an LDAP DN,
+ * may legitimately contain ` NAME=`, so in them NAME is refused only if it contains `_` and resembles a valid key.
  */
 function refuseMistypedKey(configTarget: ConfigTarget, { type }: Setting, unquoted: string): void {
   if (type === 'sentence') return;
@@ -142,7 +147,7 @@ function refuseMistypedKey(configTarget: ConfigTarget, { type }: Setting, unquot
     if (!isFreeText || (word.includes('_') && closest(word, keys) !== undefined)) throw unknownKey(configTarget, word);
 }
 
-/** Returns `start` if no quote opens there or the quote is not closed. */
+/** Returns the position after the closing quote, or `start` if no quote opens there or the quote is not closed. */
 function endOfQuotes(text: string, start: number): number {
   const quote = text[start];
   if (quote !== '"' && quote !== "'") return start;

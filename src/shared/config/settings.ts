@@ -1,8 +1,9 @@
 /**
- * Precedence: the environment, then the stored value, then the default. An invalid stored value is treated as unset.
+ * Looks up the effective value of a setting: from the environment, else the stored value, else the default. If the
+ * value found is invalid, the default applies.
  *
- * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
- * unnamed one.
+ * A subsystem is a group of settings, such as `api`. A target is one instance of a subsystem, such as `primary` in
+ * `notify_webhook:primary`. Every subsystem also has an unnamed target.
  */
 import { parseGoDurationMs } from '../base/index.js';
 import { nameOf, shown } from './config-target.js';
@@ -28,7 +29,10 @@ export class Settings {
     return normalizedValue(locationOf(name).setting.type, this.rawValue(name, target)) || undefined;
   }
 
-  /** Like `given`, but also undefined for the default value, because servers store defaults too. */
+  /**
+   * Like `given`, but also undefined if the value equals the default. Servers store default values too, so a stored
+   * default does not show that the operator chose it.
+   */
   chosen(name: SettingName): string | undefined {
     const value = this.given(name);
     return value === locationOf(name).setting.default ? undefined : value;
@@ -115,13 +119,16 @@ function locationOf(name: SettingName): { readonly subsystem: Subsystem; readonl
 
 const variableOf = ({ name }: Subsystem, { key }: Setting): string => `MINIO_${name}_${key}`.toUpperCase();
 
-/** In order of precedence. */
+/** The names of the environment variables for a setting, highest precedence first. */
 export function variablesOf(subsystem: Subsystem, setting: Setting, target = MAIN_TARGET): readonly string[] {
   const name = variableOf(subsystem, setting);
   return target === MAIN_TARGET ? [name, ...(setting.variables ?? [])] : [`${name}_${target}`];
 }
 
-/** undefined for a variable without a target. */
+/**
+ * The target that an environment variable names, such as `PRIMARY` in `MINIO_NOTIFY_WEBHOOK_ENDPOINT_PRIMARY`.
+ * Undefined if the variable has no target suffix or is not a setting of this subsystem.
+ */
 function targetIn(variable: string, subsystem: Subsystem | undefined): string | undefined {
   if (subsystem === undefined || !variable.startsWith(`MINIO_${subsystem.name.toUpperCase()}_`)) return undefined;
   const starts = [...subsystem.settings, COMMENT].map((setting) => variableOf(subsystem, setting));

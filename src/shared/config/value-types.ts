@@ -43,7 +43,7 @@ export function normalizedValue(type: ValueType, text: string): string | undefin
   return type.split('|').includes(text) ? text : undefined;
 }
 
-/** MinIO reads `true` as `on` in some settings and as `off` in others, so only `on` and `off` are stored. */
+/** Normalizes a spelling such as `true` to `on` or `off`, because MinIO reads `true` as off in some settings. */
 function storedSwitch(text: string): string | undefined {
   const isOn = switchOf(text);
   return isOn === undefined ? undefined : isOn ? 'on' : 'off';

@@ -4,12 +4,16 @@ import { crc32 } from 'node:zlib';
 const TEXT_HEADER = 7;
 
 /**
+ * Encodes one message:
+ *
  * | bytes | meaning |
  * |---|---|
- * | 4, 4, 4 | length of the message, of its headers, CRC-32 of both |
- * | | headers: length of the name, name, 7, length of the value in two bytes, value |
- * | | payload |
- * | 4 | CRC-32 of all before it |
+ * | 4 | length of the whole message |
+ * | 4 | length of the headers |
+ * | 4 | CRC-32 of the two lengths |
+ * | varies | for each header: name length (1 byte), name, type (1 byte, 7 for text), value length (2 bytes), value |
+ * | varies | payload |
+ * | 4 | CRC-32 of all preceding bytes |
  */
 export function eventMessage(headers: Readonly<Record<string, string>>, payload: Uint8Array | string = ''): Buffer {
   const fields = Object.entries(headers).flatMap(([name, value]) => {

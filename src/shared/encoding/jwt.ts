@@ -1,7 +1,7 @@
 /**
- * JWTs signed with a secret key (HMAC), as MinIO uses them for sessions and metrics. Only OpenID's public-key tokens
- * use `jose`: it has no synchronous API, and takes 139 µs of CPU time to verify a session token, against 11 µs here
- * (Node.js 24).
+ * JWTs signed with a secret key (HMAC), as MinIO uses them for sessions and metrics. mts uses the library `jose` only
+ * for OpenID's public-key tokens, because it has no synchronous API and takes 139 µs of CPU time to verify a session
+ * token, against 11 µs here (Node.js 24).
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import { isRecord, tryParseJson } from '../base/index.js';
@@ -34,7 +34,10 @@ export function verifyJwt(token: string, secret: string, algorithms: readonly Jw
   return actual.length === expected.length && timingSafeEqual(actual, expected) ? decodePart(payload) : undefined;
 }
 
-/** Returns the claims without verifying the signature: for trusted tokens, or to find the secret. */
+/**
+ * Returns the claims without verifying the signature. Use it for trusted tokens, or to find out which secret to verify
+ * a token with.
+ */
 export const decodeJwt = (token: string): JwtClaims => decodePart(token.split('.')[1] ?? '') ?? {};
 
 function decodePart(part: string): JwtClaims | undefined {

@@ -5,7 +5,10 @@
  */
 import { deriveKey, newSalt, sealDefaults, sealPayload, unsealPayload, type SealKind } from './sealed-payload.js';
 
-/** With random nonces of 64 bits, the chance that two of these bodies share one is 2^-45. */
+/**
+ * A salt is replaced after this many bodies. Nonces are 64 random bits, so the chance that two bodies with the same
+ * salt also share a nonce is 2^-45.
+ */
 const BODIES_PER_SALT = 1024;
 /** The derived keys cached per access key. One is needed for each sender, that is, each node or client process. */
 const KEYS_MAX = 32;

@@ -111,7 +111,10 @@ export function deriveKey(kind: SealKind, secret: string, salt: Uint8Array): Pro
 
 class ChunkCipher {
   readonly #algorithm: 'aes-256-gcm' | 'chacha20-poly1305';
-  /** Tag of an empty text under counter 0: ties all chunks to their stream. */
+  /**
+   * The authentication tag of an empty plaintext under counter 0. It is part of each chunk's associated data, which
+   * ties the chunk to this stream.
+   */
   readonly #streamTag: Buffer;
 
   constructor(

@@ -13,7 +13,7 @@ interface TierSettings {
   readonly StorageClass?: string | undefined;
 }
 
-/** The section named after the type has the settings. */
+/** The settings are in the property that matches `Type`, such as `S3` for the type `s3`. */
 interface TierConfig extends Partial<Record<'S3' | 'MinIO' | 'Azure' | 'GCS', TierSettings>> {
   readonly Version: string;
   readonly Type: string;
@@ -22,7 +22,7 @@ interface TierConfig extends Partial<Record<'S3' | 'MinIO' | 'Azure' | 'GCS', Ti
 
 interface TierInfo {
   readonly Name: string;
-  /** `internal` for the drives. */
+  /** `internal` for the entry that counts the data on the deployment's own drives. */
   readonly Type: string;
   readonly Stats: { readonly totalSize: number; readonly numVersions: number; readonly numObjects: number };
   readonly DailyStats: { readonly Bins: readonly TierInfo['Stats'][]; readonly UpdatedAt: string };
@@ -70,14 +70,17 @@ export class TierCalls {
     await this.#calls.bytes('DELETE', `tier/${encodeStrict(name)}`, { ...ONCE, query: { force: String(force) } });
   }
 
-  /** Only mts has this call. The server waits for `timeoutMs` for each tier, and writes nothing. */
+  /**
+   * Lists the tiers that the server cannot reach, waiting up to `timeoutMs` for each. The check writes nothing to the
+   * tiers. Only mts has this call.
+   */
   async unavailable(timeoutMs: number, signal: AbortSignal): Promise<readonly UnavailableTier[]> {
     const query = { timeoutMs: String(Math.ceil(timeoutMs)) };
     const path = 'mts/unavailable-tiers';
     return (await this.#calls.json<{ tiers?: UnavailableTier[] }>('GET', path, { ...ONCE, query, signal })).tiers ?? [];
   }
 
-  /** Only mts has this call. Returns the ID of the job. */
+  /** Starts a job that moves a tier's objects back to the drives, and returns the job's ID. Only mts has this call. */
   async recall(tier: string): Promise<string> {
     return (await this.#calls.json<{ id: string }>('POST', 'mts/tier-recall', { ...ONCE, query: { tier } })).id;
   }

@@ -1,8 +1,8 @@
 /**
  * Merges the listings of two buckets and compares each version that both have. Memory does not grow with the buckets.
  *
- * A marker is a delete marker. A version's copy is the version with the same ID on the target. A folder object is an
- * empty object whose key ends in `/`.
+ * A marker is a delete marker. It hides the next older object version of its key. A version's copy is the version with
+ * the same ID on the target. A folder object is an empty object whose key ends in `/`.
  */
 import { errorMessage, mapInOrder, mergeByKey } from '../../base/index.js';
 import { ConnectionError } from '../errors.js';
@@ -30,7 +30,10 @@ export interface Comparison extends Pick<VerifyOptions, 'repair'> {
   readonly withBytes: boolean;
   /** False for a key of which the target may have versions that the source lacks. */
   readonly isMirrored: (key: string) => boolean;
-  /** Delete markers above the same version count as equal, because each side's lifecycle rules create their own. */
+  /**
+   * If true, delete markers that hide the same version count as equal even if their IDs differ, because each side's
+   * lifecycle rules create their own markers.
+   */
   readonly matchesMarkersByPosition?: boolean;
   /** The two buckets belong to sites that replicate with each other. */
   readonly isJoined?: boolean;
@@ -41,7 +44,7 @@ type Counts = { -readonly [Name in keyof Totals]: Totals[Name] };
 
 type Outcome = 'same' | 'sealed' | 'outside' | 'gone' | Omit<Difference, 'key' | 'versionId' | 'isDeleteMarker'>;
 
-/** Throws what the listings throw. */
+/** Yields each difference, then the totals. Throws if either bucket cannot be listed. */
 export async function* compareBuckets(comparison: Comparison): AsyncGenerator<VerifyLine, void> {
   const totals: Counts = { versions: 0, differences: 0, outsideRules: 0, sealed: 0 };
   yield* differences(comparison, pairs(comparison), totals);
@@ -122,7 +125,7 @@ function withMatchedMarkers(owns: readonly ListedVersion[], copies: readonly Lis
   return copies.map((copy) => matches.get(copy) ?? copy);
 }
 
-/** For each marker, the ID of the next older object; empty if there is none. */
+/** Maps each marker to the ID of the version that it hides, or to `''` if it hides none. */
 function hiddenBy(versions: readonly ListedVersion[]): Map<ListedVersion, string> {
   const byMarker = new Map<ListedVersion, string>();
   let hidden = '';
@@ -132,7 +135,7 @@ function hiddenBy(versions: readonly ListedVersion[]): Map<ListedVersion, string
   return byMarker;
 }
 
-/** The markers that hide the same version on both sides, whatever their times. */
+/** The markers in `versions` that `others` has too, with the same ID and hiding the same version. Times may differ. */
 function equivalentMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
   const hiddenThere = new Map([...hiddenBy(others)].map(([{ versionId }, hidden]) => [versionId, hidden]));
   return [...hiddenBy(versions)].flatMap(([marker, hidden]) =>
@@ -141,7 +144,7 @@ function equivalentMarkers(versions: readonly ListedVersion[], others: readonly 
 }
 
 /**
- * The delete markers that only `versions` has, and that change nothing: `others` has another marker above the same
+ * The delete markers that only `versions` has, and that change nothing: `others` has another marker that hides the same
  * version, or the marker is older than every object version on both sides.
  */
 function redundantMarkers(versions: readonly ListedVersion[], others: readonly ListedVersion[]): ListedVersion[] {
@@ -160,7 +163,10 @@ async function* unlistedPairs({ source }: Comparison): AsyncGenerator<Pair, void
     for (const own of versions) yield { key, own, copy: undefined };
 }
 
-/** What only one listing shows is looked up again: it may have been written or replicated in between. */
+/**
+ * Compares a version with its copy. A version that only one side listed is looked up again on both sides, because it
+ * may have been replicated or deleted since the listing.
+ */
 async function comparePair(comparison: Comparison, { key, own, copy, isRedundant = false }: Pair): Promise<Outcome> {
   const { source, target, withBytes, isMirrored } = comparison;
   if (own === undefined) {
@@ -200,7 +206,7 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
     if (here !== there) return different(['encryption']);
     return here === 'sealed' ? 'sealed' : 'same';
   }
-  // Other services compute their own ETags and use their own keys.
+  // A plain S3 target, which assigns its own version IDs, also computes its own ETags and uses its own KMS keys.
   const ignored = isPlain ? ['etag', 'kmsKey'] : [];
   // MinIO shows a random ETag for an encrypted folder object.
   if (copy?.size === 0) ignored.push('etag');
@@ -218,9 +224,10 @@ async function comparePair(comparison: Comparison, { key, own, copy, isRedundant
 }
 
 /**
- * True if the target's copy is an unencrypted original rather than a replica. The status alone does not tell: an
- * original also gets the status REPLICA when it receives a change of its tags or lock. But default encryption applies
- * to every replica that arrives, so in such a bucket an unencrypted version is an original.
+ * True if the target's version is unencrypted and is the original, of which the source holds a replica. The replication
+ * status alone does not show that: an original also gets the status REPLICA when a change of its tags or lock is
+ * replicated to it. But default encryption applies to every replica that arrives, so in a bucket with default
+ * encryption an unencrypted version is an original.
  */
 async function isUnencryptedOriginal(
   { target, isJoined }: Comparison,
@@ -240,7 +247,10 @@ function causeOf(fields: readonly string[], own: ListedVersion, copy: ListedVers
 
 const LISTED_NAMES = { isDeleteMarker: 'type', size: 'size', modifiedMs: 'time' } as const;
 
-/** An object whose deletion awaits replication responds like a delete marker. */
+/**
+ * True if the lookup found a version of the listed kind, object or marker. An object whose deletion awaits replication
+ * responds like a delete marker, and so counts as absent.
+ */
 function isPresent(found: Described, { isDeleteMarker }: ListedVersion): boolean {
   return found !== 'absent' && (found === 'marker') === isDeleteMarker;
 }

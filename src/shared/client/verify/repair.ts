@@ -1,4 +1,7 @@
-/** Sends a version again from one S3 server to another, through this process. Nothing is deleted, and no lock weakened. */
+/**
+ * Repairs a difference between two buckets by copying the version from the source to the target, through this process.
+ * A repair never deletes a version, and never weakens a retention or legal hold.
+ */
 import { errorMessage } from '../../base/index.js';
 import { isBelowAny, weakensLock } from '../../bucket/index.js';
 import { isUuid } from '../../format/index.js';
@@ -27,7 +30,10 @@ export const MUTABLE_FIELDS: readonly string[] = ['tags', 'retention', 'legalHol
 /** The repair would be unsafe. The message is the remedy. */
 class RepairRefusal extends Error {}
 
-/** Adds the outcome of a repair to a difference. A failure stops no other repair. */
+/**
+ * If `repair` is set and the difference is a loss, plans its repair and runs it (unless this is a dry run). Returns
+ * `line` with the outcome added. A failure is reported in `remedy` instead of thrown, so that other repairs continue.
+ */
 export async function withRepair<Line extends Pick<Difference, 'isLoss' | 'remedy'>>(
   line: Line,
   repair: VerifyOptions['repair'],
@@ -72,7 +78,10 @@ export function s3Repairs(route: Route): RepairPlanner {
   };
 }
 
-/** Without versioning, a version could replace the target's object, and a delete marker could remove it. */
+/**
+ * True if the target's versioning state allows this version to be added safely. Without versioning, a version could
+ * replace the target's object, and a delete marker could remove it.
+ */
 async function canHold({ s3, bucket }: BucketOnServer, key: string, own: ListedVersion): Promise<boolean> {
   if (own.versionId === 'null' && !own.isDeleteMarker) return true;
   const { status, excludedPrefixes } = await s3.versioningState(bucket);
@@ -80,7 +89,11 @@ async function canHold({ s3, bucket }: BucketOnServer, key: string, own: ListedV
   return status === 'Enabled' && !isBelowAny(excludedPrefixes, key);
 }
 
-/** Locks are repaired even where the tags must stay. */
+/**
+ * Plans the repair of tags, retention and legal hold. Tags are copied only if the source's are known to be the later
+ * ones. Otherwise the repair still copies the retention and legal hold, and then throws the reason for skipping the
+ * tags.
+ */
 async function planProperties(
   route: Route,
   key: string,
@@ -147,8 +160,8 @@ async function copyObject(
       description: describeHead(head, await tagsOfHead(from.s3, from.bucket, head, versionId)),
       versionId,
       modTime: new Date(modifiedMs).toISOString(),
-      // If the target's copy already has this ETag, let the target compute it: MinIO would refuse the replica
-      // otherwise.
+      // When replacing a null version that has the same ETag, send no ETag and let the target compute it. MinIO would
+      // otherwise refuse the replica.
       etag: before?.etag === head.etag ? '' : head.etag,
     },
   );

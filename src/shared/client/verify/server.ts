@@ -1,4 +1,7 @@
-/** Requests that an mts server compare a bucket with its replication targets, whose credentials only it has. */
+/**
+ * Requests that an mts server compare a bucket with its replication targets. The comparison runs on the server because
+ * only the server has the targets' credentials.
+ */
 import { jsonObjects } from '../admin/json-stream.js';
 import type { S3 } from '../s3.js';
 import type { VerifyLine, VerifyOptions } from './types.js';
@@ -8,7 +11,10 @@ export interface ServerVerifyOptions extends VerifyOptions {
   readonly arn: string | undefined;
 }
 
-/** `target` is the URL of the bucket. A target that could not be listed ends with `error` instead of totals. */
+/**
+ * One line of the response. `target` is the URL of the target bucket. If a target could not be listed, its last line
+ * has `error` instead of totals.
+ */
 export type TargetLine = (VerifyLine | { readonly error: string }) & { readonly arn: string; readonly target: string };
 
 /** Throws S3Error and ConnectionError, and an Error where the response ends early. */

@@ -27,7 +27,8 @@ export async function identitiesOf(s3: S3): Promise<Identity[]> {
       const policies = sorted(policy.split(',').map((one) => one.trim()));
       return policy === '' ? [] : { kind, name, fields: { policies } };
     });
-  // Only names that look like a DN are LDAP users. The other entries belong to temporary credentials.
+  // These policy mappings cover LDAP users and temporary credentials. Keep only the LDAP users, whose names look like a
+  // distinguished name (DN).
   const ldapUsers = read('stsuser_mappings', true).filter(([name]) => /^\w+=.+,/.test(name));
   return [
     ...read('policies').map(([name, policy]) => ({
@@ -69,7 +70,10 @@ function accessKey(name: string, key: ExportedEntry, users: ReadonlyMap<string, 
   return [{ kind: 'access key', name, isLocal: isOfRoot, fields }];
 }
 
-/** The commands that recreate an access key of the root user. Without its policy, it would have every permission. */
+/**
+ * Returns advice with the commands that recreate an access key of the root user on the alias `next`. They copy the
+ * key's policy from the alias `old`, because a root key without a policy has every permission.
+ */
 export function rootKeyRemedy({ name, fields }: Identity, old: string, next: string, exists: boolean): string {
   const hasPolicy = fields['policy'] !== sorted([]);
   const expiryMs = Number(fields['expiration']) * 1000;

@@ -17,7 +17,10 @@ export interface BucketSetting {
   readonly name: string;
   /** True for a setting that site replication does not copy from MinIO. */
   readonly isLocal?: boolean;
-  /** True if an additional entry on one side matters too, because it grants or denies access. */
+  /**
+   * True if an entry that only the new site has is a problem even when the two sites do not replicate with each other,
+   * because the entry grants or denies access.
+   */
   readonly isExact?: boolean;
   readonly read: (at: BucketAt) => Promise<string[]>;
 }
@@ -77,8 +80,10 @@ async function quotaOf({ s3, bucket }: BucketAt): Promise<string[]> {
 }
 
 /**
- * Each action with the conditions of its rule, because site replication splits rules.
- * @param ofMarkers selects the actions for delete markers, which MinIO does not replicate
+ * Returns one entry for each lifecycle action in `names`, with the status and filter of its rule. Whole rules cannot be
+ * compared, because site replication splits them.
+ * @param ofMarkers if true, returns only the actions that expire delete markers, which MinIO does not replicate; if
+ * false, only the other actions
  */
 async function lifecycleActions(at: BucketAt, names: readonly string[], ofMarkers = false): Promise<string[]> {
   return childrenOf(await rootOf(at, 'lifecycle'), 'Rule').flatMap(({ children }) => {
@@ -94,7 +99,10 @@ async function lifecycleActions(at: BucketAt, names: readonly string[], ofMarker
   });
 }
 
-/** With the address of the target instead of its ARN, which differs between servers. */
+/**
+ * Returns one entry for each replication rule, except those that site replication creates. An entry names the target by
+ * its address, because the ARN differs between servers.
+ */
 async function replicationRules(at: BucketAt): Promise<string[]> {
   const root = await rootOf(at, 'replication');
   const rules = childrenOf(root, 'Rule').filter((rule) => !textOf(rule, 'ID').startsWith('site-repl-'));

@@ -1,4 +1,7 @@
-/** Compares two deployments, to decide whether the old one can be switched off. Only a repair changes anything. */
+/**
+ * Compares an old deployment (`old`) with its successor (`next`), to decide whether the old one can be switched off. It
+ * writes nothing unless the `repair` option is set.
+ */
 import { errorMessage, shell, UsageError } from '../../base/index.js';
 import { readZip } from '../../encoding/index.js';
 import { Admin } from '../admin/admin.js';
@@ -66,9 +69,15 @@ function explanation(line: SiteDifference, old: string, next: string): { reason:
 }
 
 class SiteComparison {
-  /** True if the sites may replicate. An item that only the new site has may then be a deletion that it has missed. */
+  /**
+   * True unless the sites are known not to replicate with each other. If they do replicate, an item that only the new
+   * site has may have been deleted on the old site, and the new site missed that deletion.
+   */
   #isJoined = true;
-  /** True once the sites are known to replicate. Until then, a repair replaces nothing. */
+  /**
+   * True once the sites are known to replicate with each other. Only then may a repair overwrite a null version on the
+   * new site.
+   */
   #isKnownJoined = false;
   /** The sites replicate with each other, but not their lifecycle expiration rules. */
   #isExpiryLocal = false;
@@ -96,7 +105,7 @@ class SiteComparison {
     }
   }
 
-  /** Errors name the alias. */
+  /** Calls `read` for the old and the new site. An error is prefixed with the alias of the site that failed. */
   async #both<T>(read: (s3: S3) => Promise<T>): Promise<[T, T]> {
     const named = (s3: S3): Promise<T> =>
       read(s3).catch((cause: unknown) => {
@@ -164,7 +173,10 @@ class SiteComparison {
       if (!here.includes(name)) yield { kind: 'bucket', name, difference: 'extra', isLoss: this.#isJoined };
   }
 
-  /** Reports the buckets that ListBuckets omits because the credentials may not use them. */
+  /**
+   * Reports the buckets that ListBuckets omits because the credentials lack permission for them. The admin API's export
+   * of bucket metadata still names them.
+   */
   async *#deniedBuckets(listed: readonly string[]): Lines {
     const files = await readZip(await new Admin(this.old).exportBuckets(''));
     const reason = `the credentials of ${this.old.alias.name} may not list it`;
@@ -226,7 +238,10 @@ function isDegraded({ backend, servers = [] }: ServerInfo): boolean {
   return (backend?.offlineDisks ?? 0) > 0 || servers.some(({ state }) => state === 'offline');
 }
 
-/** Each site needs a location of its own, so only the names are compared. */
+/**
+ * Lists the remote tiers by name only. Their settings differ on purpose, because each site needs its own remote bucket
+ * or prefix.
+ */
 async function tiersOf(s3: S3): Promise<Identity[]> {
   const tiers = await new TierCalls(s3).list().catch((error: unknown) => {
     // A release that lacks the call has no tiers.

@@ -7,9 +7,12 @@ import { literalPattern } from '../admin/pattern.js';
 import type { BucketOnServer, Route } from './types.js';
 
 interface TagHistory {
-  /** The time of the last dated change, or 0 if there was none. */
+  /** The timestamp of the last change of the tags, or 0 if no change has a timestamp. */
   readonly changedNs: bigint;
-  /** True if every change has a time. mts dates all changes of a replicated version; MinIO only while it replicates. */
+  /**
+   * True if every change of the tags has a timestamp. mts stores one for every change of a replicated version, whereas
+   * MinIO stores one only while replication is active.
+   */
   readonly isComplete: boolean;
 }
 
@@ -22,8 +25,8 @@ export async function hasLaterTags(route: Route, key: string, versionId: string)
       throw new Error(`dating the tags on ${side.s3.alias.name} needs ${needs}: ${errorMessage(cause)}`, { cause });
     });
   const [source, target] = await Promise.all([read(route.from), read(route.to)]);
-  // The tags differ although their times are equal, so one side has made a change without a time. If the target dates
-  // all of its changes, that side is the source.
+  // The caller found different tags. If the timestamps are equal, one side has therefore changed its tags without
+  // storing a timestamp. If the target stores one for every change, that side is the source.
   if (source.changedNs === target.changedNs) return target.isComplete;
   return source.changedNs > target.changedNs && (target.isComplete || route.isJoined);
 }
@@ -44,7 +47,7 @@ async function tagHistory(
   if (copies.length === 0) throw new Error('no drive has the version');
   const times = copies.flatMap((copy) => [
     wasChanged(copy, 'tags') ? changeTimeNs(copy, 'tags') : 0n,
-    // MinIO does not date the removal of all tags, so use the time at which it last replicated the version instead.
+    // MinIO stores no timestamp when all tags are removed, so use the time at which it last replicated the version.
     (isJoined && !isMts && tagsOf(copy) === '' && sentTimeNs(copy)) || 0n,
   ]);
   return {

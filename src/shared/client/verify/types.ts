@@ -9,7 +9,7 @@ export interface ListedVersion {
   readonly etag?: string;
   /** The version's ID on a target that assigns its own; empty if the version was never sent there. */
   readonly targetVersionId?: string;
-  /** No rule requires the target to have it. */
+  /** True if no replication rule covers this version, so the target may lack it. */
   readonly isOptional?: boolean;
 }
 
@@ -24,13 +24,19 @@ export interface ListedKey {
  */
 export type CompareFields = Readonly<Record<string, string>>;
 
-/** `sealed`: an SSE-C object, which shows nothing without its key. */
+/**
+ * The result of looking up a version: its properties, `absent`, `marker` for a delete marker, or `sealed` for an SSE-C
+ * object, whose properties cannot be read without its key.
+ */
 export type Described = CompareFields | 'absent' | 'marker' | 'sealed';
 
 export interface Side {
-  /** In the order of their UTF-8 bytes. */
+  /** Lists the keys with their versions, sorted by the keys' UTF-8 bytes. */
   keys(): AsyncIterable<ListedKey>;
-  /** The keys that the server has but does not list, without sizes and times. */
+  /**
+   * The keys that the server stores but omits from listings, as MinIO does with `a/b` if `a` is an object too. Their
+   * versions come without sizes and times.
+   */
   unlistedKeys?(): AsyncIterable<ListedKey>;
   describe(key: string, versionId: string, withBytes: boolean): Promise<Described>;
   /** Whether the bucket has default encryption. False if that cannot be read. */
@@ -48,7 +54,7 @@ export interface Difference {
   readonly reason?: string;
   /** What resolves it. */
   readonly remedy?: string;
-  /** False for a harmless difference, which does not count. */
+  /** False for a harmless difference, which is reported but not counted in `Totals.differences`. */
   readonly isLoss: boolean;
   /** With a repair: the version was sent again, or queued for that. */
   readonly queued?: boolean;
@@ -64,7 +70,7 @@ export interface Totals {
   readonly outsideRules: number;
   /** SSE-C objects, of which only ID, time and size were compared. */
   readonly sealed: number;
-  /** Why the source could not be searched for keys that it does not list. */
+  /** Set if the search for the source's unlisted keys (see `Side.unlistedKeys`) failed. Holds the error message. */
   readonly unsearched?: string;
 }
 
@@ -75,7 +81,7 @@ export interface VerifyOptions {
   readonly prefix: string;
   readonly withBytes: boolean;
   readonly signal: AbortSignal;
-  /** Sends again what differs. With `dry-run`, it only reports what it would send. */
+  /** Sends missing and outdated versions to the target again. With `dry-run`, only reports which would be sent. */
   readonly repair?: boolean | 'dry-run';
   /** Searches a source for keys that it does not list. */
   readonly findUnlisted?: (s3: S3, bucket: string, options: VerifyOptions) => AsyncIterable<ListedKey>;
@@ -110,12 +116,12 @@ export type SiteLine =
   | { readonly bucket: string; readonly totals: Totals }
   | { readonly result: SiteResult };
 
-/** A version with its copy on the target. At least one of them is listed. */
+/** A version on the source (`own`) and its copy on the target. Either is undefined if that side did not list it. */
 export interface Pair {
   readonly key: string;
   readonly own: ListedVersion | undefined;
   readonly copy: ListedVersion | undefined;
-  /** This delete marker hides nothing that the other side shows. */
+  /** True for a delete marker whose difference is harmless, because it hides no version that the other side shows. */
   readonly isRedundant?: boolean;
 }
 
@@ -134,5 +140,8 @@ export interface Route {
 
 export type Repair = () => Promise<unknown>;
 
-/** Gives the work that resolves a difference without deleting anything; undefined if there is none. It only reads. */
+/**
+ * Returns a function that resolves the difference without deleting anything, or undefined if no such repair exists. The
+ * planner itself writes nothing.
+ */
 export type RepairPlanner = (difference: Difference, pair: Pair) => Promise<Repair | undefined> | Repair | undefined;

@@ -30,7 +30,10 @@ export interface VersionPart {
   readonly length: number;
 }
 
-/** The part of a description that costs a request for each part of a remote object. */
+/**
+ * A version's parts and checksum. They are kept apart from VersionDescription because reading them from a remote server
+ * costs one request per part.
+ */
 export interface VersionLayout {
   /** Undefined for an object that is sent in one request. */
   readonly parts: readonly VersionPart[] | undefined;
@@ -39,7 +42,7 @@ export interface VersionLayout {
 
 const DESCRIPTIVE =
   /^(content-(type|encoding|language|disposition)|cache-control|expires|x-amz-website-redirect-location|x-(amz|minio)-meta-.*)$/;
-/** MinIO refuses these names from clients, and old releases stored them. */
+/** Metadata names that must not be copied: old MinIO releases stored them, but MinIO refuses them from clients. */
 const RESERVED = /^x-amz-meta-x-amz-unencrypted-content-/;
 
 const SSE = 'x-amz-server-side-encryption';
@@ -92,14 +95,17 @@ export function descriptionHeaders(description: Partial<VersionDescription>): Re
   };
 }
 
-/** The part of a lock that protects a version now; undefined if there is none. */
+/** Returns the lock without an expired retention or a legal hold that is off; undefined if nothing remains. */
 export function activeLock({ retention, legalHold }: VersionLock = {}, nowMs = Date.now()): VersionLock | undefined {
   const isRetained = retention !== undefined && retention.untilMs > nowMs;
   if (!isRetained && legalHold !== 'ON') return undefined;
   return { ...(isRetained && { retention }), ...(legalHold === 'ON' && { legalHold }) };
 }
 
-/** What `current` needs in order to protect as much as `wanted`; undefined if it does. No lock is ever weakened. */
+/**
+ * Returns the retention and legal hold to set on a version that has the lock `current`, so that it is protected at
+ * least as strongly as by `wanted`. Undefined if it already is. The result never weakens `current`.
+ */
 export function missingLock(
   wanted: VersionLock | undefined,
   current: VersionLock | undefined,
@@ -125,20 +131,29 @@ export function encodeTags(tags: Readonly<Record<string, string>>): string {
     .join('&');
 }
 
-/** The headers of a HEAD that inspects a copy. Without the first, a server may forward it to its replication target. */
+/**
+ * The headers of a HEAD request that inspects a copy. The first keeps a server that lacks the version from forwarding
+ * the request to its replication target. The second requests the tags in the response.
+ */
 export const INSPECTION_HEADERS = { 'x-minio-source-proxy-request': 'false', 'x-amz-tagging-directive': 'ACCESS' };
 
 type Shown = 'absent' | 'marker' | 'sealed';
 const BY_STATUS: Partial<Record<number, Shown>> = { 400: 'sealed', 404: 'absent', 405: 'marker' };
 
-/** What a failed HEAD shows: `sealed` is an SSE-C object, and `marker` also a pending deletion. Throws any other error. */
+/**
+ * Interprets the error of a HEAD for a version. `sealed` means an SSE-C object. `marker` means a delete marker, or a
+ * version whose deletion awaits replication. Rethrows any other error.
+ */
 export function shownByError(error: unknown): Shown {
   const shown = isS3Error(error) ? BY_STATUS[error.status] : undefined;
   if (shown === undefined) throw error;
   return shown;
 }
 
-/** Requests the tags unless the response shows them. Only MinIO and mts always count them in a HEAD response. */
+/**
+ * Returns the URL-encoded tags, from the HEAD response if possible and otherwise with GetObjectTagging. A missing
+ * `x-amz-tagging-count` header proves that there are no tags only on MinIO and mts.
+ */
 export async function tagsOfHead(s3: S3, bucket: string, head: ObjectHead, versionId?: string): Promise<string> {
   const { 'x-amz-tagging': shown, 'x-amz-tagging-count': count } = head.headers;
   if (shown !== undefined) return shown.toString();

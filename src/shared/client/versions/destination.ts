@@ -1,4 +1,4 @@
-/** Where a version goes, and the requests that all parts of a transfer share. */
+/** The destination to which an object version is sent, and the headers and request helper for writing to it. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { readText } from '../body.js';
 import type { S3 } from '../s3.js';
@@ -20,23 +20,23 @@ export interface Destination {
   readonly acceptsChecksums?: boolean | undefined;
   /** The default is the version's own. */
   readonly storageClass?: string | undefined;
-  /** Sent with every write, except with `plain`. */
+  /** Extra headers for every write. They are ignored with the protocol `plain`. */
   readonly headers?: Headers | undefined;
   /** The SSE-C headers with which the server encrypts the version. */
   readonly customerKey?: Headers | undefined;
   readonly signal: AbortSignal;
   /** Called before each piece of a body is sent; the piece waits for the result. */
   readonly onBytes?: ((count: number) => Promise<void> | undefined) | undefined;
-  /** Retries a PUT as the client does by default, even if that can create a second version. */
+  /** Gives a PUT the client's default number of retries, even though a retry can create a second version. */
   readonly isRetried?: boolean | undefined;
-  /** Sends small objects in pieces too, for an even rate. */
+  /** Streams bodies in small pieces, even for small objects, so that `onBytes` can keep the rate even. */
   readonly isThrottled?: boolean | undefined;
 }
 
 export interface Outcome {
   /** False where the destination had the version already. */
   readonly wasSent: boolean;
-  /** On the destination; undefined where it names none. */
+  /** The version's ID on the destination; undefined if the response has none. */
   readonly versionId: string | undefined;
 }
 
@@ -49,19 +49,22 @@ export function protocolHeaders({ protocol, headers }: Destination): Headers {
   return { ...headers, 'x-minio-source-replication-request': 'true', 'x-amz-replication-status': status };
 }
 
-/** The headers with which a version keeps its time, in RFC 3339, and its ETag. */
+/** The headers that make the destination keep a version's modification time (`modTime`, in RFC 3339) and ETag. */
 export function originHeaders({ protocol }: Pick<Destination, 'protocol'>, modTime: string, etag = ''): Headers {
   return protocol === 'plain' ? {} : { 'x-minio-source-mtime': modTime, 'x-minio-source-etag': etag || undefined };
 }
 
-/** Sends a request and reads its response. By default it is repeated once, because a kept connection may have closed. */
+/**
+ * Sends a request, reads the response and returns its headers. By default a failed request is retried once, because the
+ * server may have closed a kept-alive connection.
+ */
 export async function exchange(
   { s3, bucket, key, signal }: Destination,
   ownKey: string,
   request: Omit<S3Request, 'bucket' | 'key' | 'signal'>,
 ): Promise<IncomingHttpHeaders> {
   const { headers, body } = await s3.request({ attempts: 2, ...request, bucket, key: key ?? ownKey, signal });
-  // A copy can fail after its status line was sent.
+  // CopyObject can report an error in the body of a 200 response.
   const failure = /<Error>.*?<Code>(\w+)</s.exec(await readText(body));
   if (failure !== null) throw new Error(`the request failed with ${failure[1]}`);
   return headers;

@@ -1,4 +1,7 @@
-/** Compares descriptions, in a form that is equal on every server and can be sent between them. */
+/**
+ * Converts the properties of an object version to named strings, and compares two such sets. The strings do not depend
+ * on which server stores the version, and can be sent between servers.
+ */
 import { fromHeader } from '../header-text.js';
 import type { ObjectHead } from '../s3-types.js';
 import type { CompareFields } from '../verify/types.js';
@@ -26,8 +29,9 @@ export const compareFieldsOfHead = (head: ObjectHead, tags: string): CompareFiel
   compareFieldsOf(describeHead(head, tags), head.etag, head.headers['x-amz-replication-status']?.toString());
 
 /**
- * The names of the fields in which a copy differs. It is no difference if the target has added a default content type
- * or encryption, or lacks a retention that has ended, which only a replica can be given.
+ * Returns the names of the fields in which a copy differs from the original. Two cases do not count:
+ * - The copy has a content type or encryption and the original has none, because the target may add its defaults.
+ * - The copy lacks a retention that has expired, because servers accept a past date only from replication.
  */
 export function differingFields(original: CompareFields, copy: CompareFields): string[] {
   const isAllowed = (name: string): boolean =>
@@ -35,7 +39,8 @@ export function differingFields(original: CompareFields, copy: CompareFields): s
       ? !copy[name] && Number(original[name]?.split(' ')[1]) + 1 < Date.now() / 1000
       : ['content-type', 'encryption', 'kmsKey'].includes(name) && !original[name];
   return Object.keys({ ...original, ...copy }).filter((name) =>
-    // Other storage classes are tiers, which each side's own lifecycle rules choose.
+    // Only the loss of REDUCED_REDUNDANCY counts. Any other nonstandard class names a remote tier, which each side's
+    // own lifecycle rules choose.
     name === 'storageClass'
       ? original[name] === 'REDUCED_REDUNDANCY' && !copy[name]
       : name !== 'status' && !isAllowed(name) && normalized(name, original[name]) !== normalized(name, copy[name]),

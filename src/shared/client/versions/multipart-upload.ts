@@ -1,4 +1,7 @@
-/** The multipart upload of every copy: the CLI, replication, batch jobs, conversions and repairs. */
+/**
+ * A multipart upload, shared by all code that copies objects: the CLI, replication, batch jobs, conversions and
+ * repairs.
+ */
 import type { ChecksumRecord } from '../../format/index.js';
 import { RETRY_DEFAULT, withRetry, type RetryPolicy } from '../retry.js';
 import type { S3 } from '../s3.js';
@@ -11,9 +14,14 @@ export interface UploadOptions {
   readonly bucket: string;
   readonly key: string;
   readonly signal: AbortSignal;
-  /** Adds to the client's own retries. The caller repeats parts itself. */
+  /**
+   * Retries for creating, listing and completing the upload, on top of the S3 client's own. It does not apply to
+   * `send`: the caller retries failed parts itself.
+   */
   readonly retry?: RetryPolicy;
-  /** The server verifies the parts against this checksum of their source, and stores it. */
+  /**
+   * The parts and checksum of the source object. The server verifies the upload against that checksum, and stores it.
+   */
   readonly layout?: VersionLayout | undefined;
 }
 
@@ -31,7 +39,7 @@ const typeHeader = ({ isFullObject, algorithm }: ChecksumRecord): Headers => ({
   'x-amz-checksum-type': isFullObject || algorithm === 'CRC64NVME' ? 'FULL_OBJECT' : 'COMPOSITE',
 });
 
-/** An upload can keep a checksum only with the value of each part. */
+/** The source's checksum, or undefined unless it includes a checksum for each part, which the upload needs. */
 const checksumOf = ({ layout }: UploadOptions): ChecksumRecord | undefined =>
   layout?.checksum?.parts?.length === layout?.parts?.length ? layout?.checksum : undefined;
 
@@ -67,7 +75,7 @@ export class MultipartUpload {
     return [...this.#parts.values()].sort((a, b) => a.partNumber - b.partNumber);
   }
 
-  /** The part belongs to the object only after `add`, so that the caller can verify the response. */
+  /** Uploads a part. `complete` includes it only if the caller passes it to `add`, after verifying the response. */
   send(partNumber: number, body: S3Body, own: Headers): Promise<Written> {
     const { s3, bucket, key, signal } = this.options;
     const value = this.#partChecksums.get(partNumber);
@@ -89,7 +97,7 @@ export class MultipartUpload {
 
   async complete(sizeBytes: number, own: Headers): Promise<Written> {
     const { s3, bucket, key, signal, retry = ONCE } = this.options;
-    // ETags that a proxy has removed from the responses come from a listing.
+    // A proxy may have stripped the ETag from an UploadPart response. Fetch missing ETags with ListParts.
     const untagged = this.parts.filter(({ etag }) => etag === '');
     const stored = untagged.length === 0 ? undefined : await this.storedParts();
     for (const part of untagged) this.add({ ...part, etag: stored?.get(part.partNumber)?.etag ?? '' });
@@ -101,7 +109,7 @@ export class MultipartUpload {
     return withRetry(() => s3.completeUpload(bucket, key, this.id, this.parts, options), signal, retry);
   }
 
-  /** Never rejects. Resolves to false if a later attempt may succeed. */
+  /** Never rejects. Resolves to false if the abort failed for a temporary reason and is worth retrying. */
   abort(): Promise<boolean> {
     const { s3, bucket, key } = this.options;
     return s3.dropUpload(bucket, key, this.id);

@@ -1,4 +1,4 @@
-/** Reads the content and the layout of a version through the S3 API. */
+/** Reads the content and the layout (part boundaries and checksum) of a version through the S3 API. */
 import { mapParallel, PUT_SIZE_MAX } from '../../base/index.js';
 import type { ChecksumAlgorithm, ChecksumRecord } from '../../format/index.js';
 import type { DigestName } from '../../hash/index.js';
@@ -30,7 +30,10 @@ export function headWithChecksum(version: RemoteVersion, partNumber?: number): P
   );
 }
 
-/** The content with this ETag, without its layout. */
+/**
+ * Returns a reader for the version, whose reads fail unless the object has this ETag. `parts` and `checksum` are left
+ * undefined; `remoteLayout` provides them.
+ */
 export function remoteContent(version: RemoteVersion, etag: string, size: number): VersionContent {
   const { s3, bucket, key, versionId, signal } = version;
   const headers = { ...version.headers, 'if-match': `"${etag}"` };
@@ -49,7 +52,10 @@ export function remoteContent(version: RemoteVersion, etag: string, size: number
   };
 }
 
-/** Without `read`, the layout has a checksum only if the server reports that of each part. */
+/**
+ * Returns the parts in which to send the version, and its checksum. An upload in parts needs each part's checksum. If
+ * the server does not report one, it is computed with `read`; without `read`, the layout then has no checksum.
+ */
 export async function remoteLayout(
   version: RemoteVersion,
   head: ObjectHead,
@@ -67,7 +73,10 @@ export function evenParts(length: number): VersionPart[] {
   }));
 }
 
-/** The source's parts if it reports them, so that the ETag stays the same. */
+/**
+ * The parts in which the source object was uploaded, or undefined if it has none or the server does not report them. A
+ * copy with the same parts gets the same ETag.
+ */
 async function ownParts(version: RemoteVersion, etag: string, sizeBytes: number): Promise<Part[] | undefined> {
   const numbers = Array.from({ length: Number(/-(\d{1,5})$/.exec(etag)?.[1] ?? 0) }, (_, index) => index + 1);
   let totalBytes = 0;
@@ -87,7 +96,10 @@ async function ownParts(version: RemoteVersion, etag: string, sizeBytes: number)
   return found.flat().map((part) => ({ ...part, start: (end += part.length) - part.length }));
 }
 
-/** A composite checksum is valid only for the source's own parts. */
+/**
+ * The source's checksum for an upload in `parts`, or undefined if the copy cannot keep it. For example, a composite
+ * checksum is valid only if the copy has the same parts as the source.
+ */
 async function checksumOf(
   head: ObjectHead,
   parts: readonly Part[] | undefined,
@@ -101,7 +113,8 @@ async function checksumOf(
   const isFullObject = count === undefined && head.headers['x-amz-checksum-type'] !== 'COMPOSITE';
   const whole = { algorithm, checksum: Buffer.from(value, 'base64'), isTrailing: false, isFullObject };
   if (parts === undefined) return isFullObject ? whole : undefined;
-  // Only CRCs can be combined from parts.
+  // A full-object checksum can be combined from parts only if it is a CRC. A composite checksum needs the source's
+  // original parts, which are those that have a `head`.
   if (isFullObject ? !name.startsWith('crc') : parts[0]?.head === undefined) return undefined;
   const sums: Uint8Array[] = [];
   for (const part of parts) {

@@ -1,4 +1,7 @@
-/** Sends an object version with its description and in its own parts, or a delete marker. */
+/**
+ * Sends a delete marker or an object version to another bucket. A version keeps its part boundaries and its
+ * description: metadata, tags, object lock and encryption settings.
+ */
 import { createHash } from 'node:crypto';
 import { isS3Error } from '../errors.js';
 import type { S3Body } from '../s3-request.js';
@@ -34,9 +37,9 @@ export interface VersionContent extends VersionLayout {
   readonly etag: string;
   /** The size that clients see. */
   readonly size: number;
-  /** The bytes that are sent. */
+  /** The number of bytes that are sent. */
   readonly length: number;
-  /** Each buffer is valid until the next. */
+  /** Reads a range of the content. Each buffer is valid only until the next is requested. */
   readonly read: (range: ByteRange) => AsyncIterable<Uint8Array>;
 }
 
@@ -50,7 +53,10 @@ interface OutgoingVersion extends VersionContent, VersionOrigin {
 const BUFFERED_BYTES_MAX = 256 * 1024;
 const THROTTLED_PIECE_BYTES = 16 * 1024;
 
-/** Holds no lock. Throws S3Error, ConnectionError, TransferRefusal, and what reading the object throws. */
+/**
+ * Sends the version without locking the source against concurrent writes. Throws S3Error, ConnectionError,
+ * TransferRefusal, or the error from `given.read`.
+ */
 export async function sendVersion(destination: Destination, given: OutgoingVersion): Promise<Outcome> {
   const isPlain = destination.protocol === 'plain';
   const ownId = isPlain || destination.assignsVersionId === true ? undefined : given.versionId;
@@ -63,7 +69,7 @@ export async function sendVersion(destination: Destination, given: OutgoingVersi
     versionId = object.parts === undefined ? await sendWhole(transfer) : await sendParts(transfer, object.parts);
   } catch (error) {
     if (!isPlain && isS3Error(error, 'PreconditionFailed')) return { wasSent: false, versionId: ownId };
-    // The client reports a body that cannot be read as a broken connection.
+    // The S3 client reports a failure to read the body as a broken connection, so prefer the original read error.
     throw bodies.failure ?? error;
   }
   if (ownId !== undefined && ownId !== 'null' && versionId !== ownId)
@@ -73,7 +79,7 @@ export async function sendVersion(destination: Destination, given: OutgoingVersi
   return { wasSent: true, versionId };
 }
 
-/** The description that a copy at the destination gets. */
+/** Adapts a description to what the destination accepts. */
 export function acceptedBy(
   { protocol, storageClass }: Destination,
   description: VersionDescription,
@@ -85,14 +91,16 @@ export function acceptedBy(
     lock: protocol === 'replica' ? lock : { ...lock, retention: activeLock(lock)?.retention },
     // Another service does not have this server's key names, and uses its default key.
     encryption: protocol === 'plain' ? encryption && { kind: encryption.kind } : encryption,
-    // The other classes are tiers, or exist only in the source's service.
+    // Of the source's storage classes, keep only REDUCED_REDUNDANCY. Other nonstandard classes name remote tiers, or
+    // exist only in the source's service.
     storageClass:
       storageClass || (description.storageClass === 'REDUCED_REDUNDANCY' ? 'REDUCED_REDUNDANCY' : undefined),
   };
 }
 
 /**
- * Send it only if the destination is known to lack the marker: on MinIO, the same request removes a marker that exists.
+ * Creates a delete marker with the given ID and time. Call this only if the destination is known to lack the marker: on
+ * MinIO, the same request removes a marker that exists.
  */
 export async function sendMarker(
   destination: Destination,
@@ -107,7 +115,10 @@ export async function sendMarker(
   await exchange(destination, key, { method: 'DELETE', query: { versionId }, headers, attempts: 1 });
 }
 
-/** A version ID for a version whose own cannot be kept. It is the same in every run, so a repeated copy adds no version. */
+/**
+ * Derives a UUID from `facts`, for a version whose original ID the destination cannot keep. The same facts give the
+ * same ID, so repeating a copy adds no second version.
+ */
 export function derivedVersionId(...facts: readonly (string | number)[]): string {
   const hex = createHash('sha256').update(JSON.stringify(facts)).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-8${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
@@ -139,7 +150,7 @@ async function sendWhole({ destination, object, bodies, ownId }: Transfer): Prom
     ...(checksum !== undefined && checksum.partCount === undefined && checksumHeader(checksum)),
     ...(await bodies.md5Header(range)),
   };
-  // Without its own ID, a repeated request would create a second version.
+  // If the destination assigns the version ID (`ownId` is undefined), a retry could create a second version.
   const attempts = destination.isRetried === true ? undefined : ownId === undefined ? 1 : 2;
   const request = { query: { versionId: ownId }, headers, body: await bodies.of(range), attempts };
   return (await exchange(destination, object.key, { method: 'PUT', ...request }))['x-amz-version-id']?.toString();
@@ -156,7 +167,8 @@ async function sendParts(
   const upload = await MultipartUpload.create({ s3, bucket, key, signal, layout: object }, creation, ownId);
   try {
     for (const part of parts) {
-      // MinIO would take an SSE-C part with the replication headers for ciphertext, and store it as it is.
+      // Send an SSE-C part without the replication headers. With them, MinIO would treat the part as already encrypted,
+      // and store it unchanged.
       const headers = { ...(destination.customerKey ?? later), ...(await bodies.md5Header(part)) };
       const { etag } = await upload.send(part.number, await bodies.of(part), headers);
       upload.add({ partNumber: part.number, etag });
@@ -195,7 +207,10 @@ class Bodies {
     return pieces.length === 1 && pieces[0] !== undefined ? pieces[0] : Buffer.concat(pieces);
   }
 
-  /** S3 requires it for an object with a lock, unless that is a replica. It costs a second read. */
+  /**
+   * Returns the Content-MD5 header if the version has a retention or legal hold, because S3 then requires it, except
+   * for replicas. Computing it costs a second read of the range.
+   */
   async md5Header(range: ByteRange): Promise<Headers> {
     const { destination, object } = this;
     const isLocked = (object.description.lock?.retention ?? object.description.lock?.legalHold) !== undefined;

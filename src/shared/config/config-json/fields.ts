@@ -1,6 +1,7 @@
 /**
- * Every field of MinIO's `config.json`, versions 1 (2015) to 33 (2019), and its current name. `*` stands for a target
- * name. In version 5, targets were loggers: `logger.amqp` is listed as `notify.amqp.1`, its name in later versions.
+ * Every field of MinIO's `config.json`, versions 1 (2015) to 33 (2019), and its current name. In a path, `*` matches
+ * any one segment, usually the name of a notification or log target. Version 5 kept notification targets under
+ * `logger`. They are listed here under their later names: `logger.amqp` as `notify.amqp.1`.
  */
 import type { SettingName } from '../table/index.js';
 
@@ -10,11 +11,17 @@ export type FieldKind = 'text' | 'switch' | 'number' | 'texts' | 'nanoseconds' |
 export interface Field {
   readonly path: string;
   readonly kind: FieldKind;
-  /** First and last version that had it. */
+  /** The first and last version of `config.json` that had this field. */
   readonly versions: readonly [number, number];
-  /** The current equivalent: a setting, an environment variable, or part of a string built from several fields. */
+  /**
+   * The current equivalent: a setting, an environment variable, or `part NAME` for one component of a database
+   * connection string, such as its host. Undefined if there is none.
+   */
   readonly to: SettingName | `MINIO_${string}` | `part ${string}` | undefined;
-  /** Why the field has no equivalent; empty if it did not configure the server. */
+  /**
+   * For a field without an equivalent: the explanation for the operator. Empty if the field never affected the server,
+   * and is dropped without a message.
+   */
   readonly gone?: string;
 }
 

@@ -1,8 +1,8 @@
 /**
  * Converts MinIO's `config.json` of 2015 to 2019, from its configuration directory or drives, to current settings.
  *
- * A target is one instance of a subsystem, such as `primary` in `notify_webhook:primary`. Every subsystem has an
- * unnamed one.
+ * A subsystem is a group of settings, such as `api`. A target is one instance of a subsystem, such as `primary` in
+ * `notify_webhook:primary`. Every subsystem also has an unnamed target.
  */
 import { closest, errorMessage, isRecord, UsageError } from '../../base/index.js';
 import { cut, shown } from '../config-target.js';
@@ -14,7 +14,7 @@ import { FIELDS, type Field, type FieldKind } from './fields.js';
 
 export interface ConfigJson {
   readonly version: number;
-  /** Values that are now set only through environment variables, mainly the root credentials. */
+  /** Values whose current equivalent is an environment variable, mainly the root credentials. By variable name. */
   readonly environment: Readonly<Record<string, string>>;
   readonly stored: StoredSettings;
   /** One message per invalid field, with its path; the other fields are still read. */
@@ -32,7 +32,7 @@ interface Leaf {
   readonly value: unknown;
 }
 
-/** A target found in the file, which may still be discarded. */
+/** A target found in the file. `#finished` discards it if it is only a placeholder. */
 interface Found {
   readonly subsystem: Subsystem;
   readonly target: string;
@@ -164,7 +164,10 @@ class Reader {
     return found;
   }
 
-  /** Omits default values, and targets that are disabled and unconfigured: every file has such placeholders. */
+  /**
+   * Returns a target's values to store, without those that equal the default. Returns none for a target that is
+   * disabled and lacks a required setting, because MinIO writes such placeholders to every file.
+   */
   #finished({ subsystem, path, values, parts }: Found): ReadonlyMap<string, string> {
     joinParts(subsystem.name, values, parts);
     const missing = subsystem.settings.filter(({ isRequired, key }) => isRequired === true && !values.has(key));
@@ -221,7 +224,7 @@ const WANTED: Readonly<Record<FieldKind, string>> = {
 const described = (name: string, value: unknown): string =>
   /password|secret|token/i.test(name) ? 'an invalid value' : valueText(value);
 
-/** Nested values are not written out: their depth has no limit. */
+/** Formats a value for a message. A nested value is not printed, because its depth has no limit. */
 const valueText = (value: unknown): string =>
   typeof value === 'object' && value !== null && Object.values(value).some((inner) => typeof inner === 'object')
     ? 'a nested value'
@@ -258,7 +261,7 @@ function parse(text: string, name: string): object {
   try {
     document = JSON.parse(text);
   } catch (error) {
-    // The rest of the message may quote secrets.
+    // Take only the position from the parser's message, because the rest of it may quote secrets.
     const at = /position (\d+)/.exec(errorMessage(error))?.[1];
     const line = at === undefined ? '' : ` at line ${text.slice(0, Number(at)).split('\n').length}`;
     throw new UsageError(
@@ -289,7 +292,10 @@ function leavesOf(value: object, path: readonly string[]): Leaf[] {
   });
 }
 
-/** Notification targets were originally loggers. */
+/**
+ * Converts a path of version 5, which kept notification targets under `logger`, to its later form: `logger.amqp.url`
+ * becomes `notify.amqp.1.url`.
+ */
 const sinceVersion6 = ([log = '', kind = '', ...rest]: readonly string[]): readonly string[] =>
   log === 'logger' && /^(amqp|elasticsearch|redis)$/.test(kind)
     ? ['notify', kind, '1', ...rest]

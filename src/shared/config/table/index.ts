@@ -33,7 +33,7 @@ export const SUBSYSTEMS = [
 ] as const;
 
 type NamesIn<S> = S extends Subsystem<infer Name, infer Key> ? `${Name}.${Key}` : never;
-/** `api.root_access` */
+/** A subsystem and one of its keys, such as `api.root_access`. */
 export type SettingName = NamesIn<(typeof SUBSYSTEMS)[number]>;
 
 /** The `comment` setting, which every subsystem has. */

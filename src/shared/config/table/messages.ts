@@ -192,7 +192,10 @@ const queue = [
   setting('queue_size', 'count', '100000', 'maximum number of queued records, and of dead letters'),
   setting('queue_dir', 'path', '', 'directory for undelivered records; if empty, the node’s first drive is used'),
 ] as const;
-/** Each record is sent in its own request, with the same retries as bucket notifications. */
+/**
+ * Delivery settings of the log webhooks. mts ignores those marked `idle`: it sends each record in its own request, and
+ * retries as it does for bucket notifications.
+ */
 const delivery = [
   ...queue,
   idle('batch_size', 'count', '1', 'records per batch'),

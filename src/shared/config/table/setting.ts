@@ -10,11 +10,14 @@ export interface Setting<Key extends string = string> {
   readonly isIdle?: true;
   /** Must not be empty if its subsystem is enabled. */
   readonly isRequired?: true;
-  /** Exported, but not shown. */
+  /** Included by `admin config export`, but hidden by `admin config get`. */
   readonly isSecret?: true;
   /** Deprecated: shown only if it is set. */
   readonly isFormer?: true;
-  /** MinIO reads it from the environment only and rejects it in an import, so it is shown only if it is set. */
+  /**
+   * Shown and exported only if it differs from the default, because MinIO rejects this key in an import. For example,
+   * MinIO reads some settings only from the environment.
+   */
   readonly isHiddenIfDefault?: true;
   /** Alternative environment variables. MINIO_<SUBSYSTEM>_<KEY> overrides them. */
   readonly variables?: readonly string[];
@@ -29,7 +32,7 @@ export interface Subsystem<Name extends string = string, Key extends string = st
   readonly isLive?: true;
   /** Supports several named targets, such as `notify_webhook:primary`. */
   readonly hasTargets?: true;
-  /** Set if the subsystem is unsupported: the consequence for the operator. */
+  /** Set if this server does not support the subsystem. The text tells the operator what that means. */
   readonly missing?: string;
   /** Deprecated. */
   readonly isFormer?: true;
@@ -48,7 +51,7 @@ export const setting = <const Key extends string>(
 /** A setting that is stored for MinIO only. */
 export const idle: typeof setting = (...columns) => ({ ...setting(...columns), isIdle: true });
 
-/** Reuses the settings of another subsystem as stored for MinIO only. */
+/** Returns copies of these settings with `isIdle` set, for a subsystem that this server stores but does not apply. */
 export const kept = <Key extends string>(settings: readonly Setting<Key>[]): readonly Setting<Key>[] =>
   settings.map((one) => ({ ...one, isIdle: true }));
 

@@ -33,7 +33,8 @@ export function schemaBuilders(): SchemaBuilders {
 }
 
 /**
- * An object with only these fields. An unknown field is reported before a missing one, as it is often its misspelling.
+ * An object with only these fields. An unknown field is reported before a missing one, because the unknown field is
+ * often a misspelling of the missing one.
  */
 function fields<Entries extends Valibot.ObjectEntries>(entries: Entries, options: NameOptions = {}): ObjectOf<Entries> {
   const v = valibot();
@@ -114,8 +115,8 @@ function converted<Input, Output>(schema: Schema<Input>, convert: (value: Input)
       return convert(dataset.value);
     } catch (error) {
       if (!(error instanceof StorageError || error instanceof UsageError)) throw error;
-      // Remove the mention of XML from the message: a document may be checked in its XML form, which its author never
-      // saw.
+      // Remove the leading sentence about XML and the final full stop. `convert` may validate a JSON document by
+      // converting it to XML, and the document's author never saw that XML.
       addIssue({ message: error.message.replace(/^The XML [^.]*\. |\.$/g, '') });
       return NEVER;
     }

@@ -6,7 +6,10 @@ import { jsonParts } from './json-size.js';
 import { documentText } from './json.js';
 import { readJson, type defineSchema } from './validate.js';
 
-/** Parsed values stay in memory. Several documents can share one budget. */
+/**
+ * The number of JSON values that may still be parsed. It bounds memory use, because all parsed values are kept. Several
+ * documents can share one budget.
+ */
 export interface ValueBudget {
   left: number;
 }

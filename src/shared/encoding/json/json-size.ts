@@ -1,14 +1,14 @@
 /** Bounds what parsing a large JSON text costs, with one fast pass that builds nothing. */
 import { SchemaError } from './error.js';
 
-/** The most values in a request's document that one call of `parseJson` may get. */
+/** The maximum number of values in one step, that is, in the text that one call of the JSON parser gets. */
 const VALUES_MAX = 200_000;
 const FIELDS_MAX = 60_000;
 const PART_LENGTH_MAX = 4 * 1024 * 1024;
 /** Limits for white space and escapes, which the parser handles slowly, character by character. */
 const SPACES_MAX = 64 * 1024;
 const STRING_LENGTH_MAX = 2 * 1024 * 1024;
-/** `jsonParts` divides an object at the first field after this many characters. */
+/** `jsonParts` starts a new part at the first top-level field after this many characters. */
 const PART_LENGTH = 32 * 1024;
 
 const [QUOTE, BACKSLASH, COMMA, COLON, NEWLINE, SPACE] = [0x22, 0x5c, 0x2c, 0x3a, 0x0a, 0x20];
@@ -18,7 +18,7 @@ const [BRACE_BIT, OPEN, CLOSE] = [0x20, 0x7b, 0x7d];
 export interface JsonPart {
   /** An object with some of the fields, or the whole document. */
   readonly text: string;
-  /** The number of lines before it. */
+  /** The number of lines in the document before this part. */
   readonly lineOffset: number;
   readonly valueCount: number;
 }

@@ -23,12 +23,12 @@ interface StoredDocumentOptions<Value> {
 }
 
 export interface StoredDocument<Value> {
-  /** A list has no field for a version, and is written without one. */
+  /** Adds the `version` field, unless the value is an array, which cannot hold one. */
   encode(value: Value): Uint8Array;
   /**
-   * Throws state-unreadable if the document is corrupt or has a newer version. The caller then stops the work that
-   * depends on the document, and neither overwrites nor removes it.
-   * @param path below `.minio.sys`
+   * Throws a StorageError with the code `state-unreadable` if the document is corrupt or has a newer version. The
+   * caller must then stop the work that depends on the document, and neither overwrite nor remove it.
+   * @param path the document's path below `.minio.sys`, for messages
    */
   decode(bytes: Uint8Array, path: string): Value;
 }
@@ -60,10 +60,13 @@ export function storedDocument<Value extends object>(options: StoredDocumentOpti
   };
 }
 
-/** Not `parseJson`: mts wrote the text, so line numbers do not help, and checkpoints are read every few seconds. */
+/**
+ * Uses JSON.parse instead of the slower `parseJson` of json.ts. mts wrote the text, so line numbers in errors would not
+ * help, and some documents, such as job checkpoints, are read every few seconds.
+ */
 function parse(bytes: Uint8Array): unknown {
   try {
-    // Copied because decoders reject shared memory.
+    // Copy the bytes, because TextDecoder rejects a view of a SharedArrayBuffer.
     return JSON.parse(new TextDecoder('utf-8', { fatal: true }).decode(new Uint8Array(bytes)));
   } catch {
     throw new SchemaError(bytes.length === 0 ? 'it is empty' : 'it is not valid JSON');

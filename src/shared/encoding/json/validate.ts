@@ -10,7 +10,10 @@ type LazySchema<Output> = () => Valibot.GenericSchema<unknown, Output>;
 /** The type of a valid document: `SchemaOutput<typeof schema>`. */
 export type SchemaOutput<Schema> = Schema extends LazySchema<infer Output> ? Output : never;
 
-/** Import valibot only as types and take its functions from `v`; otherwise every command pays for loading it. */
+/**
+ * Defines a schema that is built on first use. Callers must take valibot's functions from `v`, and import only types
+ * from valibot itself. Otherwise every command would load valibot at start-up.
+ */
 export function defineSchema<Output>(
   build: (v: SchemaBuilders) => Valibot.GenericSchema<unknown, Output>,
 ): LazySchema<Output> {
@@ -48,7 +51,7 @@ const TYPE_NAMES: Readonly<Record<string, string>> = {
   Array: 'a list',
 };
 
-/** For the checks to which a schema gives no message of its own. */
+/** The message for a failed check for which the schema specifies none. */
 function defaultMessage({ kind, type, expected, input }: Valibot.BaseIssue<unknown>): string {
   if (kind === 'schema') {
     const types = (expected ?? 'another type').replace(/^\((.*)\)$/, '$1').split(' | ');

@@ -1,6 +1,8 @@
 /**
- * XML in: a strict parser that turns a small document into a tree. It refuses document types (so no entity can be
- * declared), and stops at limits of size, depth and number of elements before memory is spent.
+ * A strict XML parser that turns a small document into a tree. It refuses DOCTYPE declarations, so no entity can be
+ * declared. It enforces limits on size, depth and number of elements before it allocates much memory.
+ *
+ * "Throws document-malformed" means a StorageError with that code.
  */
 import { createRequire } from 'node:module';
 import type * as Saxes from 'saxes';
@@ -15,15 +17,15 @@ const DEPTH_MAX = 12;
 const ELEMENTS_MAX = 100_000;
 /** The longest text is a key of 1,024 bytes, each of them escaped. */
 const TEXT_LENGTH_MAX = 16 * 1024;
-/** The message of S3. */
+/** The message that Amazon S3 returns with MalformedXML. */
 const NOT_WELL_FORMED = 'The XML you provided was not well-formed or did not validate against our published schema';
 /** The parser gets the text in slices of this length, so that a limit stops it before it has built much. */
 const SLICE_LENGTH = 16 * 1024;
 /** Far more than S3's documents have: one attribute for a namespace, and two on each grantee. */
 const ATTRIBUTES_MAX = 50_000;
 /**
- * Characters that can cost the parser ten times as much as others, so their number is limited. The limit allows 1,000
- * keys that consist only of them, with their indentation.
+ * Characters that can take the parser ten times as long as others. `COSTLY_MAX` limits their number in a document. It
+ * is enough for 1,000 object keys that consist only of these characters, plus the document's indentation.
  */
 const COSTLY = '&\r\n\t]-?';
 const COSTLY_MAX = 1_200_000;
@@ -86,7 +88,7 @@ export function parseXmlText(text: string, limits: XmlLimits): XmlElement {
   parser.on('cdata', (piece) => builder.text(piece));
   for (let at = 0; at < text.length; at += SLICE_LENGTH) {
     // Limit the text since the last tag here too. `refuseHuge` measures from one `<` to the next, so it misses a long
-    // comment, CDATA section or declaration that contains many of them.
+    // comment, CDATA section or declaration that contains many `<` characters.
     if (at - tagEnd > 2 * limits.textLength) throw tooLong(limits.textLength);
     parser.write(text.slice(at, at + SLICE_LENGTH));
   }

@@ -1,13 +1,17 @@
 /**
  * Structural validation of XML documents. Without it a misspelt element is ignored, which can widen a lifecycle rule,
  * remove a retention or delete the wrong version.
+ *
+ * Problems are thrown as a StorageError: `document-unserved` for an element that mts does not support, and
+ * `document-malformed` for any other violation of the schema.
  */
 import { shortened, StorageError, suggestion } from '../../base/index.js';
 import { malformed, parseRoot, type XmlElement } from './reader.js';
 
 /**
  * An element's content: a type, a list of valid values, or child elements. An empty element passes as any type; the
- * reader of the document decides what it means. 'unsupported' is a documented element that must be empty here.
+ * reader of the document decides what it means. 'unsupported' is for an element that S3 defines but mts does not
+ * implement, so it is accepted only if it is empty.
  */
 type Content = 'text' | 'integer' | 'boolean' | 'unsupported' | readonly string[] | XmlChildren;
 
@@ -23,8 +27,8 @@ export interface XmlSchema {
 }
 
 /**
- * Only a `new` document is checked against the schema. A stored document, or a server's response, may come from other
- * software and must stay readable.
+ * Only a `new` document, one that a user submits, is checked against the schema. `stored` is for a document from the
+ * drives or from a server's response, which other software may have written and which must stay readable.
  */
 export type DocumentSource = 'new' | 'stored';
 

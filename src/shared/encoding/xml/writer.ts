@@ -1,4 +1,4 @@
-/** XML out: elements are joined as text, in the order in which they are written, and only their content is escaped. */
+/** Writes XML by joining strings. Text content is escaped; element names are not. */
 
 export const XML_DECLARATION = '<?xml version="1.0" encoding="UTF-8"?>\n';
 const S3_NAMESPACE = 'http://s3.amazonaws.com/doc/2006-03-01/';
@@ -8,7 +8,7 @@ const NEEDS_ESCAPE = /[&<>"'\u0000-\u001f\ufffe\uffff\ud800-\udfff]/;
  * The same characters in Unicode mode, where the surrogate range matches only lone surrogates and spares valid pairs.
  */
 const ESCAPED = new RegExp(NEEDS_ESCAPE, 'gu');
-/** XML cannot represent the other characters that `ESCAPED` matches. */
+/** The escapes. A character that `ESCAPED` matches and that is not listed here cannot be represented in XML. */
 const ENTITIES: Readonly<Record<string, string>> = {
   '&': '&amp;',
   '<': '&lt;',
@@ -71,7 +71,7 @@ export function etagElement(etag: string): string {
   return `<ETag>&#34;${escapeXml(etag)}&#34;</ETag>`;
 }
 
-/** A long text as UTF-8 while it is being written, so that its pieces need not be kept. */
+/** Collects a long text in a growing UTF-8 buffer, so that the strings that were added need not stay in memory. */
 export class TextBytes {
   #bytes = Buffer.allocUnsafeSlow(64 * 1024);
   #length = 0;

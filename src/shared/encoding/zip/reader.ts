@@ -31,7 +31,7 @@ const LOCATOR_64_LENGTH = 20;
 const NAME_AND_EXTRA_MAX = 2 * 0xffff;
 /** A comment can follow the end record. */
 const TAIL_LENGTH = END_LENGTH + LOCATOR_64_LENGTH + 0xffff;
-/** About half a million files. */
+/** The size limit of the central directory, enough for about half a million files. */
 const DIRECTORY_BYTES_MAX = 64 * 1024 * 1024;
 const HEADERS_PER_TURN = 4096;
 
@@ -96,7 +96,10 @@ function zip64Values(extra: Buffer): number[] {
   return [];
 }
 
-/** A range of the archive that contains the file. Only its local header gives the exact position. @throws ZipError */
+/**
+ * A range of the archive that contains the file's local header and data. It may extend past the data, because the
+ * header's length is unknown until it is read. @throws ZipError
+ */
 export function rangeOf(file: ZipFile, archiveSize: number): { start: number; length: number } {
   const { offset, storedSize } = file;
   if (offset + LOCAL_LENGTH > archiveSize) throw damaged(file);

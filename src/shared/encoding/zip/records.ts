@@ -29,7 +29,10 @@ const SIZE_32_MAX = MAX32 - 2 ** 20;
 export interface FileRecord {
   readonly name: Buffer;
   readonly modifiedMs: number;
-  /** A streamed file is deflated, and its checksum and sizes follow its data in a descriptor. Others are stored. */
+  /**
+   * A streamed file is deflated, and its checksum and sizes follow its data in a data descriptor. Any other file is
+   * written uncompressed.
+   */
   readonly isStreamed: boolean;
   readonly offset: number;
   readonly crc: number;
