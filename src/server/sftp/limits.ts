@@ -6,9 +6,9 @@ export const LIMITS = {
   connections: 1024,
   /** Connections from one address that have not logged in. */
   loginsPerAddress: 128,
-  /** As in OpenSSH and MinIO. */
+  /** The time that a client has to log in, as in OpenSSH and MinIO. */
   loginMs: 120_000,
-  /** Per connection. An agent offers each of its keys. */
+  /** Per connection. The limit is high because each key that a client's SSH agent offers counts as an attempt. */
   loginAttempts: 20,
   /** The longest user name or password. */
   loginBytes: 1024,
@@ -16,9 +16,9 @@ export const LIMITS = {
   sessions: 10,
   handlesPerSession: 128,
   handlesPerNode: 2048,
-  /** As in OpenSSH. */
+  /** The largest SFTP packet, as in OpenSSH. */
   packetBytes: 256 * 1024,
-  /** The data of one read or write, which leaves space in the packet for its header. */
+  /** The data of one read or write. It is less than `packetBytes`, to leave space for the packet's header. */
   dataBytes: 255 * 1024,
   pathBytes: 4096,
   /** The bytes of writes that arrived out of order and wait for earlier ones. */

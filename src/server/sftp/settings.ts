@@ -16,7 +16,10 @@ export interface SftpSettings {
   readonly allowsPasswords: boolean;
 }
 
-/** By option: the default list, the algorithms that must be named to be used, and those that only MinIO has. */
+/**
+ * For each option: `usual` is the default list, `optional` algorithms are used only if the option names them, and
+ * `missing` algorithms are supported by MinIO but not by this server.
+ */
 const ALGORITHMS = {
   'kex-algos': {
     usual: [
@@ -55,7 +58,7 @@ const OPTIONS = [
   ...Object.keys(ALGORITHMS),
 ];
 
-/** Reads the key files. The last of a repeated option wins. Throws a UsageError. */
+/** Parses the options and reads the key files. The last of a repeated option wins. Throws a UsageError. */
 export async function readSftpSettings(words: readonly string[], log: Log): Promise<SftpSettings> {
   const options = new Map(words.map(parseOption));
   const keyFile = options.get('ssh-private-key');

@@ -6,7 +6,7 @@ type StatusName = keyof typeof STATUS;
 export class SftpError extends Error {
   override readonly name = 'SftpError';
 
-  /** @param s3Code of the S3 error that caused it */
+  /** @param s3Code the code of the S3 error that caused this error, if any */
   constructor(
     readonly status: StatusName,
     message: string,

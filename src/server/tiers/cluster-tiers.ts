@@ -1,4 +1,4 @@
-/** What the admin API needs of the tiers. */
+/** The operations on remote tiers that the admin API uses: configuration changes and transition statistics. */
 import type { Peer, PeerService } from '../../shared/net/index.js';
 import type { Store, TransitionCount } from '../../engine/store/index.js';
 import type { RemoteTiers } from './remote-tiers.js';
@@ -9,7 +9,7 @@ const DEADLINE_MS = 5000;
 
 export interface ClusterTiers {
   readonly admin: TierAdmin;
-  /** The recent transitions of all nodes that respond. */
+  /** The counts of lifecycle transitions in the last 24 hours, from all nodes that respond. */
   recentTransitions(): Promise<readonly TransitionCount[]>;
 }
 
@@ -19,7 +19,7 @@ interface Options {
   readonly cluster?: { readonly peers: readonly Peer[]; readonly service: PeerService } | undefined;
 }
 
-/** Also serves the requests of the other nodes. */
+/** Also registers the handler that reports this node's transition counts to the other nodes. */
 export function clusterTiers({ tiers, store, cluster }: Options): ClusterTiers {
   cluster?.service.handle(METHOD, () => store.tiering.recentTransitions());
   return {

@@ -1,6 +1,7 @@
 /**
- * tiers: the remote tiers of a deployment: their configuration in MinIO's format, and their buckets, which are reached
- * with the S3 client. The store decides what is written to and deleted from them (`store/tier/`).
+ * tiers: the remote tiers of a deployment. This module has their configuration, in MinIO's format, and accesses their
+ * buckets with the S3 client. The storage engine (`engine/store/tier/`) decides what is written to a tier and what is
+ * deleted from it.
  */
 export { clusterTiers, type ClusterTiers } from './cluster-tiers.js';
 export { TierError } from './errors.js';

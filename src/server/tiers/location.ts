@@ -1,7 +1,7 @@
 /** Where a tier keeps its objects. */
 import type { Tier, TierRemote } from '../../shared/format/index.js';
 
-/** Empty, or ends with a slash. */
+/** The tier's key prefix in its remote bucket. The result is empty or ends with a slash. */
 export function prefixOf({ Prefix }: TierRemote): string {
   const prefix = Prefix.replace(/\/$/, '');
   return prefix === '' ? '' : `${prefix}/`;

@@ -1,14 +1,17 @@
 /** Counts the reads from each tier, for metrics. */
 import { getOrInsert } from '../../shared/base/index.js';
 
-/** The upper bounds of MinIO's histogram. */
+/** The upper bounds of the buckets in the histogram of read durations. They are the same as MinIO's. */
 export const TIER_READ_BOUNDS_SECONDS: readonly number[] = [0.01, 0.1, 1, 2, 5, 10, 60, 300, 900, 1800, Infinity];
 
 /** The reads of one process since it started. */
 export interface TierReadCounts {
   readonly tier: string;
   failed: number;
-  /** For each time limit, the successful reads that completed within it. The last entry counts all successful reads. */
+  /**
+   * For each bound in `TIER_READ_BOUNDS_SECONDS`, the number of successful reads that took at most that long. The last
+   * entry therefore counts all successful reads.
+   */
   readonly within: number[];
 }
 

@@ -56,7 +56,8 @@ async function recallKey(
     const onMoved = (bytes: number): void => task.done({ objects: 1, bytes });
     await store.tiering.recall({ bucket, key, tier, signal: task.signal, onMoved });
   } catch (error) {
-    // These errors, and an offline tier, are temporary. Throwing them makes the job wait and continue at this key.
+    // Throwing a temporary error makes the job wait and continue at this key. The three codes below are temporary, and
+    // so is `tier-away` (the tier is offline), which is thrown as `timed-out`.
     if (!isStorageError(error) || ['aborted', 'write-quorum', 'timed-out'].includes(error.code)) throw error;
     if (error.code === 'tier-away') throw new StorageError('timed-out', error.message);
     if (error.code === 'bucket-not-found') return;

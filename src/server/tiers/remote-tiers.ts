@@ -1,4 +1,7 @@
-/** The tiers of a deployment, as the store uses them. Nothing is loaded before the first use. */
+/**
+ * Gives the object store (`Store`) access to the deployment's remote tiers. The tier configuration and the S3 client
+ * are loaded on first use.
+ */
 import { isStorageError, StorageError, type Clock } from '../../shared/base/index.js';
 import type { Kms } from '../../engine/content/index.js';
 import { encodeTierConfig, parseTierConfig, type TierLocation, type Tier } from '../../shared/format/index.js';
@@ -7,7 +10,10 @@ import { TierReadCounter } from './read-counts.js';
 import type { TierBucket } from './tier-bucket.js';
 
 export interface TierOptions {
-  /** The store that holds the configuration. It is opened after the tiers. */
+  /**
+   * Returns the store that holds the tier configuration. This is a function because the store is opened after
+   * `RemoteTiers` is constructed.
+   */
   readonly storeOf: () => Store;
   readonly kms: Kms | undefined;
   /** Additional CA certificates, PEM. */
@@ -24,7 +30,7 @@ export const TIERS = { encode: encodeTierConfig, decode: parseTierConfig };
  * unknown or rejects its credentials.
  */
 const CACHE_MS = 60_000;
-/** How services reject a deletion because of object lock or a policy. */
+/** The HTTP statuses with which S3 services refuse a deletion because of object lock or a policy. */
 const REFUSAL_STATUSES = [400, 403, 405, 409];
 
 /** Why this server cannot use a tier that MinIO configured; undefined if it can. */
@@ -169,10 +175,14 @@ async function ifRefused(name: string, bucket: TierBucket, cause: unknown, signa
   throw new StorageError('object-locked', `The tier ${name} refused to delete an object: ${message}`, { cause });
 }
 
-/** Clients do not see the tier's address; the log has the cause. */
+/**
+ * Converts the error of a request to a tier into a StorageError. The message omits the tier's address, because clients
+ * see it. The original error is kept as `cause`, for the log.
+ */
 function failure(name: string, cause: unknown, signal: AbortSignal | undefined): StorageError {
   if (signal?.aborted === true) return new StorageError('aborted', `The request to tier ${name} was canceled`);
-  // A StorageError comes from reading the local drives, not from the tier. The S3 client may have wrapped it.
+  // Pass a StorageError on unchanged. It was raised by this server, for example while reading the local drives for an
+  // upload, and the S3 client may have wrapped it.
   for (const error of [cause, (cause as Error).cause]) if (isStorageError(error)) return error;
   const isMissing = ['NoSuchKey', 'NoSuchVersion', 'InvalidRange'].includes(String((cause as { code?: unknown }).code));
   return isMissing

@@ -10,7 +10,7 @@ import type { TierBucket } from './tier-bucket.js';
 
 const TIERS_MAX = 1000;
 const NAME = /^[A-Z0-9][A-Z0-9_.-]{0,63}$/;
-/** The storage classes of the drives. */
+/** The storage classes of objects on the local drives. A tier's name is used as a storage class, so it must differ. */
 const RESERVED_NAMES = ['STANDARD', 'REDUCED_REDUNDANCY'];
 /** Objects of these classes cannot be read with GetObject. */
 const ARCHIVE_CLASSES = ['GLACIER', 'DEEP_ARCHIVE'];
@@ -91,7 +91,8 @@ export class TierAdmin {
 
   /** @param force remove it even if it holds data, which becomes unreadable */
   async remove(name: string, force: boolean): Promise<void> {
-    // A transition commits under the lock that `#change` holds, so none can complete after the tier was found empty.
+    // `#change` holds the lock on the tier configuration, which a lifecycle transition also needs to commit. So no
+    // transition can complete between the check that the tier is empty and the tier's removal.
     await this.#change(async (tiers) => {
       const tier = existing(tiers, name);
       if (!force && !(await this.#isEmpty(name, supported(name, tier), tiers)))

@@ -18,10 +18,12 @@ import { prefixOf } from './location.js';
 /** A part is held in memory, so that it can be sent with its MD5 and sent again. */
 const PART_BYTES_MIN = 16 * 1024 * 1024;
 const PARTS_MAX = 10_000;
-/** A repeated request can leave more than one version of a remote object. */
+/** The most versions of one remote object that `remove` deletes. A retried upload can leave more than one. */
 const VERSIONS_MAX = 32;
 const PROBE_OBJECT = 'probeobject';
-/** The object's own key is stored as metadata of the remote object, cut to this length to fit in S3's 2 KiB. */
+/**
+ * The key of the local object is stored in the remote object's metadata, cut to this length to fit S3's 2 KiB limit.
+ */
 const NAME_LENGTH_MAX = 1900;
 
 interface Part {
@@ -113,8 +115,8 @@ export class TierBucket {
   }
 
   /**
-   * Deletes every version of a remote object. That is safe because no other object has had its name. An object that
-   * does not exist counts as deleted.
+   * Deletes every version of a remote object. That is safe because the name of a remote object is never reused for
+   * another object. An object that does not exist counts as deleted.
    */
   async remove({ object, versionId, uploadSize = 0 }: TierObject, signal: AbortSignal): Promise<void> {
     if (this.#isIsolated) throw isolatedError('delete from tiers');
@@ -200,7 +202,7 @@ async function* partsOf(stream: AsyncIterable<Uint8Array>, partBytes: number): A
   };
   for await (const chunk of stream)
     for (let at = 0; at < chunk.length;) {
-      // The stream reuses its buffers.
+      // Copy the bytes, because the stream reuses its buffers.
       const piece = Buffer.from(chunk.subarray(at, at + partBytes - sizeBytes));
       chunks.push(piece);
       md5.update(piece);

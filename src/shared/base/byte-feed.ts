@@ -1,4 +1,7 @@
-/** Reads a stream of buffers, each valid until the next is requested, in pieces of any size. */
+/**
+ * Lets a caller read a stream in pieces of any size. The stream may reuse its buffers: each one needs to stay valid
+ * only until the next is requested.
+ */
 import { copyBytes } from './copy-bytes.js';
 
 export interface FeedProgress {

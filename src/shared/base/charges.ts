@@ -9,7 +9,8 @@ let isNotifying = false;
 let hasNewRoom = false;
 
 /**
- * Calls `listener` whenever a charge is released, until the returned function is called. Earlier listeners come first.
+ * Calls `listener` whenever a charge is released, until the returned function is called. Listeners are called in the
+ * order in which they were added.
  */
 export function onRoom(listener: () => void): () => void {
   listeners.add(listener);
@@ -70,15 +71,18 @@ export const charges = {
   memory,
   /** The state and the socket buffers of running requests. */
   requests: new Allowance(memory),
-  /** The blocks of uploads, and Select's threads. */
+  /** The data buffers of uploads, and the memory of the threads that run S3 Select queries. */
   buffers: new Allowance(memory),
   /** In file descriptors: the part files that uploads keep open, on the drives of any node. */
   partFiles: new Allowance(),
-  /** The resident size beyond which the system may kill this process. A query that would exceed it is refused. */
+  /**
+   * The resident size beyond which the system may kill this process. An S3 Select query that would exceed it is
+   * refused.
+   */
   residentBytesMax: Infinity,
   /**
-   * If the node runs several processes (request workers): the memory that each may use for Select queries at any time.
-   * Only one process at a time may use more, after it has asked the node for its turn.
+   * If the node runs several processes: the memory that each may use for S3 Select queries without coordinating with
+   * the others. A process that needs more must wait for its turn, which only one process of the node has at a time.
    */
   ownQueryBytes: Infinity,
   /** How long a request waits for room before it is refused. */

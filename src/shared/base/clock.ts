@@ -31,8 +31,8 @@ export function monotonicMs(): number {
 /** `Date.now()` and the high-resolution clock differ by less than this, unless the wall clock has been changed. */
 const DRIFT_MAX_NS = 5_000_000n;
 /**
- * If the clock is set back by more than this, mod times follow it. Otherwise they would be in the future until a
- * restart.
+ * If the system clock is set back by more than this, `nextModTimeNs` jumps back with it. If it kept increasing instead,
+ * new versions would get modification times in the future until the clock caught up or the server restarted.
  */
 const STEP_BACK_MAX_NS = 1_000_000_000n;
 

@@ -13,7 +13,7 @@ export function closest(typed: string, names: readonly string[]): string | undef
   return near !== undefined && near.distance <= Math.min(TYPING_ERRORS_MAX, typed.length - 1) ? near.name : undefined;
 }
 
-/** More valid names than this are not listed in a message. */
+/** A message lists at most this many valid names. */
 const LISTED_NAMES_MAX = 12;
 const QUOTED_LENGTH_MAX = 64;
 

@@ -3,7 +3,7 @@ import { createRequire } from 'node:module';
 import { extname } from 'node:path';
 import type * as Types from 'mime/types/standard.js';
 
-/** For these common extensions, mc stores another type than the table has. */
+/** For these common extensions, mc uses a different type than the `mime` package. mc's type takes precedence. */
 const AS_IN_MC: Readonly<Record<string, string>> = {
   aac: 'audio/x-aac',
   deb: 'application/x-debian-package',
@@ -23,7 +23,10 @@ const AS_IN_MC: Readonly<Record<string, string>> = {
 
 let table: readonly (readonly [type: string, extensions: readonly string[]])[] | undefined;
 
-/** Searches the package's data, because building its index would slow down the upload of a single file. */
+/**
+ * Searches the raw tables of `mime`. Its usual API first builds an index, which would slow down the upload of a single
+ * file.
+ */
 function listedType(extension: string): string | undefined {
   table ??= [
     createRequire(import.meta.url)('mime/types/standard.js') as typeof Types,

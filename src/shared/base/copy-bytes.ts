@@ -1,6 +1,7 @@
 /**
- * Fills `target` with the first bytes of `source`. With shared memory, `set` copies byte by byte if the two are aligned
- * differently; `fill` with a pattern as long as its target is one plain copy, three times as fast.
+ * Fills `target` with the first bytes of `source`. It avoids `Uint8Array.set`, which copies shared memory byte by byte
+ * if source and target are aligned differently. `Buffer.fill` with a pattern as long as the target does one plain copy,
+ * which is three times as fast.
  */
 export function copyBytes(source: Uint8Array, target: Uint8Array): void {
   if (target.length > 0) Buffer.from(target.buffer, target.byteOffset, target.length).fill(source);

@@ -1,7 +1,7 @@
 /**
- * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark, or UTF-16 (Windows), detected by its
- * mark or by the zero byte of an ASCII first character. The decoders of libraries detect only the mark, but the manual
- * promises UTF-16 in general, and `iconv -t UTF-16LE` writes no mark.
+ * Decodes a text file as editors save it: UTF-8 with or without a byte-order mark (BOM), or UTF-16, as on Windows.
+ * UTF-16 is detected by its BOM, or by the zero byte in the first character if that is ASCII. Libraries detect only the
+ * BOM, but the mts manual promises to read UTF-16 in general, and `iconv -t UTF-16LE` writes no BOM.
  */
 export function decodeText(bytes: Uint8Array, options: { readonly fatal?: boolean } = {}): string {
   const [first, second] = bytes;

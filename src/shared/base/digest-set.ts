@@ -1,6 +1,7 @@
 /**
- * A hash set of uniformly distributed numbers at 16 bytes each. A Set needs five times that, too much for millions of
- * files. Zero marks an empty slot, so it cannot be a member.
+ * A hash set of uniformly distributed 64-bit numbers, such as digests. It needs 16 to 32 bytes per member. A `Set`
+ * needs about 80, which is too much for the digests of millions of files. Zero marks an empty slot, so it cannot be a
+ * member.
  */
 export class DigestSet {
   size = 0;

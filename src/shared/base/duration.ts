@@ -26,8 +26,9 @@ export function parseGoDurationMs(text: string): number | undefined {
 }
 
 /**
- * The syntax of users: `7d10h31s` or `7 days 10 hours`, with w for 7 days and y for 365. It has no sign and no number
- * without a unit, because ages select objects for deletion.
+ * The syntax for durations that users type: `7d10h31s` or `7 days 10 hours`, with w for 7 days and y for 365. A sign or
+ * a number without a unit is invalid: these durations select objects for deletion by their age, so a misread value
+ * could delete the wrong objects.
  */
 export const parseDurationMs = (text: string): number | undefined => sumOf(text, COMPONENT);
 

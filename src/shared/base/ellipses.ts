@@ -1,7 +1,8 @@
 /**
- * Ranges in drive arguments: `{1...4}`, `{01...16}`, `{a...f}`. Decimal, or hexadecimal where a bound is no decimal number;
- * labels are padded to the width of the end when the start or the end has a leading zero. The leftmost range of an
- * argument varies fastest, so that neighbours lie on different hosts. As RELEASE.2025-10-15 expands them.
+ * Expands the ranges in drive arguments as MinIO RELEASE.2025-10-15 does: `{1...4}`, `{01...16}`, `{a...f}`. A range is
+ * decimal, or hexadecimal if one of its bounds is not a decimal number. If a bound has a leading zero, the numbers are
+ * padded with zeros to the width of the upper bound. The leftmost range of an argument varies fastest, so that
+ * consecutive drives of `http://host{1...4}/drive{1...4}` are on different hosts.
  */
 import { UsageError } from './errors.js';
 

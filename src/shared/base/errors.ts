@@ -3,7 +3,7 @@
  * status and error.
  */
 
-/** The errors of a single drive. Seen only by `drive`, `cluster` and `store`. */
+/** The errors of a single drive. Only the modules `drive`, `cluster` and `store` see them. */
 const DRIVE_ERROR_CODES = [
   'drive-not-found',
   'drive-unformatted',
@@ -29,7 +29,7 @@ const DRIVE_ERROR_CODES = [
 ] as const;
 export type DriveErrorCode = (typeof DRIVE_ERROR_CODES)[number];
 
-/** The only errors that leave the store. */
+/** Errors about buckets and objects. The `store` module throws only these to its callers, never a drive error. */
 const OBJECT_ERROR_CODES = [
   'bucket-not-found',
   'bucket-exists',
@@ -138,7 +138,10 @@ export interface StorageErrorDetails {
   readonly partNumber?: number | undefined;
   /** The mod time of the delete marker that was found instead of the requested object. */
   readonly modTimeNs?: bigint | undefined;
-  /** The replication status of that delete marker, or of a version's deletion that is still being replicated. */
+  /**
+   * Replication statuses: `ofMarker` is that of the delete marker that was found, and `ofDeletion` that of a version's
+   * deletion that is still being replicated.
+   */
   readonly replication?: { readonly ofMarker: string | undefined; readonly ofDeletion: string | undefined } | undefined;
   /** The drive's path or URL. */
   readonly drive?: string | undefined;
@@ -211,7 +214,7 @@ export function assert(claim: unknown, sentence: string): asserts claim {
 /**
  * The error of a server that was started with `--isolated`, and so changes nothing outside its own drives.
  *
- * @param action what the server does not do: `write to tiers`
+ * @param action the refused action, such as `write to tiers`
  */
 export function isolatedError(action: string): StorageError {
   return new StorageError(

@@ -1,2 +1,2 @@
-/** Root credentials that /etc/default/mts has contained as an example. The server refuses either word as its password. */
+/** The published example credentials of /etc/default/mts. The server refuses either value as its root password. */
 export const EXAMPLE_CREDENTIALS = { accessKey: 'change-me', secretKey: 'change-me-too' } as const;

@@ -1,6 +1,7 @@
 /**
- * Frees a buffer's memory immediately. V8 counts dead buffers against a small heap, and runs full collections
- * repeatedly while bodies stream through. The HTTP parser's buffers of 64 KiB would cause one for every 25 MB uploaded.
+ * Helpers that release memory early. V8 counts the memory of unreachable buffers when it decides to collect garbage, so
+ * with a small heap it runs full collections repeatedly while request bodies stream through. For example, the HTTP
+ * parser's buffers of 64 KiB would cause a full collection for every 25 MB uploaded.
  */
 import type { MessagePort } from 'node:worker_threads';
 
@@ -12,7 +13,10 @@ function createClosedPort(): MessagePort {
   return port2;
 }
 
-/** Detaches a buffer that has no other holder (its length becomes 0). A view of a larger buffer is left alone. */
+/**
+ * Frees the memory of `bytes` at once by detaching its buffer, whose length becomes 0. The caller must be the buffer's
+ * only user. Does nothing if `bytes` is a view of only a part of its buffer.
+ */
 export function freeMemory(bytes: Uint8Array): void {
   const { buffer } = bytes;
   if (bytes.byteLength === 0 || bytes.byteLength !== buffer.byteLength || !(buffer instanceof ArrayBuffer)) return;

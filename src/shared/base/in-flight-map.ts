@@ -1,8 +1,8 @@
 /**
- * A map for short-lived entries, such as the calls in progress, that lets deleted values be collected early. When a
- * plain `Map` resizes, its old table keeps its values and points to the new table. Once one table has reached V8's old
- * generation, all later values survive until the next full collection. Here each value is in a box that deletion
- * empties.
+ * A map for short-lived entries, such as the calls in progress, that lets deleted values be garbage-collected early.
+ * When V8 resizes a plain `Map`, the discarded hash table still references its values and the new table. Once a
+ * discarded table is in V8's old generation, it keeps all later tables and their values alive until the next full
+ * collection. This map therefore wraps each value in an object, and `delete` clears the wrapper's reference.
  */
 export class InFlightMap<K, V extends object> {
   readonly #entries = new Map<K, { value: V | undefined }>();

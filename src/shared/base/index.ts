@@ -1,6 +1,6 @@
 /**
- * base: errors, limits, clock, logging and key order, shared by all modules. It does no I/O and imports no other
- * module.
+ * base: errors, limits, clock, logging, key order and other small helpers that all modules share. It does no I/O and
+ * imports no other module of this project.
  */
 export { ByteFeed, type FeedProgress } from './byte-feed.js';
 export * from './charges.js';

@@ -75,7 +75,10 @@ class Cursor<T> {
   }
 }
 
-/** If one listing lacks the key, `nextKey` is the first greater key of that listing, if there is one. */
+/**
+ * A key with its entry in each listing. If one listing lacks the key, `nextKey` is the first greater key of that
+ * listing, if there is one.
+ */
 type MergedKey<A, B> = readonly [key: string, left: A | undefined, right: B | undefined, nextKey: string | undefined];
 
 /** Pairs two listings by key. Throws at a key that is out of order, because existing keys would appear to be missing. */

@@ -16,11 +16,12 @@ export const OBJECT_SIZE_MAX = 5 * 1024 * 1024 * 1024 * 1024;
 export const LIST_KEYS_MAX = 1000;
 /** MinIO's erasure sets hold 2 to 16 drives (one in single-drive mode). */
 export const SET_DRIVES_MAX = 16;
-/** The erasure block size of every server since 2021. */
+/** The erasure block size that mts uses, and that MinIO has used since 2021. */
 export const BLOCK_SIZE_BYTES = 1024 * 1024;
 
 /**
- * A transfer of this size is started at once, not batched until the end of the event loop's turn. The rest of the turn
- * may be milliseconds of socket writes, during which the other side would be idle.
+ * Messages to another node or to a drive's thread are normally batched until the end of the event loop's turn. A
+ * message that carries or requests at least this many bytes is sent without that wait: the rest of the turn may take
+ * milliseconds of socket writes, during which the receiver would be idle.
  */
 export const BULK_BYTES_MIN = 64 * 1024;

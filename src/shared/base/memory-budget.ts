@@ -12,7 +12,10 @@ let budgetBytes = 256 * MIB;
 
 export const memoryBudget = (): number => budgetBytes;
 
-/** The part of the budget for blocks that are being transferred. The rest holds blocks for slow clients. */
+/**
+ * The part of the budget for data that is actively being transferred. The rest of the budget holds downloaded data that
+ * slow clients have yet to receive.
+ */
 export const workingMemory = (): number => Math.min(budgetBytes / 2, WORKING_BYTES_MAX);
 
 export function setMemoryBudget(bytes: number): void {

@@ -1,4 +1,4 @@
-/** The most frequent value, for drives or records that disagree. The first wins a tie. */
+/** The most frequent value, for example among drives that disagree. In a tie, the value that occurs first wins. */
 export function mostFrequent<T>(values: readonly T[], keyOf: (value: T) => unknown = (value) => value): T | undefined {
   const found = new Map<unknown, { readonly value: T; count: number }>();
   for (const value of values) {

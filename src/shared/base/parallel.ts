@@ -1,4 +1,7 @@
-/** Runs a task for each item of a list or stream, a limited number at a time. `Slots` limits unrelated callers. */
+/**
+ * Runs a task for each item of a list or stream, a limited number at a time. For a limit that several independent
+ * callers share, use `Slots` (slots.ts) instead.
+ */
 import { assert } from './errors.js';
 
 /**
@@ -53,8 +56,9 @@ export async function mapParallel<T, R>(
 }
 
 /**
- * Yields the results in input order. Takes the next item only while the items in progress weigh less than `limit`. The
- * first failure ends it, after the work in progress has ended.
+ * Runs `work` on several items at once, and yields the results in input order. Takes the next item only while the total
+ * weight (`weightOf`) of the items that are started but not yet yielded is below `limit`. The first failure in input
+ * order is thrown after all started work has ended.
  */
 export async function* mapInOrder<T, R>(
   items: AsyncIterable<T> | Iterable<T>,
@@ -74,7 +78,7 @@ export async function* mapInOrder<T, R>(
     for await (const item of items) {
       const weight = weightOf(item);
       const result = work(item);
-      // It is awaited later; until then a rejection must not count as unhandled.
+      // `result` is awaited later. Until then, its rejection must not count as unhandled.
       result.catch(() => undefined);
       underWay.push({ result, weight });
       total += weight;

@@ -1,6 +1,7 @@
 /**
  * Pulls from `items` ahead of the reader, at most `limit` items, so that producing the items and processing them
- * overlap. `onItem` is called as soon as each item is pulled, and `onEnd` after the last.
+ * overlap. `onItem` is called as soon as each item is pulled, with `isFull` true if that item reaches the limit.
+ * `onEnd` is called when pulling ends, even if `items` has thrown or the reader has stopped.
  */
 export async function* readAhead<T>(
   items: AsyncIterable<T>,

@@ -1,11 +1,12 @@
 /**
  * Allocates buffers that live as long as a request. glibc cannot return freed memory that lies below an allocation in
  * use, so a process stays as large as at its busiest moment. During a burst of load (`setBurst`), each large buffer
- * therefore gets its own mapping, which returns to the system when it is freed. The page faults cost over a millisecond
- * per MiB, so a server that runs as a single process never does this.
+ * therefore gets its own memory mapping, which returns to the system when the buffer is freed. The page faults of a new
+ * mapping cost over a millisecond per MiB, so a server that is configured without worker processes never calls
+ * `setBurst`.
  */
 
-/** V8 maps whole pages for such a buffer, never moves it, and discards the pages that it shrinks by. */
+/** V8 gives a resizable buffer its own memory mapping and never moves it. Shrinking it releases the unused pages. */
 export type ResizableBuffer = ArrayBuffer & { resize(byteLength: number): void };
 export const ResizableBuffer = ArrayBuffer as unknown as new (
   size: number,

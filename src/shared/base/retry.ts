@@ -15,7 +15,10 @@ export const withJitter = (delayMs: number, fraction: number): number => delayMs
 /** 499 and 520 come from proxies, when they close a request or get no valid response from the server behind them. */
 const TRANSIENT_STATUSES: ReadonlySet<unknown> = new Set([408, 429, 499, 500, 502, 503, 504, 520]);
 
-/** Error codes of the network and of S3. S3 sends these with status 400 or 409, or after a 200. */
+/**
+ * The network and S3 error codes that are worth a retry. The S3 codes are needed because S3 can send them with a status
+ * that is not retried otherwise: 400, 409, or in the body of a 200 response.
+ */
 const TRANSIENT_CODES: ReadonlyMap<unknown, 'unreachable' | 'interrupted' | 'other'> = new Map([
   ['ECONNREFUSED', 'unreachable'],
   ['EHOSTUNREACH', 'unreachable'],
@@ -51,6 +54,9 @@ export const isUnreachableCode = (code: unknown): boolean => TRANSIENT_CODES.get
 /** The connection was closed before a complete response. */
 export const isInterruptedCode = (code: unknown): boolean => TRANSIENT_CODES.get(code) === 'interrupted';
 
-/** True if the server refused this request with the status and S3 error code, as opposed to being unavailable, overloaded or full. */
+/**
+ * True if the HTTP status and S3 error code mean that the server rejected this particular request. False if they mean
+ * that the server is unavailable, overloaded or full.
+ */
 export const isRejectionStatus = (status: number, code?: unknown): boolean =>
   status === 501 || (status < 500 && !isTransientStatus(status) && !isTransientCode(code));

@@ -1,4 +1,7 @@
-/** Cached state that other processes can change on the drives. Their notifications can be lost, so it also expires. */
+/**
+ * Caches state that other processes can change on the drives. Those processes announce their changes, but an
+ * announcement can be lost, so the cached value also expires.
+ */
 import type { Clock } from './clock.js';
 
 /** No request relies on a read that began longer ago than this. Time during which the process was suspended counts. */

@@ -1,6 +1,7 @@
 /**
- * A pool of shared memory, which other threads read and write in place. Fresh memory would cost as much as the copy that
- * is saved, and would be freed only when every thread that saw it has collected its garbage.
+ * A pool of shared memory, which other threads read and write in place, so that data need not be copied to them. The
+ * buffers are reused because allocating a new one costs as much as that copy would. Also, a shared buffer is freed only
+ * after every thread that received it has collected its garbage.
  */
 import { IdleRelease } from './free-memory.js';
 import { workingMemory } from './memory-budget.js';

@@ -24,7 +24,7 @@ const KEPT_BYTES_MIN = 8 * 1024 * 1024;
 /** The thread retains only this many buffers, the newest ones, so that those of finished requests can be freed. */
 const KEPT_MAX = 2;
 
-/** The side that has the chunks. */
+/** The side that sends chunks to the thread. */
 export class RangeSender {
   readonly #kept: SharedArrayBuffer[] = [];
   #next = 0;

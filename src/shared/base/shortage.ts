@@ -1,6 +1,6 @@
 /**
- * Overload: a lack of file descriptors or memory, or another server's request to slow down. It says nothing about the
- * state of a drive, a file or a server.
+ * Recognizes errors that come from overload: a lack of file descriptors or memory in this process (a "shortage"), or
+ * another server's request to slow down. Such an error does not mean that a drive, a file or a server is faulty.
  */
 import { errorCode } from './error-text.js';
 

@@ -1,9 +1,9 @@
-/** Human-readable sizes: powers of 1024, one decimal below ten, none above. */
+/** Formats and parses human-readable sizes. Output is in powers of 1024. */
 import { UsageError } from './errors.js';
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'] as const;
 
-/** `19 MiB`, `2.9 KiB`, `12 B`. */
+/** One decimal below 10, except for bytes, and none from 10 up: `2.9 KiB`, `19 MiB`, `12 B`. */
 export function formatSize(bytes: number): string {
   return sizeAndUnit(bytes).join(' ');
 }

@@ -9,7 +9,10 @@ export interface ThreadPoolOptions {
   readonly threadCountMax: number;
   /** A thread without jobs is stopped after this time, which frees its memory. */
   readonly idleMs?: number;
-  /** The idle time of the first thread in an empty pool, instead of `idleMs`. That thread gets all occasional jobs. */
+  /**
+   * Replaces `idleMs` for a thread that is started in an empty pool. Under light load, that thread gets all the jobs,
+   * so it may be worth keeping longer.
+   */
   readonly firstIdleMs?: number;
   readonly start: () => Worker;
 }
@@ -23,7 +26,10 @@ export class ThreadPool<Client extends object> {
     private readonly connect: (thread: PooledThread) => Client,
   ) {}
 
-  /** The thread with the fewest jobs, or a new one if all are busy and the limit allows it. Start a job on it at once. */
+  /**
+   * Returns the client of the thread with the fewest jobs, or of a new thread if all are busy and the limit allows it.
+   * The caller must start a job at once, because a thread's idle timer starts only when a job finishes.
+   */
   pick(): Client {
     let best: PooledThread | undefined;
     for (const thread of this.#clients.keys()) if (!best || thread.jobCount < best.jobCount) best = thread;

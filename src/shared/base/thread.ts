@@ -11,11 +11,11 @@ export function startThread(
   youngHeapMb: number,
   { oldHeapMb, ...options }: Pick<WorkerOptions, 'name' | 'workerData' | 'env'> & { readonly oldHeapMb?: number } = {},
 ): Worker {
-  // Create the flag that tells all threads of a burst of load now, because the new thread shares it only if it already
-  // exists.
+  // `burstFlag` creates the shared flag that tells all threads when the process is under a burst of load. Call it
+  // first, because the new thread shares the flag only if the flag exists when the thread starts.
   burstFlag();
   // Threads inherit Node's flags. After `node --input-type=module -e ...` the thread would fail to start, because Node
-  // rejects that flag for a script file, so it then gets no flags.
+  // rejects `--input-type` for a script file. In that case, start the thread without any flags.
   const isInherited = process.execArgv.some((flag) => flag.startsWith('--input-type'));
   return new (process.getBuiltinModule('node:worker_threads').Worker)(script, {
     ...options,

@@ -1,7 +1,8 @@
 /** The time that a piece of work still needs, once there is a basis for an estimate. */
 
 /**
- * An estimate needs one of these minimums of progress and time. The first seconds of a job go to setup, and say little.
+ * An estimate is given once the work has reached both the `share` and the `elapsedMs` of any one row. Earlier estimates
+ * would be unreliable, because a job spends its first seconds on setup.
  */
 const BASES = [
   { share: 0.5, elapsedMs: 0 },

@@ -20,16 +20,16 @@ export function booleanOf(text: string): boolean | undefined {
   return Object.hasOwn(BOOLEANS, text) ? BOOLEANS[text] : undefined;
 }
 
-/** The same for the switches among MinIO's settings, which are also on, off, enabled and disabled. */
+/** Like `booleanOf`, for MinIO's on/off settings, which also accept `on`, `off`, `enabled` and `disabled`. */
 export function switchOf(text: string): boolean | undefined {
   if (/^(on|enabled)$/i.test(text)) return true;
   return /^(off|disabled)$/i.test(text) ? false : booleanOf(text);
 }
 
 /**
- * Rewrites `--force=false` and `--force=true` to oclif's `--no-force` and `--force`; any other value of a boolean throws
- * a UsageError. A value from a flag's `options` gets the case that it has there. The flags passed to oclif must be
- * `lenient`.
+ * Rewrites `--force=false` and `--force=true` to oclif's `--no-force` and `--force`. A value that is not a boolean
+ * throws a UsageError. Also corrects the letter case of a value to match the flag's `options`: `--state Enable` becomes
+ * `--state enable`. Parse the result with flags from `lenient`, which accept the `--no-` forms.
  */
 export function spellValues(argv: readonly string[], flags: Readonly<Record<string, FlagKind>>): string[] {
   const known = new Map(
@@ -75,7 +75,10 @@ export function lenient<F extends object>(flags: F): F {
   ) as F;
 }
 
-/** The values parsed with `lenient` flags, each converted to the form that its flag declares. */
+/**
+ * `lenient` makes oclif return an array for every option. This keeps only the last value of each array, unless the
+ * original flag is declared as `multiple`.
+ */
 export function lastValues(
   values: Readonly<Record<string, unknown>>,
   flags: Readonly<Record<string, FlagKind>>,

@@ -17,7 +17,10 @@ export const isRecord = (value: unknown): value is Record<string, unknown> =>
 /** `1 drive`, `2 drives`. */
 export const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** Replaces `{name}` with its value, and `{count|file|files}` with a number and its noun. */
+/**
+ * Replaces `{name}` with the value of `name`, and `{count|file|files}` with the value of `count` and the singular or
+ * plural noun: `1 file`, `2 files`.
+ */
 export function fillPattern(
   pattern: string,
   valueOf: (name: string) => string | number,

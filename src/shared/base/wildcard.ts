@@ -9,14 +9,15 @@ const isPairAt = (text: string, at: number): boolean =>
 /** Up to 16 characters of literal text from a position of the pattern. The limit keeps the search for it linear. */
 const literalAt = (pattern: string, at: number): string => pattern.slice(at, at + 16).split(/[*?]/, 1)[0] ?? '';
 
-/** The work that a caller still permits. */
+/** Limits the CPU time of matching. `matchesWildcard` subtracts the steps that it takes. */
 export interface StepBudget {
   steps: number;
 }
 
 /**
  * True when the whole text fits the pattern. Time is linear if the pattern has one `*` and no `?`, and grows with the
- * product of both lengths at most. For untrusted patterns, pass a budget: once it is negative, the result is void.
+ * product of both lengths at most. For untrusted patterns, pass a budget. If `budget.steps` is negative afterwards,
+ * matching may have stopped early, and the caller must ignore the result.
  */
 export function matchesWildcard(pattern: string, text: string, budget?: StepBudget): boolean {
   let steps = (budget?.steps ?? Infinity) - 1;

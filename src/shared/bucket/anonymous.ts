@@ -153,7 +153,10 @@ function withoutListing(statement: Statement, onBucket: string, prefix: string):
   return others.length === 0 ? [] : [{ ...statement, Condition: { StringEquals: { 's3:prefix': others } } }];
 }
 
-/** True if anonymous clients already have all the permissions in `added`. */
+/**
+ * True if one of the statements already grants anonymous clients everything in `added`, without a condition. Always
+ * false if `added` has a condition.
+ */
 const isGiven = (statements: readonly Statement[], added: Statement): boolean =>
   isUnconditional(added) &&
   statements.some(

@@ -1,6 +1,6 @@
 /**
- * Bucket names as MinIO accepts them (S3: "Bucket naming rules"). Older servers were laxer, so the lax rule applies to
- * existing buckets and the strict one to new buckets.
+ * Bucket names as MinIO accepts them (S3: "Bucket naming rules"). Old MinIO releases allowed more names, so `LAX`
+ * applies to existing buckets and `STRICT` to new buckets.
  */
 import { StorageError } from '../base/index.js';
 
@@ -10,7 +10,7 @@ const IP_ADDRESS = /^\d{1,3}(\.\d{1,3}){3}$/;
 /** Names that paths of the server itself use. */
 const RESERVED = new Set(['minio', '.minio.sys']);
 
-/** True for a directory in a drive's root that can be a bucket. */
+/** True for a name that an existing bucket may have, and so for the name of a bucket's directory on a drive. */
 export function isBucketName(name: string): boolean {
   return (
     LAX.test(name) && !name.includes('..') && !name.includes('.-') && !name.includes('-.') && !IP_ADDRESS.test(name)

@@ -10,7 +10,7 @@ export const DAY_MS = 24 * 3_600_000;
 export interface DatedVersion {
   readonly modTimeMs: number;
   readonly isDeleteMarker: boolean;
-  /** The size and tags are read only once the version is due. */
+  /** `size` and `tags` may be lazy getters: they are read only after a rule's due time has been checked. */
   readonly size: number;
   readonly tags: ReadonlyMap<string, string>;
   /** True while a replication target lacks the version: it does not expire until then. */
@@ -55,12 +55,16 @@ export interface Expiry<V extends DatedVersion = DatedVersion> {
   readonly version: V;
   readonly ruleId: string;
   readonly dueMs: number;
-  /** `object`: an ordinary delete, which leaves a delete marker in a versioned bucket. */
+  /**
+   * What is deleted. `object`: an ordinary delete, which leaves a delete marker in a versioned bucket. `version`: this
+   * version, permanently. `all versions`: every version of the key, permanently.
+   */
   readonly takes: 'object' | 'version' | 'all versions';
 }
 
 /**
- * All expirations, or only those due at `nowMs`; earliest first. `versions` is every version of the key, newest first.
+ * The expirations that are due at `nowMs`, or all of them, due or not, if `nowMs` is undefined; earliest first.
+ * `versions` is every version of the key, newest first.
  */
 export function expiries<V extends DatedVersion>(
   rules: readonly LifecycleRule[],
@@ -158,7 +162,7 @@ function planOfOlder(
   return { dueMs: midnightAfter(replacedMs, noncurrent.days ?? 0, dayMs), takes: 'version' };
 }
 
-/** The maximum Date value. Rules use day counts beyond it to mean "never". */
+/** The maximum Date value. Due times are capped at it, because some rules use a huge number of days to mean "never". */
 const LAST_MS = 8.64e15;
 
 /** The UTC midnight after `days` full days have passed; `ms` itself for 0 days. */

@@ -9,13 +9,16 @@ const DAY_MS = 24 * 3_600_000;
 
 /** The conditions of a rule in the three places where a document can put them. */
 export interface FilterParts {
-  /** The Prefix directly inside the rule, as before 2016. */
+  /** The Prefix directly inside the rule, which is S3's deprecated form from before 2016. */
   readonly rulePrefix: string | undefined;
   readonly filter: LifecycleFilter | undefined;
   readonly and: LifecycleFilter | undefined;
 }
 
-/** All conditions apply. Throws document-malformed if there are two different prefixes. */
+/**
+ * Merges the three parts into one filter that requires all their conditions. Throws document-malformed if there are two
+ * different prefixes.
+ */
 export function mergedFilter({ rulePrefix, filter, and }: FilterParts): LifecycleFilter {
   const [prefix, other] = new Set([and?.prefix, filter?.prefix, rulePrefix].filter((text) => text));
   if (other !== undefined) throw invalid('Prefix may be given only once.');
@@ -27,7 +30,10 @@ export function mergedFilter({ rulePrefix, filter, and }: FilterParts): Lifecycl
   };
 }
 
-/** Throws document-malformed for several conditions outside And. Clients would keep only one, which widens the rule. */
+/**
+ * Throws document-malformed if a Filter has several conditions that are not combined in one And. A client that reads
+ * such a rule and writes it back would keep only one condition, so the rule would match more objects.
+ */
 export function checkFilterParts({ filter, and }: FilterParts): void {
   if (conditionCount(filter) + Math.min(conditionCount(and), 1) > 1)
     throw invalid('A Filter can have only one condition; combine multiple conditions with And.');
@@ -40,7 +46,7 @@ export function conditionCount(filter: LifecycleFilter | undefined): number {
 
 /**
  * Milliseconds since 1970. Undefined for an empty text and for the zero date, 0001-01-01, which Go and .NET write for
- * "no date", the latter shifted by its time zone. Throws document-contradictory.
+ * "no date". .NET shifts that date by the client's time zone, which can give 0000-12-31. Throws document-contradictory.
  */
 export function lifecycleDate(text: string | undefined): number | undefined {
   if (text === undefined || text === '' || /^(0001-01-01|0000-12-31)([T ]|$)/.test(text)) return undefined;

@@ -1,6 +1,6 @@
 /**
  * Lifecycle rules as JSON, in the form that mc and the AWS CLI print and read. As in Go, field names match in any
- * letter case, and null, `{}`, "", 0 and the zero date mean that a field is not set.
+ * letter case, and null, `{}`, "", 0 and Go's zero date (0001-01-01) mean that a field is not set.
  */
 import type * as Valibot from 'valibot';
 import { defineSchema, isXmlText, readJson, type Schema, type SchemaBuilders } from '../encoding/index.js';
@@ -26,7 +26,8 @@ export const lifecycleSchema = defineSchema((v) =>
   v.fields(
     {
       Rules: v.nullish(v.array(ruleSchema(v))),
-      // The AWS CLI prints it with the rules. As with MinIO, transitions have no default minimum size.
+      // This field is accepted because the AWS CLI prints it with the rules, but it is ignored: as with MinIO, objects
+      // of any size can be transitioned.
       TransitionDefaultMinimumObjectSize: v.nullish(v.oneOf(['varies_by_storage_class', 'all_storage_classes_128K'])),
     },
     ANY_CASE,
@@ -99,7 +100,10 @@ function ruleSchema(v: SchemaBuilders): Schema<LifecycleRule> {
   });
 }
 
-/** `"ExpiredObjectDeleteMarker": false` stays only if it is the rule's one action. */
+/**
+ * Drops an Expiration that has only `"ExpiredObjectDeleteMarker": false`, which does nothing. It is kept if the rule
+ * has no other action, because a rule needs at least one.
+ */
 function withoutIdleExpiration(rule: LifecycleRule): LifecycleRule {
   const others = [rule.noncurrent, rule.deleteMarkerDays, rule.abortUploadDays, ...rule.transitions];
   const hasOthers = [...others, ...rule.noncurrentTransitions].some((action) => action !== undefined);
@@ -196,7 +200,10 @@ function ruleJson(rule: LifecycleRule): object {
   };
 }
 
-/** mc has one transition of each kind; several need the list of the AWS CLI. */
+/**
+ * Writes a single transition as mc does (`Transition: {...}`). mc's form cannot hold several, so those are written as
+ * the AWS CLI does (`Transitions: [...]`).
+ */
 function oneOrList(name: string, entries: readonly object[]): object {
   return entries.length > 1 ? { [`${name}s`]: entries } : { [name]: entries[0] };
 }

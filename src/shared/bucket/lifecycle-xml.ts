@@ -80,7 +80,8 @@ function newRule(element: XmlElement): LifecycleRule {
   checkFilterParts(parts);
   const given = ruleOf(element, parts);
   const rule = withoutUnset(given);
-  // A zero beside another value stands for "not set". Alone it is a mistake, which S3 refuses.
+  // SDKs write 0 for fields that are not set, so a zero is ignored if its action or filter has another value. If the
+  // zero is the only value, as in an Expiration with just Days 0, it is a mistake, which S3 refuses.
   const isLoneZero = {
     "'Days' for Expiration": given.expiration?.days === 0 && rule.expiration === undefined,
     "'NoncurrentDays' for NoncurrentVersionExpiration": given.noncurrent?.days === 0 && rule.noncurrent === undefined,

@@ -8,9 +8,9 @@ import type { Tag } from './tags.js';
 export interface LifecycleFilter {
   readonly prefix?: string | undefined;
   readonly tags: readonly Tag[];
-  /** Bytes, exclusive. */
+  /** Matches objects that are strictly larger than this many bytes. */
   readonly sizeAbove?: number | undefined;
-  /** Bytes, exclusive. */
+  /** Matches objects that are strictly smaller than this many bytes. */
   readonly sizeBelow?: number | undefined;
 }
 
@@ -28,18 +28,18 @@ export interface LifecycleRule {
   readonly id: string;
   readonly isEnabled: boolean;
   readonly filter: LifecycleFilter;
-  /** The rule has a Prefix outside a Filter, as before 2016. */
+  /** The rule has no Filter element, and any Prefix is directly inside it: S3's deprecated form from before 2016. */
   readonly isOldForm: boolean;
   /** Applies to the current version. */
   readonly expiration?:
     | (Term & {
-        /** Removes a delete marker that has no version below it. */
+        /** Removes a delete marker that is the only remaining version of its key. */
         readonly deleteMarker?: boolean | undefined;
         /** Also deletes the noncurrent versions. */
         readonly allVersions?: boolean | undefined;
       })
     | undefined;
-  /** Days after which a delete marker and all older versions are deleted. */
+  /** The age in days at which a current delete marker is deleted, together with all older versions of its key. */
   readonly deleteMarkerDays?: number | undefined;
   readonly noncurrent?:
     | {
@@ -57,7 +57,9 @@ export interface LifecycleRule {
 
 export interface Lifecycle {
   readonly rules: readonly LifecycleRule[];
-  /** In MinIO's format. Not returned to clients. */
+  /**
+   * When the expiration rules last changed, as MinIO's timestamp text, for site replication. Not returned to clients.
+   */
   readonly expiryUpdatedAt?: string | undefined;
 }
 

@@ -16,12 +16,15 @@ import type { BucketSettings } from './settings.js';
 const DATE_SOURCES = ['EventTime', 'DeliveryTime'] as const;
 type DateSource = (typeof DATE_SOURCES)[number];
 
-/** Log objects are written to another bucket. */
+/** Where the bucket's access logs are written, as objects. */
 export interface BucketLogging {
   readonly targetBucket: string;
   /** The key prefix of the log objects. */
   readonly targetPrefix: string;
-  /** The date source for keys partitioned by source bucket and day after the prefix; undefined if not partitioned. */
+  /**
+   * Set for S3's PartitionedPrefix format, in which the key of a log object contains the source bucket and a date. The
+   * value says which date that is. Undefined for the SimplePrefix format.
+   */
   readonly partitionedBy: DateSource | undefined;
 }
 

@@ -1,13 +1,15 @@
 /**
  * Keeps the tags of a version consistent with MinIO replication targets. MinIO records no time for a removal of tags,
- * or for tags that mts sets there. So its report of a removal looks the same as a delayed old request, and an older
- * change from another site can overwrite a newer one there.
+ * or for tags that mts sets there. That causes two problems:
+ * - When MinIO replicates a version's metadata without tags, a client may have removed the tags there, or the request
+ *   may be a delayed one from before the tags arrived. The two cases look the same.
+ * - On MinIO, an older change from another site can overwrite a newer change from this site.
  *
- * Each site therefore records which tags it has delivered to which MinIO target. In both cases it then reads the
- * version on MinIO again, to see what really happened.
+ * Each site therefore records in the version which tags it has sent to which MinIO target. Such a record is a
+ * "delivery". It is "confirmed" unless an older change from another site may have overwritten the tags on the target.
  *
- * A delivery is confirmed unless an older change from another site may have overwritten it on the target. A check is
- * such a second read.
+ * When either problem may have occurred, the site reads the version on MinIO again to see which tags it really has.
+ * Such a read is a "check". A "transfer" is one attempt to replicate the version to one target.
  */
 import type { ObjectVersion, Version } from '../format/index.js';
 import {
@@ -34,7 +36,8 @@ export function tagDelivery(version: Version, arn: string): Delivery | undefined
 
 /**
  * True if the target is known to have received the current tags, so that only a client can have removed them there.
- * False while another target still lacks them, because a MinIO target without the tags can clear them on the others.
+ * False while any target still lacks the tags or has an unconfirmed delivery, because a MinIO target without the tags
+ * can clear them on the other targets by its own replication.
  */
 export function holdsOwnTags(version: Version, arn: string): boolean {
   const lacksTags = (one: string): boolean => isPendingFor(version, one) && tagDelivery(version, one) === undefined;
@@ -56,7 +59,8 @@ function pendingCheck<V extends Version>(version: V, arns: readonly string[]): V
 }
 
 /**
- * If the update from a source reports that there are no tags, schedules a check of the targets that received the tags.
+ * Call it after applying a metadata update from a replication source. If the update has newly reported that the source
+ * has no tags, schedules a check of the targets that have a confirmed delivery of the current tags.
  */
 export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion): ObjectVersion {
   if (tagRemovalNs(after) === undefined || tagRemovalNs(after) === tagRemovalNs(before)) return after;
@@ -68,7 +72,8 @@ export function afterReplicaUpdate(before: ObjectVersion, after: ObjectVersion):
 
 /**
  * The version after a client has removed its tags on MinIO. The removal's real time is unknown, so it is dated just
- * after the tags, and any other change wins. It counts as delivered, because MinIO sends it to the other MinIO targets.
+ * after the time when the tags were set. Any other change of the tags then wins over it. The removal is recorded as
+ * delivered to the MinIO targets that had the tags, because MinIO replicates it to them itself.
  */
 export function afterTagRemoval(settings: BucketSettings, key: string, before: ObjectVersion): ObjectVersion {
   const metaUser = new Map([...before.metaUser].filter(([name]) => name.toLowerCase() !== 'x-amz-tagging'));
@@ -85,13 +90,16 @@ export interface Transfer {
   readonly sent: Version;
   readonly arn: string;
   readonly isMinio: boolean;
-  /** The target is a peer site. Until this transfer, it may have been sending an older change to the other targets. */
+  /**
+   * The target is a peer in site replication. Until this transfer reached it, that peer may have been sending an older
+   * change to the other targets, so their deliveries become unconfirmed.
+   */
   readonly isSite: boolean;
-  /** The target has other tags, which the transfer has left as they are. */
+  /** The target's tags differ from the version's tags here, and the transfer has left them as they are. */
   readonly keepsOtherTags: boolean;
 }
 
-/** The version with the record of a successful transfer. */
+/** The version with its deliveries updated after a successful transfer. */
 export function afterTransfer(current: Version, { sent, arn, isMinio, isSite, keepsOtherTags }: Transfer): Version {
   if (current.kind !== 'object') return current;
   const [unsent, deliveries] = [unsentChanges(sent), deliveriesOf(current)];

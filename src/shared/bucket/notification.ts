@@ -24,11 +24,11 @@ export interface KeyFilter {
 export interface NotificationRule extends KeyFilter {
   readonly id: string;
   readonly events: readonly string[];
-  /** `primary:webhook`. */
+  /** The target's `NAME:TYPE` from its ARN, such as `primary:webhook`. */
   readonly target: string;
 }
 
-/** The AWS message, by which clients detect an existing rule: `mc event add --ignore-existing`. */
+/** The wording of AWS. Clients such as `mc event add --ignore-existing` look for it to detect that a rule exists. */
 const OVERLAP =
   'An object key name filtering rule defined with overlapping prefixes, overlapping suffixes, or overlapping combinations of prefixes and suffixes for the same event types.';
 
@@ -129,7 +129,10 @@ export function isKeyIn(key: string, { prefix, suffix }: KeyFilter): boolean {
 /** Caches parsed documents by their byte array. Changed settings have a new array, so no entry becomes stale. */
 const known = new WeakMap<Uint8Array, readonly NotificationRule[]>();
 
-/** Skips invalid stored rules, which could never match: MinIO accepts a prefix that no key can have, for example. */
+/**
+ * The bucket's notification rules. Invalid stored rules are skipped, because they could never match an event. For
+ * example, MinIO stores a rule with a prefix that no key can have.
+ */
 export function notificationRules({ documents }: Pick<BucketSettings, 'documents'>): readonly NotificationRule[] {
   const bytes = documents.get('NotificationConfigXML');
   if (bytes === undefined) return [];

@@ -90,8 +90,8 @@ export function retentionEnd({ unit, count }: DefaultRetention, fromMs: number):
 }
 
 /**
- * Object lock can be enabled only if all keys are versioned, and neither can be disabled afterwards. Throws
- * bucket-locked for new documents that violate this.
+ * Object lock can be enabled only if versioning is enabled for all keys. Afterwards, neither object lock nor versioning
+ * can be disabled. Throws bucket-locked if the new `documents` violate this.
  */
 export function checkObjectLock(
   bucket: string,

@@ -2,7 +2,7 @@
 
 /** As MinIO stores and returns it. 0 means no limit. */
 export interface Quota {
-  /** The name of `size` in releases before 2024; mc still sets it. */
+  /** The name of `size` in MinIO releases before 2024; mc still sets it. */
   readonly quota: number;
   readonly size: number;
   readonly rate: number;

@@ -17,13 +17,16 @@ export interface ReplicaUpdate {
   readonly metaUser: ReadonlyMap<string, string>;
   /** Form-encoded and empty for no tags; undefined if the source does not send them. */
   readonly tags: string | undefined;
-  /** Only the members that the source mentions. A `retention` that is present and undefined was removed. */
+  /**
+   * The object lock settings that the source sent. If `retention` is present but undefined, the source has removed the
+   * retention.
+   */
   readonly lock: { readonly retention?: Retention | undefined; readonly legalHold?: LegalHold };
-  /** When each property changed on the source; without a time, it is as old as the version. */
+  /** When each property changed on the source. A property without a time counts as set when the version was written. */
   readonly changeTimesNs: Readonly<Partial<Record<ReplicatedProperty, bigint>>>;
-  /** The time of the version on the source. */
+  /** The modification time of the version on the source. */
   readonly writtenNs?: bigint | undefined;
-  /** The source is an mts site, which also dates a removal of tags. */
+  /** The source is an mts site. Unlike MinIO, mts sends a removal of tags with the time of the removal. */
   readonly isFromMts?: boolean;
 }
 
@@ -34,8 +37,9 @@ const USER_METADATA = /^x-(?:amz|minio)-meta-/i;
 /**
  * The metadata of the version after the update. Tags, retention and legal hold each keep their local value if it
  * changed later than on the source. With equal times the update wins, because MinIO sends a removal of tags with the
- * time at which they were set; but weakening a lock needs a later time. Throws object-locked if that lock is a
- * retention that cannot be bypassed.
+ * time at which the tags were set. The exception is an update that weakens the retention or legal hold: it needs a
+ * strictly later time. Throws object-locked if an accepted update shortens, removes or changes the mode of an unexpired
+ * retention that the requester (`asking`) cannot bypass.
  */
 export function updatedReplica(
   current: Metadata & Pick<ObjectVersion, 'modTimeNs' | 'versionId'>,
@@ -52,8 +56,9 @@ export function updatedReplica(
   const accept = (property: ReplicatedProperty): boolean => {
     const shownNs = update.changeTimesNs[property] ?? (isReplacedWrite ? writtenNs : current.modTimeNs);
     const ownNs = changeTimeNs(current, property);
-    // If the source's clock is behind, its first change can be dated before the version itself; accept it anyway. Not
-    // for a null version, where such a change may belong to an earlier write of the key.
+    // If the source's clock is behind, the first change of a property can be dated before the version itself. Accept it
+    // anyway, by giving it the version's time. A null version is excluded, because there such a change may belong to an
+    // earlier write of the key.
     const isFirst = ownNs === current.modTimeNs && current.versionId !== NULL_VERSION_ID;
     const sentNs = isFirst && shownNs < ownNs ? ownNs : shownNs;
     const isWeaker = property !== 'tags' && weakensLock(lockOf(current.metaUser), update.lock, property);
@@ -84,7 +89,11 @@ export function weakensLock(before: VersionLock, after: VersionLock, property: k
   return to === undefined || to.untilMs < from.untilMs || (from.mode === 'COMPLIANCE' && to.mode !== from.mode);
 }
 
-/** User metadata is replaced as a whole if any is sent. Other entries stay unless sent: MinIO omits `Expires`. */
+/**
+ * Merges the sent entries into the stored ones. If any user metadata (`x-amz-meta-*`, `x-minio-meta-*`) is sent, it
+ * replaces all stored user metadata. Other stored entries stay unless they are sent, because MinIO leaves `Expires` out
+ * of its updates.
+ */
 function overlaid(stored: Metadata['metaUser'], sent: Metadata['metaUser']): Map<string, string> {
   const names = new Set([...sent.keys()].map((name) => name.toLowerCase()));
   const replacesUserMetadata = [...names].some((name) => USER_METADATA.test(name));

@@ -1,23 +1,30 @@
 /**
- * The replication state of a version, as MinIO stores it in the version's internal metadata.
+ * The replication state of a version, which is stored in its internal metadata. All names below have the prefix
+ * `x-minio-internal-`. The properties of a version are its tags, retention and legal hold. A tombstone is a hidden
+ * record that stands for a deleted version until the deletion is replicated. A plain S3 target is a service other than
+ * MinIO and mts.
  *
- * | name after `x-minio-internal-` | side   | value                                                                 |
- * |---|---|---|
- * | `replication-status`           | source | `ARN=STATUS;` for each target; a bare status on drives of old releases |
- * | `replication-timestamp`        | source | when that status was written                                          |
- * | `replica-status`               | target | `REPLICA`                                                             |
- * | `replica-timestamp`            | target | when the version or a change of it was last received                  |
- * | `purgestatus`                  | source | as `replication-status`, for a deletion that some target still lacks  |
- * | `tagging-timestamp`, `objectlock-retention-timestamp`, `objectlock-legalhold-timestamp` | both | last change |
- * | `replication-remote-versions`  | source | `ARN=VERSION;` for plain S3 targets, which assign IDs; not MinIO's     |
- * | `replication-exempt`           | both   | `ARN;` for targets that must not get it as an existing object; not MinIO's |
- * | `replication-changes`          | source | the properties that changed since all targets last had it; not MinIO's |
- * | `replication-kept-until`       | source | until when a delete marker must not expire; not MinIO's               |
- * | `replication-deliveries`       | source | `ARN=TIME;` of the tags sent to MinIO, `TIME?` if unconfirmed; not MinIO's |
- * | `replication-tag-removal`      | target | when a source last sent a removal of tags that looked outdated; not MinIO's |
+ * Entries that MinIO uses too:
+ * - `replication-status`, on the source: `ARN=STATUS;` for each target. Old MinIO releases wrote only `STATUS`.
+ * - `replication-timestamp`, on the source: when that status was written.
+ * - `purgestatus`, on the source: like `replication-status`, for a deletion that some target still lacks.
+ * - `replica-status`, on the target: `REPLICA`.
+ * - `replica-timestamp`, on the target: when the version or a change of it was last received.
+ * - `tagging-timestamp`, `objectlock-retention-timestamp` and `objectlock-legalhold-timestamp`, on both sides: when
+ *   that property last changed.
  *
- * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated. A plain S3 target
- * is a service other than MinIO and mts.
+ * Entries that only mts uses:
+ * - `replication-remote-versions`, on the source: `ARN=VERSION;` for each plain S3 target, because such a target gives
+ *   its copy a version ID of its own.
+ * - `replication-exempt`, on both sides: `ARN;` for each target that must not get this version through a rule that
+ *   replicates existing objects.
+ * - `replication-changes`, on the source: the properties that have changed since all targets were last up to date.
+ * - `replication-queued`, on the source: when a backdated tombstone was created (see `queuedTimeNs`).
+ * - `replication-kept-until`, on the source: the time before which lifecycle rules must not remove this delete marker.
+ * - `replication-deliveries`, on the source: `ARN=TIME;` for each MinIO target, where TIME is the change time of the
+ *   tags that were last sent there. A `?` after TIME means that `Delivery.isConfirmed` is false.
+ * - `replication-tag-removal`, on the target: when a source last sent a removal of the tags that was not applied
+ *   because it looked older than the tags here.
  */
 import { createHash } from 'node:crypto';
 import { findName, NS_PER_SECOND, nsToMs, nsToRfc3339, rfc3339ToNs } from '../format/index.js';
@@ -82,7 +89,8 @@ export function isReplica({ metaSys, metaUser }: StoredVersion): boolean {
 
 /**
  * True if a target that the bucket still replicates to lacks the version or its last change. Also true for every
- * version while the bucket has yet to receive a peer site's existing versions, because some may be of the same key.
+ * version while the bucket has yet to receive a peer site's existing versions, because those may include other versions
+ * of the same key.
  */
 export function awaitsReplication(version: StoredVersion, settings: BucketSettings): boolean {
   const document = settings.documents.get('ReplicationConfigXML');
@@ -98,7 +106,7 @@ export const keptMarkerMetadata = (untilNs: bigint): InternalMetadata =>
 
 export const keptUntilMs = ({ metaSys }: StoredVersion): number => nsToMs(timeOf(metaSys, KEPT_UNTIL) ?? 0n);
 
-/** Internal metadata with the mark of a replica that is received now. */
+/** The internal metadata with the status `REPLICA`, and `nowNs` as the time of receipt. */
 export function markedAsReplica(metaSys: InternalMetadata, nowNs: bigint): InternalMetadata {
   return withText(withText(metaSys, REPLICA_STATUS, 'REPLICA'), REPLICA_TIME, nsToRfc3339(nowNs));
 }
@@ -120,9 +128,10 @@ export function withChangeTime(metaSys: InternalMetadata, property: ReplicatedPr
 }
 
 /**
- * The time to record for a client's change. It is later than the previous change, even if a faster clock dated that
- * one. For tags, up to a millisecond derived from their hash is added: a receiver accepts tags with an equal time, so
- * two sites that set different tags at the same time would otherwise swap them.
+ * The time to record for a client's change. It is always later than the previous change, even if that was dated by a
+ * server whose clock is ahead. For tags, up to a millisecond derived from their hash is added, so that different tags
+ * get different times. A target accepts tags whose time equals that of its own, so two sites that set different tags at
+ * the same time would otherwise each end up with the other's tags.
  */
 export function nextChangeTimeNs(
   before: TimedVersion,
@@ -138,7 +147,7 @@ export function nextChangeTimeNs(
 /**
  * The internal metadata after a client changed a property. A replicated version records the time, so that an older
  * change from another server cannot undo this one.
- * @param tags the new ones, form-encoded
+ * @param tags the new tags, form-encoded
  */
 export function afterLocalChange(
   version: TimedVersion,
@@ -158,7 +167,7 @@ export function wasChanged(version: TimedVersion, property: ReplicatedProperty):
 /** The properties that a client changed here, and that some target may lack. */
 export function unsentChanges(version: TimedVersion): ReplicatedProperty[] {
   if ([...targetStatuses(version).values()].every((status) => status === 'COMPLETED')) return [];
-  // MinIO and earlier releases keep no list.
+  // MinIO and earlier mts releases do not write this list. Without it, every property that was ever changed counts.
   const listed = textOf(version.metaSys, CHANGES)?.split(',');
   return REPLICATED_PROPERTIES.filter((property) => listed?.includes(property) ?? wasChanged(version, property));
 }
@@ -169,7 +178,7 @@ export function withUnsentChanges(metaSys: InternalMetadata, changes: readonly R
 
 /** What a MinIO target has received from this server. */
 export interface Delivery {
-  /** The time of the last tags; 0 if it has received only a lock. */
+  /** The change time of the tags that were last sent; 0 if only a retention or legal hold was sent. */
   readonly tagsNs: bigint;
   /** False if an older change from another site may have overwritten the delivered one on the target. */
   readonly isConfirmed: boolean;
@@ -204,7 +213,7 @@ export function withTagRemoval(version: TimedVersion, nowNs: bigint): InternalMe
 
 export type SourceStatus = Exclude<ReplicationStatus, 'REPLICA'>;
 
-/** By the ARN of the target; the empty ARN stands for the only target of an old release. */
+/** By the ARN of the target. The ARN is empty for a status from an old MinIO release, which had only one target. */
 type TargetStatuses = ReadonlyMap<string, SourceStatus>;
 
 export function statusOf(version: StoredVersion, arn: string): SourceStatus | undefined {
@@ -233,7 +242,10 @@ export function withStatus<V extends Version>(version: V, arn: string, status: S
   return { ...version, metaSys, metaUser };
 }
 
-/** The version without the unfinished states of targets that no rule names any more, which would never change. */
+/**
+ * The version without the PENDING and FAILED statuses of targets that are not in `arns`, the targets of the bucket's
+ * rules. Nothing is sent to a former target, so its status would never become COMPLETED.
+ */
 export function withoutFormerTargets<V extends Version>(version: V, arns: readonly string[]): V {
   const statuses = targetStatuses(version);
   const kept = [...statuses].filter(([arn, status]) => arn === '' || status === 'COMPLETED' || arns.includes(arn));
@@ -242,9 +254,9 @@ export function withoutFormerTargets<V extends Version>(version: V, arns: readon
 }
 
 /**
- * What remains of a deleted version until its targets have deleted it too: a hidden delete marker with the version's
- * ID. It is older than every version, so the previous one becomes current at once, and it holds no data. MinIO treats it
- * like its own pending deletions.
+ * The tombstone that replaces a deleted version until the targets have deleted the version too: a hidden delete marker
+ * with the version's ID and no data. It is dated before every real version, so the key's previous version becomes
+ * current at once. MinIO treats it like its own pending deletions.
  */
 export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedNs: bigint): DeleteMarker {
   // MinIO spells this one status differently for deletions.
@@ -258,15 +270,17 @@ export function tombstoneOf(version: Version, statuses: TargetStatuses, deletedN
 }
 
 /**
- * The modification time that marks a placeholder. MinIO cannot delete a delete marker with the null version ID, so
- * replication overwrites the marker with an empty object and deletes that. This time is older than every version. The
- * extra nanosecond tells it from a file that a tool has dated to the first second of 1970.
+ * The modification time that identifies a placeholder object. MinIO cannot delete a delete marker with the null version
+ * ID, so replication overwrites the marker with an empty object, the placeholder, and deletes that. This time is older
+ * than every real version. The extra nanosecond distinguishes a placeholder from a real file that a tool has dated to
+ * exactly 1970-01-01T00:00:01Z.
  */
 export const PLACEHOLDER_TIME_NS = NS_PER_SECOND + 1n;
 
 /**
- * When a tombstone was created, which tells how long its deletion has been pending. Set only on a tombstone that is
- * dated back to the time of the deleted version, as for a forwarded deletion of a null version.
+ * When a tombstone was created, which shows how long its deletion has been pending. Usually `replication-timestamp` has
+ * that time, and this one is undefined. It is set only if `replication-timestamp` was backdated to the deleted
+ * version's modification time, as when a site forwards the deletion of a null version.
  */
 export const queuedTimeNs = ({ metaSys }: StoredVersion): bigint | undefined => timeOf(metaSys, QUEUED_TIME);
 
@@ -274,7 +288,7 @@ export function withQueuedTime(tombstone: DeleteMarker, nowNs: bigint): DeleteMa
   return { ...tombstone, metaSys: withText(tombstone.metaSys, QUEUED_TIME, nsToRfc3339(nowNs)) };
 }
 
-/** A deleted version as a tombstone with a target's status. */
+/** The tombstone of a deleted version, with a new status of the deletion for the target `arn`. */
 export function withPurgeStatus(version: Version, arn: string, status: SourceStatus, nowNs: bigint): DeleteMarker {
   const statuses = replacing(parseStatuses(textOf(version.metaSys, PURGE_STATUS) ?? ''), arn, status);
   return tombstoneOf(version, statuses, sentTimeNs(version) ?? nowNs);

@@ -1,5 +1,6 @@
 /**
- * Which targets a change must reach, and what a target still lacks of a stored version.
+ * Decides which replication targets a change must reach, and what a target still lacks of a stored version. The
+ * `after...` functions return the record to store after a change, with the status PENDING for each of those targets.
  *
  * A tombstone is a hidden record that stands for a deleted version until the deletion is replicated.
  */
@@ -128,8 +129,9 @@ export function afterDeletion(
   version: Version,
   nowNs: bigint,
 ): DeleteMarker | undefined {
-  // The deletion goes to the targets whose rules match now, and also to those that have a status for the version. A tag
-  // filter may no longer match: the tags may have changed since the version was sent, and a delete marker has none.
+  // The deletion goes to the targets whose rules match now, and also to those for which the version has a replication
+  // status. Their rules may no longer match because of a tag filter: the tags may have changed since the version was
+  // sent, and a delete marker has no tags.
   const matching = decidingRules(settings, key, tagsOf(version));
   const sent = decidingRules(settings, key, undefined, ({ arn }) => statusOf(version, arn) !== undefined);
   const rules = [...matching, ...sent.filter(({ arn }) => !matching.some((rule) => rule.arn === arn))];
@@ -148,8 +150,8 @@ export function afterSiteDeletion(settings: BucketSettings, version: Version, no
   if (arns.length < 2) return undefined;
   const statuses = new Map(arns.map((arn) => [arn, 'PENDING'] as const));
   if (version.versionId !== NULL_VERSION_ID) return tombstoneOf(version, statuses, nowNs);
-  // Deleting a null version must spare any later null version. The time of the original deletion is unknown, so use the
-  // version's own time.
+  // The forwarded deletion must not remove a null version that was written later, so its date matters. The time of the
+  // original deletion is unknown, so date it to the deleted version's own modification time.
   return withQueuedTime(tombstoneOf(version, statuses, version.modTimeNs), nowNs);
 }
 
@@ -169,7 +171,7 @@ export function isPendingFor(version: Version, arn: string): boolean {
   return isOpen(isPurged(version.metaSys) ? purgeStatusOf(version, arn) : statusOf(version, arn));
 }
 
-/** False if the version has changed since it was read, so that its transfer must be repeated. */
+/** False if the version has changed since it was read for replication (`sent`). It must then be sent again. */
 export function isUnchanged(sent: Version, current: Version): boolean {
   if (isPurged(sent.metaSys) || isPurged(current.metaSys)) return isPurged(sent.metaSys) && isPurged(current.metaSys);
   return (
@@ -195,13 +197,13 @@ export function pendingSinceMs(
   if (statusOf(version, arn) !== undefined || !isExistingFor(settings, key, version, arn)) return undefined;
   const rulesMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
   const arrivedMs = nsToMs(receivedTimeNs(version) ?? version.modTimeNs);
-  // The version has no status for this target, but a rule for existing objects covers it. A client's version is always
-  // sent. A replica, or a delete marker of a lifecycle rule, is sent only if it is older than the rules. A marker
-  // counts as a client's if it has a status for another target; its time cannot decide, because it may be in the
-  // future.
+  // The version has no status for this target, but a rule for existing objects covers it. A version that a client wrote
+  // here is always sent. A replica, or a delete marker that a lifecycle rule created, is sent only if it is older than
+  // the last change of the replication rules. A delete marker counts as written by a client if it has a status for
+  // another target. Comparing times would miss such a marker, because it may be dated in the future.
   const isByClient = !isReplica(version) && (version.kind === 'object' || replicationStatus(version) !== undefined);
-  // A replica with a status for another target may hold a client's change. Treat it as older than the rules, because a
-  // peer's later update has overwritten its time of arrival.
+  // A replica with a status for another target may hold a change that a client made here. Treat it as older than the
+  // rules: its time of arrival is unreliable, because each later update from a peer overwrites that time.
   const isOlder = arrivedMs <= rulesMs || targetStatuses(version).size > 0;
   return isByClient || (isOlder && !isExempt(version, arn)) ? Math.max(rulesMs, arrivedMs) : undefined;
 }

@@ -29,10 +29,10 @@ export interface ReplicationRule {
   /** The storage class of the replicas; empty keeps that of the source. */
   readonly storageClass: string;
   readonly deleteMarkers: boolean;
-  /** Permanent deletions of versions and delete markers. */
+  /** Whether permanent deletions of versions and delete markers are replicated. */
   readonly deletes: boolean;
   readonly existingObjects: boolean;
-  /** Changes of a replica's tags and lock; mc's `metadata-sync`. */
+  /** Whether changes of a replica's tags, retention and legal hold are replicated; mc's `metadata-sync`. */
   readonly replicaModifications: boolean;
 }
 
@@ -75,7 +75,7 @@ export function parseReplication(bytes: Uint8Array, source: DocumentSource = 'ne
   const root = parseDocument(bytes, SCHEMA, source);
   const role = childText(root, 'Role')?.trim() ?? '';
   const rules = childrenNamed(root, 'Rule').map((rule) => ruleOf(rule, source));
-  // Releases before 2021-09 had one target and named it in Role.
+  // MinIO releases before 2021-09 supported only one target, and put its ARN in Role.
   if (!role.startsWith('arn:minio:')) return rules;
   if (source === 'new' && rules.some(({ arn }) => arn.startsWith('arn:minio:') && arn !== role))
     throw contradictory('Role names one target and a rule another. Leave Role empty.');
@@ -144,7 +144,7 @@ export function checkReplication(rules: readonly ReplicationRule[]): void {
   }
 }
 
-/** As MinIO stores and returns it. */
+/** The XML document in the form that MinIO stores and returns. */
 export function replicationDocument(rules: readonly ReplicationRule[]): string {
   const status = (isOn: boolean): string => element('Status', isOn ? 'Enabled' : 'Disabled');
   const entries = rules.map((rule) =>
@@ -174,7 +174,10 @@ function filterElements({ prefix, tags }: ReplicationRule): string {
 const parsed = new WeakMap<Uint8Array, readonly ReplicationRule[]>();
 const NO_RULES: readonly ReplicationRule[] = [];
 
-/** The rules of a bucket in their stored order. A document that cannot be parsed has none, so that it can be replaced. */
+/**
+ * The rules of a bucket in their stored order. A document that cannot be parsed gives no rules instead of an error, so
+ * that a user can still replace it.
+ */
 export function replicationRules({ documents }: Pick<BucketSettings, 'documents'>): readonly ReplicationRule[] {
   const bytes = documents.get('ReplicationConfigXML');
   if (bytes === undefined || bytes.length === 0) return NO_RULES;

@@ -2,7 +2,10 @@
 import { nsToMs, ZERO_TIME_NS, type BucketDocumentName, type BucketMetadata } from '../format/index.js';
 import { versioningStatus, type VersioningSettings } from './versioning.js';
 
-/** `.metadata.bin` as the API handlers see it. XML and JSON documents are kept as stored; one that is not set is missing. */
+/**
+ * The contents of a bucket's `.metadata.bin` file, as the API handlers see them. The inherited `documents` map has the
+ * XML and JSON configuration documents as stored, and no entry for a document that is not set.
+ */
 export interface BucketSettings extends VersioningSettings {
   readonly createdMs: number;
   /** When a document was changed last. */

@@ -1,6 +1,7 @@
 /**
- * What site replication knows of a bucket beyond its name: which of the buckets with that name it is, and whether it
- * has received the existing versions of all peer sites. Until it has, it is catching up.
+ * The state that site replication stores for a bucket. A bucket can be deleted and created again with the same name, so
+ * the state identifies which of those buckets this one is. It also lists the peer sites whose existing versions have
+ * yet to arrive. While there are any, the bucket is "catching up".
  */
 import { getOrInsert, isStorageError, unlessStorageError } from '../base/index.js';
 import { storedDocument } from '../encoding/index.js';
@@ -17,15 +18,16 @@ export interface BucketIdentity {
 
 export interface BucketSiteState extends BucketIdentity {
   /**
-   * A deletion that another site reports for this name removes the bucket only if it is dated at or after this time. It
-   * is `originMs` at first, and is raised past a deletion that the bucket has survived.
+   * When another site reports that it deleted a bucket with this name, this bucket is deleted only if that deletion is
+   * dated at or after `liveMs`. The value is `originMs` at first. If the bucket is kept despite a deletion, for example
+   * because it has unreplicated versions, the value is raised past that deletion's time.
    */
   readonly liveMs: number;
   /** The deployment IDs of the sites whose existing versions have not all arrived here. */
   readonly awaited: readonly string[];
   /**
-   * Set while this site is being added to other sites. Nothing in the bucket expires until it has its replication rules
-   * for them, or until this time.
+   * Set while this site is joining a group of replicated sites. Lifecycle expiration is suspended until the bucket has
+   * its replication rules for those sites, but at most until this time.
    */
   readonly joinsUntilMs?: number | undefined;
   /**
@@ -79,8 +81,8 @@ export function isCatchingUp(settings: BucketSettings): boolean {
 }
 
 /**
- * True during a join. Lifecycle rules must not run then: a delete marker would be sent to the other sites as existing
- * data.
+ * True while this site is joining a group of replicated sites. Lifecycle rules must not run then: a delete marker that
+ * they created would be replicated to the other sites along with the existing objects.
  */
 export function isJoining(settings: BucketSettings, nowMs: number): boolean {
   if (!settings.documents.has(DOCUMENT)) return false;
@@ -97,7 +99,10 @@ export function quarantineReasonOf(bucket: string, settings: BucketSettings): st
   return 'it was deleted after the backup from which this site was restored';
 }
 
-/** The header in which a site names itself and its running node in each request to a peer: `DEPLOYMENT/INSTANCE`. */
+/**
+ * The header that identifies the sender of each request to a peer site, as `DEPLOYMENT/INSTANCE`: the site's deployment
+ * ID, and an ID of the running node.
+ */
 export const SENDER_HEADER = 'x-mts-sender';
 
 /** True if `later` was created after `earlier` had been deleted. */

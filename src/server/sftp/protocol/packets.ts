@@ -116,8 +116,8 @@ export function readWriteMode(reader: WireReader): WriteMode | undefined {
 }
 
 /**
- * The size among the attributes that a client sets. Objects have no owner or mode, and their time is that of the
- * upload.
+ * Reads the file size from the attributes that a client sets; undefined if they have none. The other attributes are
+ * ignored: objects have no owner or mode, and an object's modification time is always the time of its upload.
  */
 export const readNewSize = (reader: WireReader): number | undefined =>
   (reader.uint32() & ATTRIBUTE.size) === 0 ? undefined : reader.uint64();

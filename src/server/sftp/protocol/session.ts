@@ -1,4 +1,7 @@
-/** One SFTP session. Requests run one at a time, in their order, so a client that sends faster is held back by SSH. */
+/**
+ * One SFTP session. Requests run one at a time, in order. SSH flow control slows down a client that sends requests
+ * faster than they are served.
+ */
 import { setImmediate } from 'node:timers/promises';
 import { escapeControls, isStorageError, shortened, type Log } from '../../../shared/base/index.js';
 import type { Locker } from '../../../engine/cluster/index.js';
@@ -46,8 +49,8 @@ interface SessionTools {
   readonly log: Log;
   readonly isRevoked: () => boolean;
   /**
-   * True for a client, such as Paramiko, that ignores failed writes and closes. After a failed upload, the session ends
-   * without a response to the close, which such a client does notice.
+   * True for a client, such as Paramiko, that ignores error responses to `write` and `close` requests. After a failed
+   * upload, the server ends the session instead of responding to `close`, because such a client does notice that.
    */
   readonly ignoresStatuses: boolean;
 }
@@ -55,7 +58,8 @@ interface SessionTools {
 type Handle = Download | Upload | Listing;
 
 /**
- * The session yields to the event loop after this many requests, because those without I/O would block other clients.
+ * The session yields to the event loop after this many requests. A long series of requests that need no I/O would
+ * otherwise block other clients.
  */
 const REQUESTS_PER_TURN = 32;
 
@@ -63,12 +67,15 @@ export class SftpSession {
   readonly #handles = new Map<string, Handle>();
   #lastHandle = 0;
   /**
-   * The last path that the client found to be a directory, as `put FILE DIRECTORY` does before its upload. After an
-   * upload into it, the directory gets a marker object, so that it still exists for the next `put` once its files are
-   * gone.
+   * The last directory that the client checked with `stat`, as `put FILE DIRECTORY` does before its upload. After an
+   * upload into this directory, the empty object `DIRECTORY/` is stored. Without that object, the directory would
+   * vanish with its last file, and the next such `put` would create a file named DIRECTORY.
    */
   #probedDirectory: string | undefined;
-  /** Why an upload was not stored, if the client may not have noticed. That ends the session. */
+  /**
+   * Why an upload was not stored. It is set only if the client may have missed the failure. The session then ends with
+   * this message, so that the client notices.
+   */
   #loss: string | undefined;
   #isWorking = false;
   #isStopping = false;
@@ -253,7 +260,10 @@ export class SftpSession {
     return handle;
   }
 
-  /** Clients inspect and change a file by its name while they upload it. */
+  /**
+   * This session's open upload to the path, if any. Clients send `stat` and `setstat` for a file's path while they
+   * upload it, when the object does not exist yet.
+   */
   #uploadOf({ text }: Path): Handle | undefined {
     return [...this.#handles.values()].find((handle) => handle instanceof Upload && handle.path.text === text);
   }

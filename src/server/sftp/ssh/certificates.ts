@@ -9,13 +9,13 @@ const USER_CERTIFICATE = 1;
 
 interface CertificateUse {
   readonly authorities: readonly KeyObject[];
-  /** The certificate must list one of them as a principal. */
+  /** The certificate must list one of these user names as a principal. */
   readonly names: readonly string[];
   readonly address: string;
   readonly nowMs: number;
 }
 
-/** The key that a certificate certifies for this use. Throws with the reason otherwise. */
+/** Returns the public key in the certificate. Throws with the reason if the certificate is not valid for this login. */
 export function certifiedKey(certificate: Buffer, { authorities, names, address, nowMs }: CertificateUse): PublicKey {
   const reader = new WireReader(certificate);
   const [type, _nonce] = [reader.text(), reader.bytes()];

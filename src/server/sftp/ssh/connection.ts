@@ -52,7 +52,7 @@ export class SshConnection {
     return this.#login !== undefined;
   }
 
-  /** @param software the client's name for itself */
+  /** @param software the name and version of the client program, from its SSH identification string */
   serve(ssh: Connection, software: string): void {
     const { socket } = this;
     this.#ssh = ssh;
@@ -68,14 +68,17 @@ export class SshConnection {
     socket.on('data', () => socket.writableLength > LIMITS.backlogBytes && socket.destroy());
   }
 
-  /** True if the credentials are no longer valid. */
+  /** Disconnects and returns true if the login's credentials are no longer valid. */
   endIfRevoked(): boolean {
     const isRevoked = this.#login !== undefined && !this.tools.logins.isValid(this.#login);
     if (isRevoked) this.#end();
     return isRevoked;
   }
 
-  /** Disconnects once no transfer is in progress, or at once if `isLate`. */
+  /**
+   * Called repeatedly during shutdown. Disconnects if all sessions are idle, or in any case if `isLate` (the shutdown's
+   * time is up).
+   */
   stop(isLate: boolean): void {
     const sessions = [...this.#sessions.keys()];
     for (const session of sessions) session.stop(isLate);
@@ -124,8 +127,8 @@ export class SshConnection {
   }
 
   #serveChannel(ssh: Connection, session: Session): void {
-    // ssh2 frees a channel only if a subsystem or command was started on it. An unused one counts until the connection
-    // ends.
+    // ssh2 frees a channel only if a subsystem or command was started on it. A channel on which nothing was started
+    // therefore counts toward `LIMITS.sessions` until the connection ends.
     this.#channels++;
     const start = (channel: ServerChannel | undefined, isSftp: boolean): void => {
       if (channel === undefined) return;

@@ -1,4 +1,4 @@
-/** The key files that `--sftp` names. Each function throws a UsageError. */
+/** Reads the key files that `--sftp` names. The exported functions throw a UsageError for an unusable file. */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
@@ -48,7 +48,7 @@ function fromPkcs8(text: string): string | undefined {
   }
 }
 
-/** The format is described in OpenSSH's PROTOCOL.key. */
+/** Encodes an Ed25519 private key in OpenSSH's format, which is described in OpenSSH's PROTOCOL.key. */
 function openSshEd25519(key: KeyObject): string {
   const { x = '', d = '' } = key.export({ format: 'jwk' });
   const [point, seed] = [Buffer.from(x, 'base64url'), Buffer.from(d, 'base64url')];

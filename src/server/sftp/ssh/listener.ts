@@ -35,7 +35,7 @@ export async function listenForSftp(
   const connections = new Set<SshConnection>();
 
   const server = createServer(SOCKET_OPTIONS, (socket) => {
-    // SSH encrypts, which is what aws:SecureTransport asks about.
+    // SSH is encrypted, so the policy condition aws:SecureTransport is true for SFTP requests.
     const client = { ...clientOf({ headers: {}, socket }), isSecure: true };
     const pending = [...connections].filter((other) => !other.isLoggedIn && other.client.address === client.address);
     if (connections.size >= LIMITS.connections || pending.length >= LIMITS.loginsPerAddress) {

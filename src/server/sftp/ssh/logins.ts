@@ -1,6 +1,7 @@
 /**
- * SFTP logins, by MinIO's rules: `NAME=ldap` is an LDAP user, and `NAME=svc` a built-in user or access key. A name
- * without a suffix is tried with LDAP first, unless it is known as the access key of some user.
+ * SFTP logins, by MinIO's rules. The login name `NAME=ldap` means an LDAP user, and `NAME=svc` a built-in user or an
+ * access key (service account). A name without a suffix is tried with LDAP first, unless it is a known access key that
+ * belongs to a user.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { PublicKeyAuthContext } from 'ssh2';
@@ -25,7 +26,7 @@ import { isSameKey, isSignedBy, parseSignature, readKey, type PublicKey } from '
 export interface Login {
   readonly credentials: Credentials;
   readonly who: Requester;
-  /** The line of the built-in user's public key, if they logged in with one. */
+  /** If a built-in user logged in with one of their stored SSH public keys: that key, as a line in OpenSSH's format. */
   readonly sshKey?: string;
 }
 
@@ -52,7 +53,7 @@ function parseUser(user: string): { readonly name: string; readonly suffix: stri
   return { name, suffix };
 }
 
-/** Its methods throw an error with the reason, which is for the server's log only. */
+/** A refused login throws an error with the reason. The reason is for the server's log, never for the client. */
 export class Logins {
   readonly #attempts = new LoginAttempts();
   readonly #keyLookups = new Slots(KEY_LOOKUPS_AT_ONCE);
@@ -69,8 +70,9 @@ export class Logins {
     await authority.ready();
     this.#attempts.check(name, address, clock.now());
     const [result] = await Promise.allSettled([this.#checkPassword(user, password, client)]);
-    // Check the limit again, so that concurrent guesses see each other's failures. Counting each attempt in advance
-    // would instead delay a client's concurrent valid logins.
+    // Check the limit on failed logins again, because concurrent guesses may have reached it meanwhile. The
+    // alternative, counting each attempt as failed until it succeeds, would throttle a client that makes many valid
+    // logins at once.
     this.#attempts.check(name, address, clock.now());
     if (result.status === 'rejected') {
       this.#attempts.failed(name, address, clock.now());
@@ -89,7 +91,7 @@ export class Logins {
     const [key, owner] = await (isCertificate ? this.#ofCertificate(request, client) : this.#ofKey(request, client));
     const { signature: bytes, blob } = request;
     if (bytes === undefined || blob === undefined) return undefined;
-    // ssh2 unwraps the signatures of plain keys only.
+    // For a plain key, ssh2 has already decoded the signature from SSH's wire format. For a certificate, it has not.
     const signature = isCertificate ? parseSignature(bytes) : ({ algorithm, bytes, dsaEncoding: 'der' } as const);
     this.#requireAllowed(signature.algorithm);
     if (!isSignedBy(key, blob, signature)) throw new Error('the signature is invalid');
@@ -108,7 +110,10 @@ export class Logins {
     }
   }
 
-  /** Never rejects: temporary credentials that cannot be removed were never disclosed, and expire. */
+  /**
+   * Removes the temporary credentials of an LDAP login. Never rejects: a failed removal is harmless, because the
+   * credentials were never sent to the client, and they expire.
+   */
   async end({ credentials: { accessKey, sessionToken } }: Login): Promise<void> {
     if (sessionToken !== '')
       await this.tools.changes.make((draft) => removeDerived(draft, [accessKey])).catch(() => undefined);
@@ -158,7 +163,7 @@ export class Logins {
     return identity;
   }
 
-  /** Undefined if the login continues as that of a built-in user or access key. */
+  /** Returns the LDAP identity, or undefined if the caller should try `name` as a built-in user or access key. */
   async #tryLdap(
     name: string,
     suffix: string | undefined,

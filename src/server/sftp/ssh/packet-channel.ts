@@ -37,7 +37,7 @@ export class PacketChannel {
     socket.on('close', this.#onClose).on('drain', this.#notify).on('data', this.#checkBacklog);
   }
 
-  /** The next packet, which is valid until the following call; undefined at the end. Throws an SftpError. */
+  /** The next packet; undefined at the end. The following call overwrites the returned buffer. Throws an SftpError. */
   async receive(): Promise<Buffer | undefined> {
     const length = (await this.#take(4))?.readUInt32BE();
     if (length === undefined) return undefined;
@@ -47,7 +47,7 @@ export class PacketChannel {
     return this.#take(length);
   }
 
-  /** Resolves when the pieces have been copied, or the channel has closed. */
+  /** Resolves when ssh2 has copied the pieces, so that their buffers can be reused, or when the channel has closed. */
   async send(pieces: readonly Buffer[]): Promise<void> {
     const { channel, socket } = this;
     while (!this.#isClosed && (socket.writableNeedDrain || isExchangingKeys(this.ssh))) await this.#changed();
@@ -72,7 +72,7 @@ export class PacketChannel {
     channel.removeAllListeners('data').resume();
     if (this.#isClosed) return;
     if (failure !== undefined) channel.stderr.write(`${failure}\n`);
-    // scp fails without an exit status.
+    // Always send an exit status, because scp reports a failure if it gets none.
     channel.exit(failure === undefined ? 0 : 1);
     channel.close();
   }

@@ -27,12 +27,18 @@ export interface Signature {
   readonly dsaEncoding: 'der' | 'ieee-p1363';
 }
 
-/** Reads the fields that follow the type. Throws if they are invalid or the type is not supported. */
+/**
+ * Reads a public key, starting with its type unless the caller has read that already and passes it. Throws if the key
+ * is invalid or its type is not supported.
+ */
 export function readKey(reader: WireReader, type = reader.text()): PublicKey {
   return { type, key: readSshKey(type, () => reader.bytes()) };
 }
 
-/** KeyObject.equals leaves an OpenSSL error behind for keys of different types, which fails a later operation. */
+/**
+ * Avoids `KeyObject.equals`: for keys of different types, that method leaves an error in OpenSSL's error queue, which
+ * makes a later, unrelated crypto operation fail.
+ */
 export const isSameKey = (one: KeyObject, other: KeyObject): boolean =>
   one.export({ format: 'der', type: 'spki' }).equals(other.export({ format: 'der', type: 'spki' }));
 

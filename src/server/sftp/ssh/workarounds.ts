@@ -38,7 +38,8 @@ export function restoreKeyAlgorithm({ key, hashAlgo }: PublicKeyAuthContext): st
 }
 
 /**
- * False if the client asks for tiny packets. ssh2 splits data by that size in one loop, which never ends for size 0.
+ * False if the client has set a tiny maximum packet size for the channel. ssh2 splits outgoing data into packets of
+ * that size in one synchronous loop, which never ends for size 0.
  */
 export const hasUsablePacketSize = ({ outgoing }: ServerChannel): boolean =>
   (outgoing as { packetSize: number }).packetSize >= 1024;
