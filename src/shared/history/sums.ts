@@ -1,4 +1,7 @@
-/** Merges many entries into one (a sum), when too many happen to be stored separately. */
+/**
+ * Merges history entries (stored occurrences of problems, admin changes, deletions and so on) when there are too many
+ * to store separately. A merged entry is called a sum. Its `facts` describe what the occurrences have in common.
+ */
 import type { Entry } from './entries.js';
 import { addFolder } from './folders.js';
 
@@ -24,13 +27,16 @@ export function sumKey({ facts }: Pick<Entry, 'facts'>): string {
 }
 
 /**
- * The required fields, which a sum cannot omit. If its entries differ, `TEXTS` become empty and `CHOICES` keep the
- * first value.
+ * The required fields of `facts`, which a sum cannot omit. If the merged entries differ in such a field, a field in
+ * `TEXTS` becomes an empty string, and a field in `CHOICES` keeps the value of the first entry.
  */
 const TEXTS = new Set(['check', 'subject', 'condition', 'cause', 'detail', 'version', 'jobKind', 'description']);
 const CHOICES = new Set(['severity', 'state', 'markers']);
 
-/** The fields that both have with the same value. */
+/**
+ * The fields that `first` and `second` have with the same value. A field that differs is omitted, except for `TEXTS`
+ * and `CHOICES` (see above), `action` (emptied, unless the kind is `node`) and `details` (reduced to the equal pairs).
+ */
 export function commonFacts<Facts extends Entry['facts']>(first: Facts, second: Facts): Facts {
   const other = new Map<string, unknown>(Object.entries(second));
   const fields = Object.entries(first).flatMap(([name, value]: [string, unknown]) => {

@@ -1,18 +1,19 @@
 /**
- * Chooses among the addresses of a host. Node.js abandons each but the last after 250 ms, so it cannot connect over a
- * slow link. Here IPv4 and IPv6 compete without being abandoned (RFC 8305), and the winner is tried first for a while.
+ * Orders the addresses of a host that has both IPv4 and IPv6 addresses. By default, Node.js gives up on each address
+ * but the last after 250 ms, which is too short for a slow link. Here, test connections over IPv4 and IPv6 race without
+ * that limit (RFC 8305), and the address family that wins is tried first for the next five minutes.
  */
 import type { LookupAddress } from 'node:dns';
 import { connect, type LookupFunction } from 'node:net';
 
 /** The head start of the family that the resolver prefers. */
 const HEAD_START_MS = 250;
-/** The time for each address but the last. It allows for a satellite link and a lost packet. */
+/** How long Node.js tries each address but the last. It allows for a satellite link and a lost packet. */
 const ATTEMPT_MS = 3_000;
 const RACE_MS_MAX = 10_000;
 const WINNER_KEPT_MS = 300_000;
 
-/** By host and port. */
+/** The result of the running or recent `race` for each `host:port`. */
 const winners = new Map<string, Promise<number | undefined>>();
 
 /** The family of the address that accepts a connection first, or undefined if neither does. */

@@ -8,7 +8,7 @@ import { delimiter, join } from 'node:path';
 import type { SecureContext, SecureContextOptions } from 'node:tls';
 import { UsageError } from '../base/index.js';
 
-/** Debian, Fedora and RHEL, openSUSE, Alpine and macOS. */
+/** Where Debian, Fedora, RHEL, openSUSE, Alpine and macOS keep their CA bundle. The first file that exists is used. */
 const SYSTEM_BUNDLES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
@@ -63,7 +63,7 @@ function systemAuthorities(): string[] {
   const bundles = file ? [file] : SYSTEM_BUNDLES.filter((bundle) => isFile(bundle)).slice(0, 1);
   const single = folders
     ? folders.split(delimiter).filter(Boolean).flatMap(filesIn)
-    : // OpenSSL's links, which are named after a hash, repeat the other files.
+    : // Skip OpenSSL's symbolic links, which are named after a hash and only point to the other files.
       SYSTEM_FOLDERS.flatMap(filesIn).filter((path) => !isHashLink(path));
   return [...new Set([...bundles, ...single, ...(extra ? [extra] : [])])].flatMap((path) => {
     try {

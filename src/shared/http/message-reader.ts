@@ -14,7 +14,7 @@ const QUEUED_BYTES_MAX = 64 * 1024;
 
 const DISCARD = Symbol('discard');
 
-/** Lets the rest of a body flow without being kept. A reader that has not ended fails. */
+/** Reads and discards the rest of a body. A `MessageReader` that has not reached the end of this body fails. */
 export function discardBody(message: IncomingMessage): void {
   message.emit(DISCARD);
   message.resume();
@@ -84,7 +84,7 @@ export class MessageReader implements AsyncIterableIterator<Buffer> {
     return Promise.resolve({ done: true, value: undefined });
   }
 
-  /** False if it was detached before. */
+  /** Stops listening to the message and drops the queued buffers. Returns false if that was done before. */
   #detach(): boolean {
     if (this.#isDetached) return false;
     this.#isDetached = true;

@@ -9,7 +9,7 @@ export interface Proxy {
   readonly hostname: string;
   readonly port: number;
   readonly credentials: { readonly user: string; readonly password: string } | undefined;
-  /** For every request that an HTTP proxy reads. */
+  /** Headers to add to each request that an HTTP proxy reads: `Proxy-Authorization`, if there are credentials. */
   readonly headers: Readonly<Record<string, string>>;
 }
 

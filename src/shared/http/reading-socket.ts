@@ -40,7 +40,10 @@ export class ReadingSocket {
     return !this.#hasEnded && !this.socket.destroyed && this.#unread.length === 0;
   }
 
-  /** The next bytes, or none at the end. They are valid until they are consumed. A failure follows the bytes before it. */
+  /**
+   * Resolves to the next unconsumed bytes, which stay valid until they are consumed, or to an empty buffer once the
+   * connection has ended. A socket error is thrown only after all bytes received before it have been consumed.
+   */
   async peek(): Promise<Buffer> {
     for (;;) {
       const bytes = this.#unread;

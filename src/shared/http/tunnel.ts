@@ -11,7 +11,7 @@ interface TunnelOptions {
   readonly tls: () => ConnectionOptions;
   readonly timeoutMs: number;
   readonly lookup?: LookupFunction | undefined;
-  /** Each cancels the attempt, but not a connection that is established. */
+  /** Aborting any of these cancels the attempt to connect. They have no effect on an established connection. */
   readonly signals?: readonly (AbortSignal | undefined)[];
 }
 

@@ -6,7 +6,7 @@ import { bind, SOCKET_OPTIONS } from './listener.js';
 
 export interface Acceptor {
   readonly port: number;
-  /** Accepted connections stay open. */
+  /** Stops listening. Connections that were already accepted stay open. */
   close(): void;
 }
 

@@ -9,7 +9,7 @@ export interface ListenAddress {
   readonly host: string | undefined;
   /** 0 lets the system choose one. */
   readonly port: number;
-  /** What precedes the address on the command line, for hints. Default `--address `. */
+  /** The text that precedes the address on the command line, for the hints in errors. Default `--address `. */
   readonly flag?: string;
 }
 
@@ -27,7 +27,10 @@ export function parseListenAddress(text: string, flag?: string): ListenAddress {
   return { host: host === '' || host === '::' ? undefined : host, port, ...(flag !== undefined && { flag }) };
 }
 
-/** Addresses under which a listener can be reached; IPv6 ones without brackets, link-local ones left out. */
+/**
+ * The hosts at which a listener on `host` can be reached. A specific host is returned as it is. For a listener on all
+ * addresses, the result is the external IPv4 addresses of this machine, followed by `127.0.0.1`.
+ */
 export function reachableHosts(host: string | undefined): string[] {
   if (host !== undefined && host !== '0.0.0.0') return [host];
   const all = Object.values(networkInterfaces()).flatMap((addresses) => addresses ?? []);
@@ -39,8 +42,8 @@ export function reachableHosts(host: string | undefined): string[] {
 }
 
 /**
- * True for a name or address that means this machine everywhere: `localhost` and its subdomains, a loopback address, and
- * `0.0.0.0` or `::`, which many test suites connect to.
+ * True for a name or address by which any machine refers to itself: `localhost` and its subdomains, a loopback address,
+ * and `0.0.0.0` or `::`, which many test suites connect to.
  */
 export const isLoopbackHost = (host: string): boolean =>
   /^(?:127\.\d+\.\d+\.\d+|0\.0\.0\.0|\[?::1?\]?|(?:.+\.)?localhost\.?)$/i.test(host);

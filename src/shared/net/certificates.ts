@@ -83,7 +83,10 @@ async function directoriesIn(directory: string): Promise<string[]> {
     .sort();
 }
 
-/** For an explicitly configured directory, where plain HTTP is not intended: throws a UsageError if it has none. */
+/**
+ * Like `loadCertificate`, but throws a UsageError if the directory has no certificate. Use it for a directory that the
+ * operator has configured explicitly, because they do not intend plain HTTP then.
+ */
 export async function requireCertificate(directory: string, password?: string): Promise<Certificate> {
   const certificate = await loadCertificate(directory, password);
   if (certificate !== undefined) return certificate;

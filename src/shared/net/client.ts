@@ -26,7 +26,7 @@ export interface ClientInfo {
   readonly scheme: 'http' | 'https';
 }
 
-/** An SSH connection has a socket, but no HTTP version. */
+/** `httpVersion` is optional, because the SFTP server also calls `clientOf`, with the socket of an SSH connection. */
 type RequestHead = Pick<IncomingMessage, 'headers' | 'socket'> & Partial<Pick<IncomingMessage, 'httpVersion'>>;
 
 /** Longer chains of forwarded addresses are cut to the hops nearest to this server. */
@@ -61,7 +61,10 @@ export function trustProxies(socket: object, proxies: TrustedProxies): void {
   proxiesOfSocket.set(socket, proxies);
 }
 
-/** Makes requests on a connection inside the server count as those of the client on whose behalf it was opened. */
+/**
+ * Makes `clientOf` return `client` for all requests on this socket. It is for an internal connection that the server
+ * has opened to itself on behalf of that client.
+ */
 export function actForClient(socket: object, client: ClientInfo): void {
   clientOfSocket.set(socket, client);
 }
@@ -101,7 +104,7 @@ export function isForwarded({ headers, httpVersion }: Omit<RequestHead, 'socket'
  */
 function isFromLocalPage(headers: IncomingHttpHeaders): boolean {
   const { host, origin, referer = '' } = headers;
-  // The request for an image or a script has no `Origin`.
+  // A browser sends no `Origin` for an image or a script that a page embeds, so `Referer` identifies that page.
   const isEmbedded = headers['sec-fetch-site'] === 'cross-site' && headers['sec-fetch-mode'] !== 'navigate';
   const page = origin ?? (isEmbedded ? referer : undefined);
   return (host === undefined || isLoopbackUrl(`http://${host}`)) && (page === undefined || isLoopbackUrl(page));
@@ -123,8 +126,9 @@ function withUnverifiedHeaders(direct: ClientInfo, headers: IncomingHttpHeaders)
 }
 
 /**
- * Each proxy appends the address of its own peer, so the client is the last entry that is not a trusted proxy. A proxy may
- * set one header and pass another through from the client: where headers disagree, every result is kept.
+ * For a request from a trusted proxy. Each proxy appends the address of its own peer to a forwarded header, so the
+ * client is the last entry that is not a trusted proxy. A proxy may set one header and pass another through from the
+ * client. If the headers name different clients, the first becomes `address` and the others `unverifiedAddresses`.
  */
 function behindProxy(direct: ClientInfo, headers: IncomingHttpHeaders, proxies: TrustedProxies): ClientInfo {
   const chains = addressChains(headers);

@@ -7,7 +7,7 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 
 export interface ConnectionLimits {
-  /** Beyond this many busy connections, requests that can be retried are refused. */
+  /** With more busy connections than this, `isOverloaded` is true, and the S3 handler refuses new requests. */
   readonly busyMax: number;
   /**
    * The most open connections. It exceeds `busyMax`, so that an overloaded server still accepts connections and reads
@@ -67,7 +67,8 @@ class Connections {
   }
 
   /**
-   * Lets the connection be closed when room is needed, even if the body of a refused request is still being discarded.
+   * Marks the connection as idle after a response, so that it may be closed when `openMax` is reached. This applies
+   * even if the body of a refused request is still being discarded.
    */
   markIdle(socket: Duplex, isProbe = false): void {
     if (!this.#open.has(socket)) return;

@@ -3,7 +3,10 @@ import type { Server } from 'node:http';
 import { Duplex } from 'node:stream';
 import { actForClient, type ClientInfo } from './client.js';
 
-/** Returns the client's end. Requests count as those of `client`. As with a socket, destroying one end closes both. */
+/**
+ * Opens a connection to `server` and returns the client's end. The server attributes the requests on it to `client`
+ * (its address, use of TLS and so on). As with a socket, destroying one end closes both.
+ */
 export function connectInMemory(server: Server, client: ClientInfo): Duplex {
   const near: ConnectionEnd = new ConnectionEnd(() => far);
   const far: ConnectionEnd = new ConnectionEnd(() => near);
@@ -14,7 +17,7 @@ export function connectInMemory(server: Server, client: ClientInfo): Duplex {
 
 /** Unlike the ends of a `duplexPair`, it copies each chunk, because writers reuse a buffer once it is written. */
 class ConnectionEnd extends Duplex {
-  /** Completes the other end's write. */
+  /** The callback of the other end's pending write. It is called when this end reads again. */
   #onRead: (() => void) | undefined;
 
   constructor(private readonly other: () => ConnectionEnd) {

@@ -1,6 +1,6 @@
 /**
  * net: addresses, TLS, an HTTP listener that withstands slow, dead and malformed clients, and outgoing connections.
- * `peer/` is the internode protocol, on the same port. It knows neither drives nor S3.
+ * `peer/` is the internode protocol, which shares the listener's port. This module knows neither drives nor S3.
  */
 export { acceptConnections, type Acceptor } from './acceptor.js';
 export {

@@ -2,7 +2,7 @@
 export interface ListenerLimits {
   /** S3: request headers are at most 8 KiB in all. */
   readonly headersSize: number;
-  /** The request line: a key of 1,024 bytes, percent-encoded, and the query of a presigned URL. */
+  /** The request line must hold a percent-encoded object key of 1,024 bytes and the query of a presigned URL. */
   readonly requestLineSize: number;
   /** The request line and headers must arrive within this time. */
   readonly headersTimeoutMs: number;
@@ -10,7 +10,10 @@ export interface ListenerLimits {
   readonly uploadIdleMs: number;
   /** A download that the client does not read for this long is aborted. */
   readonly downloadIdleMs: number;
-  /** Longer than the pools of common clients keep connections, so that they, not we, close idle ones. */
+  /**
+   * How long an idle connection stays open. Common clients keep idle connections for a shorter time, so it is the
+   * client that closes them, not the server.
+   */
   readonly keepAliveMs: number;
 }
 

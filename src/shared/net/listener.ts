@@ -1,6 +1,6 @@
 /**
- * The HTTP listener: a node server hardened against slow, dead and malformed clients, that finishes what is in flight before
- * it closes. It knows nothing of S3 but the form of an error and the path of the health probes.
+ * The HTTP listener: a Node.js server that is hardened against slow, dead and malformed clients, and finishes the
+ * requests in flight before it closes. Of S3, it knows only the XML form of an error and the path of the health probes.
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createTlsServer, type Server as TlsServer } from 'node:https';
@@ -36,7 +36,7 @@ interface ListenerOptions {
   /** Addresses and CIDR ranges whose forwarded headers are believed; undefined if none are configured. */
   readonly trustedProxies?: readonly string[] | undefined;
   readonly handler: RequestHandler;
-  /** Upgrade requests that it does not accept are served as ordinary requests, as HTTP specifies. */
+  /** Upgrade requests that this handler does not accept are served as ordinary requests, as HTTP specifies. */
   readonly upgrades?: UpgradeHandler | undefined;
   readonly limits?: Partial<ListenerLimits>;
 }
@@ -48,8 +48,8 @@ export interface Listener {
   /** Replaces the certificate for new connections. */
   setCertificate(certificate: Certificate): void;
   /**
-   * Stops accepting, lets requests in flight finish, and closes their connections. What is not finished after `limitMs`
-   * is cut off. Repeating it with a shorter limit hurries it.
+   * Stops accepting, lets requests in flight finish, and closes their connections. Connections that are still open
+   * after `limitMs` are cut off. A second call with a shorter limit cuts them off sooner.
    */
   close(limitMs: number): Promise<void>;
 }
@@ -66,7 +66,7 @@ export interface ConnectionServer extends Omit<Listener, 'port'> {
   requestsEnded(matches: (request: IncomingMessage) => boolean): Promise<void>;
 }
 
-/** Each upload that waits for its turn buffers `highWaterMark` bytes. */
+/** `highWaterMark` is small, because each upload whose body is not being read yet buffers this many bytes. */
 export const SOCKET_OPTIONS = { noDelay: true, highWaterMark: 64 * 1024 } as const;
 
 /** Listens. Throws a UsageError if the address cannot be bound. */
@@ -138,8 +138,8 @@ class HttpListener implements Listener, ConnectionServer {
       requestTimeout: 0,
       connectionsCheckingInterval: Math.min(5000, Math.ceil(limits.headersTimeoutMs / 4)),
       keepAliveTimeout: limits.keepAliveMs,
-      // Upgrade only for other nodes. Java's client offers an HTTP/2 upgrade to every server, and needs a normal
-      // response.
+      // Upgrade only the connections of other cluster nodes. Java's client offers an HTTP/2 upgrade to every server,
+      // and needs a normal response.
       shouldUpgradeCallback: (request: IncomingMessage) => upgrades?.isForPeers(request) === true,
       ...SOCKET_OPTIONS,
     };
@@ -269,7 +269,7 @@ class HttpListener implements Listener, ConnectionServer {
     this.#quietTimer = setTimeout(() => this.#exchanges.size === 0 && this.#closeAll(), QUIET_CLOSE_MS).unref();
   }
 
-  /** A pipelined request waits until its response has the connection. */
+  /** Serves a request. A pipelined one waits until the earlier responses are sent and its own gets the socket. */
   #serveInTurn(request: IncomingMessage, response: ServerResponse): void {
     if (response.socket !== null) this.#serve(request, response);
     else response.once('socket', () => process.nextTick(() => this.#serve(request, response)));
@@ -315,7 +315,8 @@ class HttpListener implements Listener, ConnectionServer {
       upgrades.upgrade(request, socket, early);
       return;
     }
-    // Node.js before 22.21 and 24.9 has no `shouldUpgradeCallback`, so the request is parsed again without its offer.
+    // Node.js before 22.21 and 24.9 ignores `shouldUpgradeCallback` and reports every upgrade request. To serve this
+    // one as an ordinary request, parse it again without its upgrade headers.
     this.#parseAgain(socket, Buffer.concat([Buffer.from(withoutUpgrade(request), 'latin1'), early]));
   }
 
@@ -337,7 +338,10 @@ class HttpListener implements Listener, ConnectionServer {
     this.#server.emit(this.scheme === 'https' ? 'secureConnection' : 'connection', socket);
   }
 
-  /** Handles an idle socket. It is closed only if the server is waiting for the client; its own work may take long. */
+  /**
+   * Handles the timeout of a socket without traffic. During a request, the socket is closed only if the server is
+   * waiting for the client, because the server's own work may take long.
+   */
   #idle(socket: Socket): void {
     const exchange = this.#exchanges.get(socket);
     if (exchange === undefined) {
@@ -377,12 +381,12 @@ function withoutUpgrade({ method, url, rawHeaders }: IncomingMessage): string {
 
 function headersSizeOf(request: IncomingMessage): number {
   let size = 0;
-  // Each pair is two texts with ": " and a line end.
+  // Each name is followed by ": " and each value by CRLF, so both count two more bytes.
   for (const text of request.rawHeaders) size += text.length + 2;
   return size;
 }
 
-/** Responds to a request that node's parser rejected, if the connection still allows it, and closes it. */
+/** Responds to a request that the HTTP parser rejected, if the connection still allows it, and closes it. */
 function refuseMalformed(error: NodeJS.ErrnoException, socket: Socket): void {
   if (error.code === 'ECONNRESET' || !socket.writable) {
     socket.destroy();

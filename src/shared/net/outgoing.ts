@@ -1,10 +1,10 @@
 /**
  * The undici agent for webhooks, Elasticsearch, KES and OpenID: keep-alive connections with the proxies and CAs of
- * `http`.
+ * the `shared/http` module.
  *
  * The S3 client (`client/transport.ts`) uses `node:http` instead. Measured on Node.js 24: undici sends a POST of 1 kB,
  * such as an event, in about 95 µs of CPU time against 170 µs, but takes about 90 ms of CPU time to import, which every
- * command would have to wait for.
+ * CLI command would have to wait for.
  */
 import type { SecureContext } from 'node:tls';
 import type { Agent, buildConnector, Dispatcher } from 'undici';
@@ -27,8 +27,9 @@ const CONNECT_MS = 10_000;
 export async function openAgent({ authorities, identity, ...options }: OutgoingOptions): Promise<Dispatcher> {
   const [undici, ca] = await Promise.all([import('undici'), trusted(authorities)]);
   const timeoutMs = options.connectTimeout ?? CONNECT_MS;
-  // Parsing the CA certificates blocks the event loop for longer than opening a connection takes, and a target that is
-  // offline gets a new agent for each attempt. A context is therefore created once, and only for TLS.
+  // Creating a secure context parses the CA certificates, which blocks the event loop for longer than opening a
+  // connection takes. So an agent creates its context once, and only when a TLS connection needs it. Creating it up
+  // front would be costly, because a caller may open a new agent for each attempt to reach a server that is offline.
   let anonymous: SecureContext | undefined;
   const tls = () => ({ secureContext: (anonymous ??= secureContextOf({ ca })) });
   // An invalid client certificate must fail here, not in the middle of a connection attempt.
@@ -62,7 +63,7 @@ export async function openAgent({ authorities, identity, ...options }: OutgoingO
   return new OutgoingAgent({ ...options, connect });
 }
 
-/** Adds what a forwarding proxy needs. */
+/** If a proxy forwards the request instead of tunneling it, adds the absolute URL and the proxy's headers. */
 function addressed(request: Agent.DispatchOptions): Agent.DispatchOptions {
   const url = new URL(request.origin ?? '');
   const proxy = proxyFor(url);

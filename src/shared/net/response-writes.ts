@@ -7,9 +7,10 @@ export class ClientDisconnected extends Error {
 }
 
 /**
- * Like `response.end`, after `writeHead`, but works around a bug in Node.js. If a request arrives on a TLS socket that
- * has not yet emitted `drain`, Node.js pauses its parser and then fails on the request's body. The last byte therefore
- * follows only after the others were written, so that the client cannot send its next request earlier.
+ * Like `response.end`, for use after `writeHead`, but works around a bug in Node.js. If a request arrives on a TLS
+ * socket that has not yet emitted `drain` for the previous response, Node.js pauses its parser and then fails on the
+ * request's body. The last byte of a large response is therefore sent only after the other bytes were written, so that
+ * the client cannot send its next request before the socket has drained.
  */
 export function endResponse(response: ServerResponse, body: Uint8Array | string = '', onSent?: () => void): void {
   const { socket } = response;

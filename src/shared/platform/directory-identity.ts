@@ -1,4 +1,4 @@
-/** Recognizes one directory under two paths, which a link or a second mount of a disk gives it. */
+/** Detects that two paths lead to the same directory, for example through a symbolic link or a second mount. */
 import { stat } from 'node:fs/promises';
 
 /** The device and inode of a directory; undefined if it cannot be reached. */

@@ -1,9 +1,10 @@
-/** Keeps other local users out of the directories that hold objects, secret keys and queued records. */
+/** Keeps other local users out of the directories that hold objects, secret keys and queued events. */
 import { IS_WINDOWS } from './paths.js';
 
 /**
- * The mode of every directory that mts creates on a drive. The umask still decides what the group may do: a backup
- * group reads the drives, and on OpenShift the group writes them, because a pod's user ID can change.
+ * The mode of every directory that mts creates on a drive. It includes the group, so that the umask decides what the
+ * group may do. Some setups need that: backup software may read the drives through the group, and on OpenShift mts
+ * itself writes through the group, because a pod's user ID can change.
  */
 export const DRIVE_DIRECTORY_MODE = 0o770;
 

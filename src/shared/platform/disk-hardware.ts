@@ -10,7 +10,7 @@ export interface DiskHardware {
 }
 
 const TEXT_LENGTH_MAX = 100;
-/** A SCSI page has a header of this size before its content. */
+/** The sysfs file `vpd_pg80` (a SCSI data page) has a header of this size before the serial number. */
 const VPD_HEADER_BYTES = 4;
 
 /** Unpacks a Linux device number. */
@@ -20,9 +20,9 @@ export const deviceNumbers = (deviceId: number): { readonly major: number; reado
 });
 
 /**
- * Empty for a file system without a block device of its own, such as NFS, Btrfs or ZFS. A volume on several disks has
- * only a device. Never rejects.
- * @param deviceId `st_dev`
+ * The disk behind a file system. The result is empty for a file system without a block device of its own, such as NFS,
+ * Btrfs or ZFS. For a volume on several disks, it has only `device`. Never rejects.
+ * @param deviceId the `st_dev` of a file on the file system
  */
 export async function hardwareOf(deviceId: number, sysfs = '/sys'): Promise<DiskHardware> {
   const { major, minor } = deviceNumbers(deviceId);
@@ -33,7 +33,7 @@ export async function hardwareOf(deviceId: number, sysfs = '/sys'): Promise<Disk
   const disk = await diskBelow(directory).catch(() => undefined);
   if (disk === undefined) return { device };
   const model = await textOf(`${disk}/device/model`);
-  // NVMe, then virtio, then SATA and SAS.
+  // The serial number is in a different file for NVMe, for virtio, and for SATA and SAS; they are tried in that order.
   const serial =
     (await textOf(`${disk}/device/serial`)) ??
     (await textOf(`${disk}/serial`)) ??
@@ -49,7 +49,10 @@ async function diskBelow(directory: string): Promise<string | undefined> {
   return others.length > 0 ? undefined : diskBelow(await realpath(`${directory}/slaves/${lower}`));
 }
 
-/** The printable characters of a file, which a disk's firmware supplies; undefined if it has none. */
+/**
+ * The text of a sysfs file from offset `start`; undefined if there is none. Only printable characters are kept, because
+ * the text may come from a disk's firmware.
+ */
 async function textOf(path: string, start = 0): Promise<string | undefined> {
   const text = await readFile(path, 'latin1').catch(() => '');
   return (

@@ -15,5 +15,5 @@ export function windowsNameProblem(path: string): string | undefined {
   return DROPPED_ENDING.test(path) ? 'Windows does not allow a period or space at the end of a file name' : undefined;
 }
 
-/** The rules that this platform has in addition to those of POSIX. */
+/** Like `windowsNameProblem` on Windows. Other platforms add no rules to those of POSIX, so it finds no problem. */
 export const fileNameProblem: typeof windowsNameProblem = IS_WINDOWS ? windowsNameProblem : () => undefined;

@@ -1,4 +1,7 @@
-/** What each file system is known to guarantee. On any other, the code for drives relies on none of this. */
+/**
+ * Identifies file systems, and lists the guarantees of the known ones. On an unknown file system, the code that
+ * accesses drives relies on none of these guarantees.
+ */
 import * as fs from 'node:fs';
 import { basename } from 'node:path';
 import { isErrno } from '../base/index.js';
@@ -7,14 +10,14 @@ export interface FileSystem {
   /** The type as `mount` prints it. */
   readonly name: string;
   /**
-   * True for a local file system of the table, all of which guarantee the following:
+   * True for the local file systems in `KNOWN`, all of which guarantee the following:
    * - An inode number identifies a file, under all of its hard links.
    * - Every change of a directory shows in its timestamps and is reported by inotify.
    * - A directory cannot be renamed onto one that has entries.
    * - An fsync of a new directory also makes its new parents durable.
    */
   readonly isKnown: boolean;
-  /** A directory has two links and one for each subdirectory, or one link if the count has overflowed. */
+  /** A directory's link count is 2 plus the number of its subdirectories, or 1 if the count has overflowed. */
   readonly countsSubdirectories?: boolean;
   /** The journal is sequential, so an fsync of one directory makes all earlier changes to other directories durable. */
   readonly keepsOrder?: boolean;
@@ -35,7 +38,7 @@ export function bytesOfFileSystem(
   return { totalBytes: blocks * unit, usedBytes: (blocks - bfree) * unit, freeBytes: bavail * unit };
 }
 
-/** ext2 and ext3 have the same number. */
+/** The `f_type` of ext4, which ext2 and ext3 share. */
 const EXT4 = 0xef53;
 
 /** The keys are the values of `f_type` on Linux. */
@@ -71,7 +74,10 @@ export function fileSystemAt(path: string): FileSystem {
   };
 }
 
-/** The `diskId` of a real path, given the text of `/proc/self/mountinfo`. A Btrfs subvolume need not be a mount. */
+/**
+ * The `diskId` of a path without symbolic links, given the text of `/proc/self/mountinfo`. The mount is found by path
+ * instead of by device number, because a Btrfs subvolume has its own `st_dev` but need not be a mount.
+ */
 export function diskIdOf(path: string, mounts: string): string | undefined {
   let nearest = { point: '', type: '', source: '' };
   for (const line of mounts.split('\n')) {
@@ -86,7 +92,10 @@ export function diskIdOf(path: string, mounts: string): string | undefined {
 
 const mountInfo = (): string => kernelText(() => '/proc/self/mountinfo');
 
-/** Linux packs 12 bits of the major number above 8 bits of the minor, whose upper bits come on top. */
+/**
+ * The `major:minor` device number of a path. In `st_dev`, bits 8 to 19 are the major number, and the bits below and
+ * above them form the minor number.
+ */
 function deviceOf(path: string): string {
   const { dev } = fs.statSync(path, { bigint: true });
   return `${(dev >> 8n) & 0xfffn}:${(dev & 0xffn) | ((dev >> 12n) & 0xfff00n)}`;

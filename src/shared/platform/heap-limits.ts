@@ -1,6 +1,7 @@
 /**
- * Limits V8 heap growth in a server or a long transfer. Node.js accepts a limit for the main thread's young generation
- * only on the command line, which `mts` does not control. docs/internals/runtime.md has the measured gain of each flag.
+ * Limits V8 heap growth in a server or a long transfer, by setting V8 flags at run time. Node.js accepts a size limit
+ * for the main thread's young generation only on its command line, which `mts` does not control.
+ * docs/internals/runtime.md has the measured gain of each flag.
  */
 
 /** A full collection comes when a heap has grown by this much since the last one. */
@@ -9,13 +10,16 @@ const GROWING_PERCENT = 20;
 /** The main thread's young generation stops doubling at this size. Most allocations for a listing page die in it. */
 const YOUNG_HEAP_BYTES = 16 * 1024 * 1024;
 
-/** Limits all heaps of this process, which mts must own. Returns the function that stops it. */
+/**
+ * Limits all heaps of this process, so call it only if mts is not embedded in another program. Returns a function that
+ * stops the monitoring of the young generation.
+ */
 export function limitHeaps(): () => void {
   process.getBuiltinModule('node:v8').setFlagsFromString(`--heap-growing-percent=${GROWING_PERCENT}`);
   return limitYoungGeneration();
 }
 
-/** The same for the main thread's young generation alone. */
+/** Limits only the main thread's young generation. Returns a function that stops monitoring it. */
 export function limitYoungGeneration(): () => void {
   const { PerformanceObserver } = process.getBuiltinModule('node:perf_hooks');
   // V8 resets `--semi-space-growth-factor` whenever a thread starts, so it is set again after each collection.

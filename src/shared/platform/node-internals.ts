@@ -1,13 +1,15 @@
 /**
- * Every use of an undocumented interface of Node.js in a running mts. Each provides a function that no documented
- * interface offers, and can only make a connection fail if Node.js changes. docs/internals/runtime.md names their tests.
+ * All uses of undocumented Node.js interfaces that mts makes at run time. Each does something that no documented
+ * interface can. If Node.js changes one of them, the worst result is a failed connection. docs/internals/runtime.md
+ * names the tests that cover them.
  */
 import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 
 /**
  * The value to send over IPC, so that another process can serve the connection. As in node:cluster, it is the native
- * handle, because a Socket starts reading on arrival, and a worker could then no longer decline it.
+ * handle. A Socket would start reading on arrival, and the receiving process could then no longer decline the
+ * connection, because it would have consumed a part of the request.
  */
 export const handleOf = (socket: Socket): Socket => (socket as unknown as { readonly _handle: Socket })._handle;
 
@@ -17,7 +19,10 @@ export function socketOf(handle: unknown, highWaterMark: number): Socket {
   return new (process.getBuiltinModule('node:net').Socket)(options);
 }
 
-/** Makes a server that does not listen itself apply its `headersTimeout`, and find its idle connections. */
+/**
+ * Starts the connection tracking that Node.js normally starts in `listen`. A server that is only handed connections
+ * needs it to enforce `headersTimeout` and to close idle connections.
+ */
 export function trackConnections(server: Server): void {
   server.emit('listening');
 }

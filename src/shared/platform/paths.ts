@@ -1,6 +1,6 @@
 /**
- * Local paths are separated by `/` on every platform, as keys are: `C:/data/a.txt`, `//host/share/a.txt`. Windows
- * accepts them, and Node.js adds the prefix that lifts the limit of 260 characters.
+ * Local paths are separated by `/` on every platform, as object keys are: `C:/data/a.txt`, `//host/share/a.txt`.
+ * Windows accepts such paths, and Node.js itself adds the `\\?\` prefix that lifts the limit of 260 characters.
  */
 import * as path from 'node:path';
 
@@ -32,5 +32,5 @@ export const resolve = slashed(path.resolve);
 export const typedPath = (text: string): string =>
   IS_WINDOWS && /^[a-z]:$/i.test(text) ? `${resolve(text)}/.` : withSlashes(text);
 
-/** An absolute path without its `/`, `C:/` or `//host/share/`. */
+/** An absolute path without its root, which is `/`, `C:/` or `//host/share/`. */
 export const belowRoot = (absolute: string): string => absolute.slice(path.parse(absolute).root.length);

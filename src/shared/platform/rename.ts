@@ -1,6 +1,6 @@
 /**
- * rename(2) with the results of POSIX. Windows fails with EPERM if the target is a directory or read-only, and while
- * any program has it open, as virus scanners and indexers briefly do.
+ * Renames with POSIX semantics on every platform. A plain rename on Windows fails with EPERM if the target is a
+ * directory or read-only, and while any program has it open, as virus scanners and indexers briefly do.
  */
 import * as fs from 'node:fs';
 import { isErrno } from '../base/index.js';

@@ -7,7 +7,7 @@ import { join } from './paths.js';
 
 const DIRECTORIES_MAX = 1000;
 
-/** The names below one directory, during one pass over it. */
+/** Checks paths below `root`. It caches directory listings, so use one instance for only one pass over the tree. */
 export class ExactNames {
   readonly #names = new Map<string, Set<string>>();
 

@@ -1,10 +1,10 @@
-/** A list that may not fit into memory. All items but the last few thousand are in a temporary file that has no name. */
+/** A list that may not fit into memory. Each full batch of items is moved to an unlinked temporary file. */
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync, readSync, unlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** The items must survive JSON. */
+/** The items are stored as JSON, so they must be unchanged by `JSON.stringify` and `JSON.parse`. */
 export class Spool<T> {
   #fd: number | undefined;
   /** The length in bytes of each batch in the file. */

@@ -5,7 +5,7 @@ import { IS_WINDOWS } from './paths.js';
 /** Makes a file's contents or a directory's entries durable. */
 export async function syncPath(path: string): Promise<void> {
   try {
-    // Windows flushes only what is open for writing.
+    // Windows can flush a file only if it is open for writing.
     const handle = await fs.promises.open(path, IS_WINDOWS ? 'r+' : 'r');
     await handle.sync().finally(() => handle.close());
   } catch (error) {

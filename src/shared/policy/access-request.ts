@@ -15,9 +15,12 @@ export interface AccessRequest {
    * `s3:GetBucketAcl` is authorized as `s3:GetBucketPolicy`. A Deny of either applies.
    */
   readonly awsAction?: string | undefined;
-  /** The key of the object whose ACL a bucket action reads or writes. */
+  /**
+   * Only for GetObjectAcl and PutObjectAcl: the object's key. These operations are authorized as actions on the bucket,
+   * so `key` is empty.
+   */
   readonly aclKey?: string | undefined;
-  /** Shared by the decisions of one request. */
+  /** Limits the work of evaluating policies. All decisions for one HTTP request share it. */
   readonly budget?: EvaluationBudget | undefined;
 }
 

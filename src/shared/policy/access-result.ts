@@ -23,13 +23,19 @@ export interface AccessResult {
   readonly cause?: keyof typeof CAUSES;
   /** The statement that made the decision, or an Allow that would apply but for the condition `unmet`. */
   readonly by?: { readonly policy: Policy; readonly statement: Statement; readonly unmet?: Condition };
-  /** With the cause `lost`: the path of that document below `config/iam/`. */
+  /**
+   * Only with the cause `lost`, which means that a stored policy, policy attachment or group is missing from the drives
+   * or cannot be decrypted: the path of that document below `config/iam/`.
+   */
   readonly lost?: string;
 }
 
 export const ROOT_RESULT: AccessResult = { decision: 'allowed', cause: 'root' };
 
-/** True if a Deny statement applies, or may have been lost, as opposed to a lack of permission. */
+/**
+ * True if a Deny statement applies, or if a lost document (see `lost`) may have held one. False if the request only
+ * lacks an Allow.
+ */
 export const isExplicitDenial = ({ by, cause }: AccessResult): boolean =>
   by?.statement.isDeny === true || cause === 'lost';
 
@@ -73,7 +79,10 @@ function placeOf(result: AccessResult): string {
   return `Statement[${cited.position}] of ${owner} ${JSON.stringify(cited.name)}`;
 }
 
-/** One sentence. @param resource `BUCKET/KEY`, or empty for an action on the server */
+/**
+ * Explains a decision in one sentence.
+ * @param resource `BUCKET/KEY`, or empty for an action on the server
+ */
 export function explain(result: AccessResult, action: string, resource: string): string {
   const { decision, cause, by } = result;
   const subject = `${action}${resource && ` on ${resource}`} is ${decision === 'allowed' ? 'allowed' : 'denied'}`;

@@ -90,19 +90,28 @@ const SPECIFIC_KEYS: ReadonlyMap<string, string> = new Map(
   ROWS.flatMap(({ existing }) => existing.map((key) => [keyName(key), key])),
 );
 
-/** @param name a key without its namespace and tag key */
+/**
+ * True if the condition key exists for the action.
+ * @param name the key without its namespace and suffix: `ExistingObjectTag` for `s3:ExistingObjectTag/team`
+ */
 export function hasKey(action: string, name: string): boolean {
   const key = SPECIFIC_KEYS.get(name);
   return key === undefined || KEYS_OF_ACTION.get(action)?.includes(key) === true;
 }
 
-/** The resource and account that a service acts for. Only requests by services have these. */
+/**
+ * The resource and account on whose behalf a service principal, such as server access logging, makes a request. Only
+ * the requests of such services have these keys.
+ */
 const SERVICE_KEYS: readonly string[] = ['aws:SourceArn', 'aws:SourceAccount'];
 
 const ALL_KEYS: ReadonlySet<string> = new Set(CONDITION_KEYS.filter((key) => !SERVICE_KEYS.includes(key)));
 const ADMIN_KEYS: ReadonlySet<string> = new Set([...REQUESTER_KEYS, ...JWT_KEYS, 'svc:DurationSeconds']);
 
-/** True for a known condition key, given without its suffix (the `/team` of `s3:ExistingObjectTag/team`). */
+/**
+ * True for a known condition key other than `SERVICE_KEYS`. Pass the key without its suffix (the `/team` of
+ * `s3:ExistingObjectTag/team`).
+ */
 export function isConditionKey(key: string): boolean {
   return ALL_KEYS.has(key);
 }

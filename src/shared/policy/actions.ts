@@ -1,4 +1,4 @@
-/** The policy actions of each family. */
+/** The actions that policies can name, by family: `s3`, `admin`, `sts` and `kms`. */
 import { matchesWildcard, shortened, suggestion } from '../base/index.js';
 import { AWS_ONLY_ACTIONS } from './aws-actions.js';
 
@@ -41,7 +41,7 @@ const KMS_ACTIONS = named(
   DescribeSelfIdentity ErrorLog GetPolicy ImportKey KeyStatus ListIdentities ListKeys ListPolicies Metrics SetPolicy
   Status Version`,
 );
-/** As in MinIO, a bare `*` belongs to this family; all S3 actions are `s3:*`. */
+/** As in MinIO, the bare action `*` belongs to the STS family. The wildcard of the S3 family is `s3:*`. */
 const STS_ACTIONS: ReadonlySet<string> = new Set(['*', 'sts:AssumeRoleWithWebIdentity']);
 
 export type ActionFamily = 's3' | 'admin' | 'sts' | 'kms';
@@ -52,7 +52,10 @@ const FAMILIES: Readonly<Record<Exclude<ActionFamily, 's3'>, ReadonlySet<string>
   kms: KMS_ACTIONS,
 };
 
-/** A statement's family: the first one that has an exact match among its actions. */
+/**
+ * A statement's family: the first of `admin`, `sts` and `kms` that has one of the statement's actions, compared
+ * literally; otherwise `s3`.
+ */
 export function familyOf(actions: readonly string[]): ActionFamily {
   for (const family of ['admin', 'sts', 'kms'] as const)
     if (actions.some((action) => FAMILIES[family].has(action))) return family;
@@ -62,7 +65,7 @@ export function familyOf(actions: readonly string[]): ActionFamily {
 const fits = (pattern: string, actions: ReadonlySet<string>): boolean =>
   [...actions].some((action) => matchesWildcard(pattern, action));
 
-/** True for an action of the family; those of S3 may be patterns. */
+/** True if the action belongs to the family. For `s3`, it may also be a pattern that matches some action. */
 export function isAction(family: ActionFamily, action: string): boolean {
   return family === 's3' ? fits(action, OBJECT_ACTIONS) || fits(action, BUCKET_ACTIONS) : FAMILIES[family].has(action);
 }
@@ -74,9 +77,7 @@ const ALL_ACTIONS = [OBJECT_ACTIONS, BUCKET_ACTIONS, ADMIN_ACTIONS, STS_ACTIONS,
 /** Every action that a request can need, without patterns. */
 export const ACTION_NAMES: readonly string[] = ALL_ACTIONS.filter((action) => !action.endsWith('*'));
 
-/**
- * True for the actions on a bucket that change or delete it. A grant on the objects of a bucket does not include them.
- */
+/** True for the actions that change or delete a bucket itself. An Allow on `BUCKET/*` does not grant these. */
 export const changesBucket = (action: string): boolean =>
   /^s3:(?:Put|Delete|Force)/.test(action) && !OBJECT_ACTIONS.has(action);
 

@@ -38,7 +38,10 @@ const standsInFor = (standIn: string, names: string): (readonly [string, readonl
     return [operation, [`s3:${standIn}`, `s3:${action}`]];
   });
 
-/** By S3 operation: the action that MinIO and this server authorize, and the one that AWS requires. */
+/**
+ * For the S3 operations that MinIO and this server authorize with another action than AWS does: that stand-in action,
+ * and the action that AWS requires.
+ */
 export const AWS_ACTION_OF_OPERATION: ReadonlyMap<string, readonly [standIn: string, awsAction: string]> = new Map([
   ...standsInFor(
     'GetBucketPolicy',

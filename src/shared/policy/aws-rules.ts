@@ -13,12 +13,12 @@ import { matchesPattern, type Matching } from './variables.js';
 /** An action that a request needs. Names are in lower case, because AWS ignores the case of actions. */
 export interface Need {
   readonly action: string;
-  /** The actions that an Allow or a Deny can list to the same effect. */
+  /** The names that count as `action` if an Allow lists them. `deniedAs` has those that count in a Deny. */
   readonly allowedAs: readonly string[];
   readonly deniedAs: readonly string[];
 }
 
-/** Two names for one permission. */
+/** Pairs of actions that are two names for one permission. */
 const SYNONYMS: Readonly<Record<string, string>> = {
   'admin:AttachUserOrGroupPolicy': 'admin:UpdatePolicyAssociation',
   'admin:UpdatePolicyAssociation': 'admin:AttachUserOrGroupPolicy',
@@ -53,12 +53,15 @@ const lower = (...names: readonly (string | undefined)[]): string[] =>
   names.flatMap((name) => name?.toLowerCase() ?? []);
 const needs = new Map<string, Need>();
 
-/** @param standIn the action that the server authorizes, if that is another one. An Allow of it suffices. */
+/**
+ * The `Need` for the action `name`.
+ * @param standIn the action that this server checks in place of `name`, if they differ. An Allow of it suffices.
+ */
 export function needOf(name: string, standIn = name): Need {
   const id = name === standIn ? name : `${name} ${standIn}`;
   let need = needs.get(id);
   if (need === undefined) {
-    // AWS has no action for HeadBucket.
+    // AWS has no `s3:HeadBucket` action; it requires `s3:ListBucket` for that operation.
     const [action, synonym] = name === 's3:HeadBucket' ? ['s3:ListBucket', name] : [name, SYNONYMS[name]];
     const deniedAs = lower(action, synonym);
     const allowedAs = [...new Set([...deniedAs, ...lower(standIn, INCLUDED_IN[standIn])])];
@@ -67,7 +70,10 @@ export function needOf(name: string, standIn = name): Need {
   return need;
 }
 
-/** The actions that AWS requires for a request where the server authorizes another one. */
+/**
+ * The actions other than `request.action` that AWS requires for a request, such as `s3:GetObjectVersion` for a read
+ * with a version ID.
+ */
 export function otherNeedsOf({ action, awsAction, conditionValues }: AccessRequest): readonly Need[] {
   const ofVersion = OF_VERSIONS[action];
   const names = [
@@ -103,8 +109,8 @@ export function namesResource(statement: Statement, request: AccessRequest, matc
       (one) => (one.kind === 'any' && isEverything(one)) || (isOfKey && isNamed(one, 'kms', [bucket], matching)),
     );
   }
-  // Policies for MinIO write `arn:aws:s3:::*` to mean all resources, so that grants server actions too. A NotResource
-  // must not: excluding one bucket would otherwise make the user an administrator.
+  // Policies for MinIO write `arn:aws:s3:::*` to mean all resources, so that resource covers admin, STS and KMS actions
+  // too. A NotResource must not cover them: excluding one bucket would otherwise make the user an administrator.
   if (resources.some((one) => one.kind !== 'kms' && isEverything(one))) return true;
   if (notResources.some(({ kind }) => kind !== 'kms' || !isOfKey)) return false;
   return isOfKey ? namesOneOf(statement, 'kms', [bucket], matching) : resources.length === 0;

@@ -1,6 +1,7 @@
 /**
- * How much of a bucket some policies open to an action, over all possible requests. `all` and `none` are certain. Anything
- * that depends on the key, a condition or an unknown variable is `some`.
+ * Computes on how much of a bucket a set of policy statements allows an action, over all possible requests. The results
+ * `all` and `none` are certain. If the answer depends on the object key, a condition or an unknown policy variable, the
+ * result is `some`.
  */
 import { matchesWildcard } from '../base/index.js';
 import * as aws from './aws-rules.js';
@@ -40,8 +41,9 @@ function ofStatement(statement: Statement, question: ReachQuestion): Reach {
   const byMinio = minio.namesAction(statement, action, budget);
   const byAws = rules === 'aws' ? aws.namesAction(statement, aws.needOf(action), budget) : byMinio;
   if (!(isDeny ? byMinio || byAws : byMinio && byAws)) return 'none';
-  // MinIO ignores the resources of an identity's statement that has an admin action or `*`, so it reaches every bucket.
-  // That decides for a Deny under both sets of rules, but for an Allow only if MinIO's rules alone apply.
+  // In an identity policy, MinIO ignores the resources of a statement that has an admin action or `*`, so the statement
+  // reaches every bucket. A Deny by MinIO's rules always takes effect. An Allow reaches that far only if `rules` is
+  // `minio`; otherwise AWS's rules, which respect the resources, must allow the request too.
   const isUnbounded =
     byMinio &&
     (family === 'admin' || family === 'sts') &&

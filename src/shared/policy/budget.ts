@@ -17,7 +17,10 @@ const RESERVE_STEPS = 3_000_000;
 interface Size {
   /** The steps of reading every pattern once. */
   readonly steps: number;
-  /** The number of patterns that search or escape the text that they are compared with. */
+  /**
+   * The number of patterns whose cost grows with the length of the object key: those with a wildcard after a `*`, or
+   * with a policy variable.
+   */
   readonly searches: number;
 }
 
@@ -43,9 +46,10 @@ function sizeOf(policy: Policy): Size {
 }
 
 /**
- * Limits the steps of all decisions of one request, which can need thousands. Each decision has an allowance that grows
- * with the size of the policies, so that only patterns that backtrack can exceed it. The excess comes from a reserve
- * that all decisions share; once that is used up, the request fails.
+ * Limits the steps of all authorization decisions of one request, which can need thousands of decisions (DeleteObjects
+ * needs one per key). Each decision has an allowance that grows with the size of the policies, so that only patterns
+ * that backtrack can exceed it. The excess comes from a reserve that all decisions share; once that is used up, the
+ * request fails.
  */
 export class EvaluationBudget {
   /** The steps that all decisions have taken. */

@@ -1,4 +1,4 @@
-/** Comparison of documents that two servers store in different spellings. */
+/** Canonical forms of policies, for comparing the copies on two servers, which may write one policy differently. */
 import { comparablePolicy } from './minio-form.js';
 
 /** A text that is equal for a policy and for the rewritten form that is sent to MinIO. */

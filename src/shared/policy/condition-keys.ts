@@ -44,5 +44,8 @@ const ORIGINS: ReadonlyMap<string, KeyOrigin> = new Map(
   Object.entries(KEYS_BY_ORIGIN).flatMap(([origin, keys]) => keys.map((key) => [keyName(key), origin as KeyOrigin])),
 );
 
-/** @param name a key without its namespace and tag key; unknown names have no origin */
+/**
+ * The origin of a key's value; undefined for an unknown key.
+ * @param name the key without its namespace and suffix: `ExistingObjectTag` for `s3:ExistingObjectTag/team`
+ */
 export const originOfKey = (name: string): KeyOrigin | undefined => ORIGINS.get(name);

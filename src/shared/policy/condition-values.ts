@@ -1,8 +1,8 @@
 import { keyName } from './condition-keys.js';
 
 /**
- * The values of a condition key, by its name without the namespace (`prefix` for `s3:prefix`). Called only for policies
- * with conditions or variables.
+ * Looks up a request's values for a condition key, by the key's name without the namespace (`prefix` for `s3:prefix`).
+ * It is a function, so that a value is computed only if an evaluation needs it.
  */
 export type ConditionValues = (name: string) => readonly string[] | undefined;
 

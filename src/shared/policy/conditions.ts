@@ -9,7 +9,7 @@ import { LOOKUP_STEPS, matchesPattern, substituted, type Matching } from './vari
 export interface Condition {
   /** As written in the document. */
   readonly source: readonly [operator: string, key: string, values: readonly Value[]];
-  /** Without what follows a slash. */
+  /** The condition key without its suffix: `s3:ExistingObjectTag` for `s3:ExistingObjectTag/team`. */
   readonly key: string;
   readonly holds: (matching: Matching) => boolean;
 }
@@ -57,7 +57,10 @@ function checkValues({ key }: Given, values: readonly string[], isPattern: boole
 
 type Comparison = (wanted: string, value: string, matching: Matching) => boolean;
 
-/** True for a key whose several values are only different spellings of one value. */
+/**
+ * True for a key that has only one value, which a request supplies in several spellings. A match of any spelling
+ * counts, even with `ForAllValues`.
+ */
 const isOneValue = (key: string): boolean => key === 's3:x-amz-copy-source';
 
 const compared =
@@ -142,7 +145,7 @@ const INTEGER_KEYS = [
   'svc:DurationSeconds',
 ];
 
-/** Describes the valid values of the key if no request can give it this value; otherwise undefined. */
+/** If no request can have `value` for this key, returns a description of the valid values; otherwise undefined. */
 export function expectedInstead(key: string, value: string): string | undefined {
   if (key === 'aws:SourceIp' && isIP(value) === 0) return 'an IP address';
   if (key === 'aws:SecureTransport' && value !== 'true' && value !== 'false') return 'true or false';
@@ -204,7 +207,10 @@ const OPERATORS: Readonly<Record<string, (given: Given) => Test>> = {
   NumericGreaterThanIfExists: ordered(integerOf, 'a whole number', isGreater, true),
 };
 
-/** Only for service statements: MinIO supports neither these operators nor the keys that they apply to. */
+/**
+ * The operators for statements whose principal is a service, such as server access logging. Other statements cannot use
+ * the `Arn` operators, because MinIO supports neither them nor the keys that they apply to.
+ */
 const SERVICE_OPERATORS: typeof OPERATORS = {
   ...OPERATORS,
   ArnEquals: alike,

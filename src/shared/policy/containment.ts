@@ -1,6 +1,7 @@
 /**
- * Proves that some policies (the inner side) grant no more than others (the outer side). If it finds no proof, the
- * result is false. A grant is an Allow of the inner side, and an Allow of the outer side is "held".
+ * Proves that some policies (the inner side) grant no more than others (the outer side). The check is conservative: the
+ * result is false whenever it finds no proof. In this file, a `grant` is an Allow statement of the inner side, and the
+ * `held` statements are the Allow statements of the outer side.
  */
 import { matchesWildcard, type StepBudget } from '../base/index.js';
 import { changesBucket, isBucketAction } from './actions.js';
@@ -22,8 +23,8 @@ export interface Comparison {
 }
 
 /**
- * The permissions of credentials. A request must be allowed by each layer: the user's policies, and a session policy.
- * The root user has no layer.
+ * The permissions of credentials, as layers of policies: the user's policies are one layer, and a session policy is
+ * another. A request must be allowed by each layer. The root user has no layer, and so no limit.
  */
 export type Permissions = readonly (readonly Policy[])[];
 
@@ -48,7 +49,10 @@ class Proof {
 
   constructor(private readonly comparison: Comparison) {}
 
-  /** @param denials those of all layers of the inner side */
+  /**
+   * True if `layer`, of the inner side, allows nothing that `limit`, a layer of the outer side, does not.
+   * @param denials the Deny statements of all layers of the inner side
+   */
   isLayerWithin(layer: readonly Policy[], denials: readonly Statement[], limit: readonly Policy[]): boolean {
     const [grants, held] = [statementsOf(layer, false), statementsOf(limit, false)];
     const [heldTexts, deniedTexts] = [new Set(held.map(textOf)), new Set(denials.map(textOf))];
@@ -126,7 +130,7 @@ class Proof {
     );
   }
 
-  /** Patterns for at least the buckets or objects on which a statement grants an S3 action. */
+  /** Patterns that match all buckets or objects on which a statement grants an S3 action, and possibly more. */
   #patternsOf({ family, resources }: Statement, action: string): readonly string[] {
     const isMinio = this.comparison.rules === 'minio';
     if (resources.length === 0 || (isMinio && family !== 's3')) return ['*'];
@@ -152,8 +156,9 @@ class Proof {
           isBucketAction(action) && !pattern.includes('/') && /[*?]/.test(pattern) && !pattern.endsWith('*');
         if (missesSlash && !resources.some((one) => one.pattern === `${pattern}/*`)) return false;
         if (pattern === wanted && (this.comparison.isSameUser || !pattern.includes('${'))) return true;
-        // Match the wanted pattern as plain text. Not if the held pattern has a `?` or a variable: a `?` would match
-        // the character `*` of the wanted pattern, which stands for any number of characters.
+        // Match `pattern` (the held one) against the wanted pattern as if that were plain text. This is unsound if
+        // `pattern` has a variable or a `?`: a `?` would match the character `*` of the wanted pattern, although that
+        // stands for any number of characters.
         return !/[?$]/.test(pattern) && widened.some((name) => matchesWildcard(pattern, name, this.#budget));
       })
     );

@@ -15,7 +15,8 @@ const bucketArn = (pattern: string): string => resourceText({ kind: 's3', patter
 const isOfServer = (action: string): boolean => /^(?:admin|kms|sts):/.test(action);
 
 /**
- * Admin actions that a statement can limit to buckets. Moved to a statement without resources, they would cover all.
+ * Admin actions that a statement can limit to certain buckets. They cannot be moved to a statement without resources,
+ * because they would then apply to all buckets.
  */
 const OF_SINGLE_BUCKETS = ['GetBucketQuota', 'SetBucketQuota', 'GetBucketTarget', 'SetBucketTarget'];
 /**
@@ -72,7 +73,7 @@ export class Correction {
     if (!actions.every((action) => ACTION_NAMES.includes(action) && !WITH_TWO_USES.includes(action))) this.giveUp();
   }
 
-  /** Takes actions out of a Deny. */
+  /** Changes a Deny so that it does not deny `actions`. `isDenied` tells which actions the original one denies. */
   exempt(actions: readonly string[], isDenied: (action: string) => boolean): void {
     if (this.#isNotAction) this.#actions = [...this.#actions, ...actions];
     else {
@@ -94,8 +95,9 @@ export class Correction {
   }
 
   /**
-   * Grants the actions on the buckets themselves. A pattern cannot simply be added, because a wildcard also matches
-   * slashes: `*-prod` would also name every object whose key ends in `-prod`, in any bucket.
+   * Grants the actions on the buckets that match `patterns`, as opposed to their objects. A pattern cannot always be
+   * added to the statement's resources, because a wildcard also matches slashes: `*-prod` would also name every object
+   * whose key ends in `-prod`, in any bucket.
    */
   addBuckets(patterns: readonly string[], actions: readonly string[]): void {
     const hasObjects = (pattern: string): boolean => this.#resources.includes(bucketArn(`${pattern}/*`));
@@ -104,8 +106,8 @@ export class Correction {
     const others = patterns.filter((pattern) => !isHarmless(pattern));
     const isSeparable = !this.#isNotResource && this.#conditions.length === 0;
     if (others.some((pattern) => !isSeparable || pattern.includes('?') || !hasObjects(pattern))) this.giveUp();
-    // The other patterns go into a separate statement with only the bucket actions. It lists `PATTERN/*` too, because
-    // MinIO appends a slash to the bucket's name before it matches it.
+    // Patterns that could match additional objects go into a separate statement with only the bucket actions. It lists
+    // `PATTERN/*` too, because MinIO appends a slash to the bucket's name before it matches it.
     if (others.length > 0) this.#ofBuckets = [actions, others.flatMap((one) => [one, `${one}/*`]).map(bucketArn)];
     this.#resources = [...this.#resources, ...patterns.filter(isHarmless).map(bucketArn)];
   }

@@ -1,6 +1,7 @@
 /**
- * Policy evaluation. Deny takes precedence over Allow. A request must be allowed by MinIO's rules and by AWS's, so a
- * policy grants no more than it says, and never more than it does on MinIO.
+ * Policy evaluation. Deny takes precedence over Allow. MinIO and AWS interpret some policies differently, and by
+ * default a request must be allowed by the rules of both. So a policy grants no more than it says, and never
+ * more than it does on MinIO.
  */
 import { matchesWildcard, type StepBudget } from '../base/index.js';
 import type { AccessRequest, Decision } from './access-request.js';
@@ -19,7 +20,7 @@ export const CHECKED_AS: Readonly<Record<string, string>> = {
   'admin:RemoveUserFromGroup': 'admin:AddUserToGroup',
 };
 
-/** If these are not allowed, MinIO checks ListBucket. */
+/** If one of these actions is not allowed, MinIO accepts an Allow of `s3:ListBucket` instead. */
 export const LISTING_ACTIONS: readonly string[] = ['s3:HeadBucket', 's3:ListBucketVersions'];
 
 interface Evaluation {
@@ -31,8 +32,9 @@ interface Evaluation {
 }
 
 /**
- * The combined result of an identity's policies. With the rules `minio`, AWS's are not applied. Like all decisions, it
- * throws policy-too-costly.
+ * The combined result of an identity's policies. If `rules` is `aws`, both AWS's and MinIO's rules apply; if it is
+ * `minio`, only MinIO's do. Like every evaluation in this file, it throws policy-too-costly if it exceeds the request's
+ * work budget.
  */
 export const evaluate = (policies: readonly Policy[], request: AccessRequest, rules: Rules = 'aws'): AccessResult =>
   withinBudget(policies, request, () => true, rules === 'aws' ? byBoth : byMinioAlone);
@@ -40,7 +42,7 @@ export const evaluate = (policies: readonly Policy[], request: AccessRequest, ru
 export const decide = (policies: readonly Policy[], request: AccessRequest, rules?: Rules): Decision =>
   evaluate(policies, request, rules).decision;
 
-/** Evaluates a bucket policy; `who` is empty for an anonymous request. */
+/** Evaluates a bucket policy. `who` is matched against its principals, and is empty for an anonymous request. */
 export const evaluateForBucket = (
   policy: Policy,
   who: string,

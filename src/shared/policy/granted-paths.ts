@@ -1,4 +1,7 @@
-/** The buckets and folders that policies name. They are candidates: only a decision shows what is allowed there. */
+/**
+ * Finds the buckets and prefixes that policies name. They are only candidates: whether a request is allowed there must
+ * still be checked by evaluating the policies.
+ */
 import type { ConditionValues } from './condition-values.js';
 import type { Policy } from './policy.js';
 import { substituted, type Matching } from './variables.js';

@@ -42,7 +42,7 @@ function joined(terms: readonly Term[]): Conditions {
   return Object.fromEntries(operators);
 }
 
-/** The condition holds if any of the results does. */
+/** Rewrites one condition into one or more alternatives. The original holds if any of them does. */
 function termsOf([operator, key, values]: Term): readonly Term[] {
   const [, set, name = ''] = /^(?:(ForAllValues|ForAnyValue):)?(.*)$/s.exec(operator) ?? [];
   if (name.startsWith('Arn') || key === 'aws:SourceArn' || key === 'aws:SourceAccount')
@@ -88,7 +88,11 @@ function storedValue(operator: string, key: string, value: unknown): unknown {
   return isBase64 ? Buffer.from(value, 'base64').toString('base64') : value;
 }
 
-/** MinIO drops the fraction of a second. Its current time has none either, so a bound can move to a whole second. */
+/**
+ * Rounds a time to whole seconds, because MinIO drops the fraction when it stores a policy. MinIO's `aws:CurrentTime`
+ * has no fraction either, so a bound on it keeps its meaning if it is rounded in the direction that fits the operator.
+ * Any other time with a fraction is refused.
+ */
 function wholeSeconds(operator: string, key: string, time: string): string {
   const whole = time.replace(/[.,]\d+/, '').replace(/[+-]00:00$/, 'Z');
   if (!/[.,]\d*[1-9]/.test(time) || Number.isNaN(Date.parse(whole))) return whole;

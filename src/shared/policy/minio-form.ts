@@ -1,6 +1,7 @@
 /**
- * Rewrites a policy to a form that every release of MinIO stores with the same meaning, or refuses it. MinIO stores what
- * it has parsed, not what it was sent. The input need not be valid for mts: MinIO decides about the rest.
+ * Rewrites a policy to a form that every release of MinIO stores with the same meaning, or refuses it. This is needed
+ * because MinIO stores what it has parsed, not what it was sent. The input need not be valid for mts: only what MinIO
+ * would change is checked here, and all other validation is left to MinIO.
  */
 import { isRecord, suggestion, unlessStorageError } from '../base/index.js';
 import { familyOf } from './actions.js';
@@ -76,7 +77,7 @@ function textOf({ Effect, Principal, Action, Resource, NotResource, Condition }:
   return JSON.stringify([Effect, [Principal?.AWS, Action, Resource, NotResource, terms].map((one) => one?.toSorted())]);
 }
 
-/** Serializers write these for a field that has no value. */
+/** True for the values that serializers write for an unset field: null, an empty string, list or object. */
 const isUnset = (value: unknown): boolean =>
   value === null ||
   value === undefined ||
@@ -88,8 +89,8 @@ function fieldsOf(value: unknown, names: readonly string[]): Readonly<Record<str
   if (!isRecord(value)) return refuse('expected an object');
   const fields = new Map<string, unknown>();
   for (const [written, member] of Object.entries(value)) {
-    // Refuse empty text here, which an unset variable of a template leaves. Dropping the field would make the statement
-    // apply to more requests.
+    // Refuse an empty `Condition` or `Resource` string, which an unset variable in a template leaves behind. Dropping
+    // the field would make the statement apply to more requests.
     if (member === '' && /^(?:Condition|Resource)$/i.test(written)) refuse('must not be empty', written);
     if (isUnset(member)) continue;
     const name = names.find((one) => one.toLowerCase() === written.toLowerCase());

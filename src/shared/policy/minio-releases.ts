@@ -5,7 +5,7 @@ import type { MinioPolicy, MinioStatement } from './minio-form.js';
 import { refuse } from './refusal.js';
 import { KMS, S3 } from './resources.js';
 
-/** The newest release that the tables describe. */
+/** The newest MinIO release that this file describes. */
 const LATEST = '2025-10-15';
 /** Stands for the releases after `LATEST`. */
 const LATER = '2025-10-16';
@@ -31,7 +31,7 @@ const KEYS_SINCE = byName({
   '2024-05-27': 's3:x-amz-server-side-encryption-aws-kms-key-id',
 });
 
-/** The conditions that the old parser of bucket policies refused: their actions, and their keys. */
+/** The combinations of action and condition key that MinIO refused in bucket policies before `ONE_PARSER`. */
 const OLD_BUCKET_GAPS: readonly (readonly [actions: RegExp, keys: RegExp])[] = [
   [/^s3:(?:(?:Force)?DeleteBucket|\w+Bucket(?:Policy|Versioning)|(?:Get|Put)BucketNotification)$/, /./],
   [/^s3:\w+(?:Lifecycle|Encryption)Configuration$/, /./],
@@ -45,7 +45,8 @@ type Requirement = readonly [part: string, since: string | undefined];
  * Throws policy-invalid if the release would refuse or ignore a part of the policy.
  *
  * @param bucket undefined for the policy of an identity
- * @param release the date as YYYY-MM-DD, or undefined if it is unknown; it is asked for only if it matters
+ * @param release fetches the date of the server's release as YYYY-MM-DD, or undefined if it is unknown. It is called
+ * only if the policy has a part that some releases do not support.
  */
 export async function checkMinioRelease(
   { Statement: statements }: MinioPolicy,

@@ -12,7 +12,10 @@ export function namesAction({ actions, notActions }: Statement, action: string, 
   return actions.length > 0 ? actions.some(covers) : !notActions.some(covers);
 }
 
-/** MinIO ignores the resources of a statement that has an admin action or `*`. */
+/**
+ * True if the statement covers the request's resource. MinIO ignores the resources of a statement that has an admin
+ * action, an STS action or the action `*`; `family` is then `admin` or `sts`.
+ */
 export function namesResource(statement: Statement, request: AccessRequest, matching: Matching): boolean {
   const { family, resources, notResources, principals } = statement;
   if (family === 'admin' || family === 'sts') return true;

@@ -27,12 +27,12 @@ import { PEER_VERSION, UPGRADE_PATH, versionDifference } from './versions.js';
 
 /** The address of another node. */
 export interface PeerAddress {
-  /** `host:port` as the endpoints name it. */
+  /** `host:port` as it appears in the cluster's endpoints (the drive URLs on the command line). */
   readonly node: string;
   readonly host: string;
   readonly port: number;
   readonly scheme: 'http' | 'https';
-  /** A socket of this machine, in place of host and port. */
+  /** The path of a local socket to connect to instead of `host` and `port`. */
   readonly socketPath?: string;
   /**
    * Lets a request worker (an additional process of the node that serves S3 requests) accept the connection. A node

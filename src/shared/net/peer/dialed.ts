@@ -1,4 +1,4 @@
-/** The dialing side of a connection: tracks its calls and streams, and ensures that each of them ends. */
+/** The side of an internode connection that opened it: tracks its calls and streams, and ensures that they end. */
 import { BULK_BYTES_MIN, InFlightMap, totalLength, type Clock } from '../../base/index.js';
 import { messageTooLarge, PeerError } from './errors.js';
 import type { CallOptions, PeerStream } from './peer.js';
@@ -37,7 +37,7 @@ export class DialedConnection {
 
   constructor(
     private readonly node: string,
-    /** Numbers the connections to one peer. */
+    /** The sequence number of this connection, which tells it from earlier and later ones to the same peer. */
     readonly number: number,
     options: ChannelOptions,
     private readonly events: DialedEvents,

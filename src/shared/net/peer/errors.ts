@@ -19,7 +19,10 @@ export class PeerError extends Error {
   }
 }
 
-/** Fails one call or stream; the connection stays open. `direction` is `to node N` or `from node N`. */
+/**
+ * The error for an oversized message, which fails one call or stream but leaves the connection open. `direction` is `to
+ * node N` or `from node N`.
+ */
 export function messageTooLarge(direction: string, bytes: number, limit?: number): StorageError {
   return new StorageError(
     'message-too-large',

@@ -1,15 +1,17 @@
 /**
  * On each connection, two nodes prove to each other that they know the cluster's root credentials:
  *
- *   1. The dialing side requests an HTTP/1.1 upgrade with a hello: protocol version, connection kind, its name, the name it
- *      dials, its process, its clock, a fresh nonce.
- *   2. The other side responds 101 with its hello. Neither is authenticated yet, and only a socket is held.
- *   3. The dialing side sends HMAC-SHA-256 over both hellos and, under TLS, over the channel binding (RFC 9266, which
- *      defeats a man in the middle with any certificate).
+ *   1. The dialing side requests an HTTP/1.1 upgrade with a hello: protocol version, connection kind, its name, the
+ *      name it dials, its process ID, its clock, a fresh nonce.
+ *   2. The other side responds 101 with its hello. Neither side is authenticated yet, so the responder spends no
+ *      resources on the connection other than its socket.
+ *   3. The dialing side sends its proof: HMAC-SHA-256 over both hellos and, under TLS, over the channel binding
+ *      (RFC 9266, which defeats a man in the middle with any certificate).
  *   4. Only a correct proof gets a proof in return, with a byte that says whether the connection is accepted.
  *
- * The key is derived from the root credentials by HKDF, and the record keys from it and both hellos. A proof cannot be
- * replayed: it covers both nonces, both names and both processes.
+ * The HMAC key is derived from the root credentials by HKDF. The record keys, which protect the records (units of
+ * traffic) that follow the handshake, are derived from that key and both hellos. A proof cannot be replayed: it covers
+ * both nonces, both names and both process IDs.
  */
 import { createHash, createHmac, hkdfSync, timingSafeEqual, type BinaryLike } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -51,8 +53,9 @@ const HELLO =
   /^(\d{1,5}) (control|data) ([\w.:[\]%-]{1,300}) ([\w.:[\]%-]{1,300}) ([\w-]{1,64}) (\d{1,15}) ([0-9a-f]{64})$/;
 
 /**
- * Release 0.6 accepts only hellos that begin with 1. So a hello of version 2 does too, and its nonce begins with this
- * marker. The proofs cover the nonce, so nobody between two nodes can remove the marker to switch off their encryption.
+ * Release 0.6 accepts only hellos whose version field is 1. So a hello of version 2 also has 1 in that field, and shows
+ * its real version by starting its nonce with this marker. The proofs cover the nonce, so a man in the middle cannot
+ * remove the marker to downgrade the nodes to version 1, which does not encrypt.
  */
 const VERSION_2_MARKER = Buffer.from('mts-v002').toString('hex');
 
@@ -83,10 +86,10 @@ export function internodeKey(accessKey: string, secretKey: string): Uint8Array {
   return new Uint8Array(hkdfSync('sha256', secretKey, accessKey, 'mts-internode', 32));
 }
 
-/** The channel of a socket that no other machine can reach: its records need no authentication tag. */
+/** Used instead of `channelOf` for a socket that no other machine can reach, so that its records need no keys. */
 export const LOCAL_CHANNEL = 'local';
 
-/** What the proofs are bound to: key material of the TLS session in hexadecimal, `plain`, or `local`. */
+/** The channel binding that the proofs cover: key material of the TLS session in hexadecimal, or else `plain`. */
 export function channelOf(socket: Duplex): string {
   return socket instanceof TLSSocket
     ? socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex')
@@ -132,7 +135,7 @@ export function isSameProof(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && timingSafeEqual(a, b);
 }
 
-/** Exactly `count` bytes from a socket, the rest put back; rejects when it ends or `signal` aborts before. */
+/** Reads exactly `count` bytes, and leaves the rest in the socket. Rejects if it ends or `signal` aborts first. */
 export function readExactly(socket: Socket, count: number, signal: AbortSignal): Promise<Buffer> {
   return new Promise((resolve, reject) => {
     const finish = (end: () => void): void => {

@@ -14,7 +14,7 @@ import { Channel, type ChannelOptions } from './framing/channel.js';
 import { CALLS_MAX, INCOMING_BYTES_MAX, KIND, ProtocolError, STREAMS_MAX, type MessageKind } from './framing/frames.js';
 import { decodeValue, encodeFailure, encodeValue } from './framing/values.js';
 
-/** How long a deferrable response waits for another message. */
+/** How long a response that is not urgent is held back, so that it can be sent together with a later message. */
 const RESPONSE_DEFER_MS = 100;
 
 export interface Handlers {
@@ -32,7 +32,7 @@ export interface InboundEvents {
   closed(reason: string): void;
 }
 
-/** Creates its signal on first use: most calls end without needing one. */
+/** A call or stream being served. It creates its abort signal on first use, because most calls never need one. */
 class Incoming implements IncomingCall {
   #controller: AbortController | undefined;
   isAborted = false;

@@ -1,4 +1,7 @@
-/** Counts this process's connections to other nodes and their bytes. Sockets count those anyway, so it is free. */
+/**
+ * Counts this process's connections to other nodes and their bytes. The byte counts are read from the sockets, which
+ * keep them anyway, so counting adds no cost to reads and writes.
+ */
 import type { Socket } from 'node:net';
 
 export interface InternodeTraffic {

@@ -5,10 +5,10 @@
  * Values: whatever MessagePack carries: null, booleans, numbers, bigints, strings, byte strings, arrays, plain objects.
  * `undefined` in an object is left out, elsewhere it arrives as null; a null response arrives as undefined.
  *
- * Errors: a StorageError thrown by a handler arrives with its code, message and names. An internode failure is a
- * PeerError: a missing or broken connection, or a missed deadline. An aborted signal rejects with its reason; a bug in
- * the handler arrives as a plain Error. A message that is too large fails its call with
- * `message-too-large`. This layer never retries: a failed call may have been executed.
+ * Errors: a StorageError thrown by a handler arrives with its code, message and details (bucket, key and so on). An
+ * internode failure is a PeerError: a missing or broken connection, or a missed deadline. A call whose signal is
+ * aborted rejects with the signal's reason; a bug in the handler arrives as a plain Error. A message that is too large
+ * fails its call with `message-too-large`. This layer never retries: a failed call may have been executed.
  */
 
 /** Each kind has a connection of its own, so that locks and pings never wait behind data. */
@@ -27,32 +27,35 @@ export interface PeerState {
 }
 
 export interface CallOptions {
-  /** The call ends within this. Default `PEER_TIMEOUTS.callMs`. */
+  /** The call fails if it has no response after this time. Default `PEER_TIMEOUTS.callMs`. */
   readonly deadlineMs?: number;
   /** Aborting also signals the handler; the call's outcome is then unknown. */
   readonly signal?: AbortSignal | undefined;
   /** Default `data`. */
   readonly connectionKind?: ConnectionKind;
   /**
-   * Sent after the payload without a copy; do not modify it until the call ends. Such calls are delivered in order.
-   * Without TLS, only the payload is encrypted.
+   * Bytes to send after the payload. They are not copied, so do not modify them until the call ends. Calls with `data`
+   * are delivered in order. Without TLS, the payload is encrypted, but `data` can travel unencrypted.
    */
   readonly data?: readonly Uint8Array[];
-  /** Keeps its place among the calls with data, though it has none. */
+  /** Delivers this call in order with the calls that have `data`, although it has none. */
   readonly inOrder?: boolean;
-  /** Nobody waits for it, so it may be held back this long to be sent together with a later call. */
+  /** Set if the call is not urgent: it may be held back this long to be sent together with a later call. */
   readonly deferMs?: number | undefined;
   /** Filled with the response's data, which must have exactly this length in all. */
   readonly into?: Uint8Array | readonly Uint8Array[];
-  /** Makes the call on this connection or not at all: for state that the peer drops with the connection. */
+  /**
+   * A value of `Peer.connection`. The call fails if that connection has since been lost, even if there is a new one.
+   * Use it for calls that depend on state that the peer drops with the connection.
+   */
   readonly connection?: number | undefined;
 }
 
-/** Values both ways. Iterating takes what the other side sends; leaving the loop early cancels the stream. */
+/** A two-way stream of values. Iterating yields what the other side sends; leaving the loop early cancels it. */
 export interface PeerStream extends AsyncIterable<unknown> {
   /** Resolves when flow control allows more. Rejects once the stream has failed. */
   send(value: unknown): Promise<void>;
-  /** No more from this side. */
+  /** Tells the other side that this side sends no more values. */
   end(): void;
   /** Aborts both directions and the other side's signal. Harmless after the end. */
   cancel(): void;
@@ -65,13 +68,19 @@ export interface Peer {
   readonly state: PeerState;
   /** The ID of the peer's process, new each time it starts; undefined before the first connection. */
   readonly processId: string | undefined;
-  /** How far the other clock is ahead of ours, by the midpoint of the best recent ping; undefined before the first. */
+  /**
+   * How far the peer's clock is ahead of ours, estimated from the recent ping with the shortest round trip; undefined
+   * before the first ping.
+   */
   readonly clockOffsetMs: number | undefined;
   readonly roundTripMs: number | undefined;
   /** Number of the current data connection, for `CallOptions.connection`; undefined if there is none. */
   readonly connection: number | undefined;
   call(operation: string, payload: unknown, options?: CallOptions): Promise<unknown>;
-  /** Fails through the stream, never by throwing. There is no deadline but the connection's. */
+  /**
+   * Opens a stream. It never throws: errors come from the stream's `send` and iteration. A stream has no deadline, but
+   * fails if its connection is lost.
+   */
   open(operation: string, payload: unknown, options?: Pick<CallOptions, 'signal' | 'connectionKind'>): PeerStream;
   /** Reports every change of `state.kind` or `state.reason`. Returns a function that unsubscribes. */
   onChange(listener: (state: PeerState) => void): () => void;
@@ -132,6 +141,6 @@ export interface PeerService {
 export interface ClusterInfo {
   /** This node's current information. */
   own(): unknown;
-  /** Why a node with this information must be rejected, as a sentence for both logs; undefined to accept it. */
+  /** Why a node with this information must be rejected, as a sentence that both nodes log; undefined to accept it. */
   check(node: string, clusterInfo: unknown): string | undefined;
 }

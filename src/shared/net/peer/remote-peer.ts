@@ -1,4 +1,4 @@
-/** Another node, over two connections that reconnect whenever they break. */
+/** The client for another node. It keeps two connections (`control` and `data`), and reopens each if it breaks. */
 import { backoffMs, errorMessage, pause, withJitter, type Random } from '../../base/index.js';
 import { ClockRefusedError, dial, RefusedError, type PeerAddress } from './dial.js';
 import { DialedConnection } from './dialed.js';
@@ -21,7 +21,7 @@ export function connectPeer(options: PeerOptions): Peer {
   return new RemotePeer(options);
 }
 
-/** Pings kept for the clock offset: the one with the shortest round trip is the most accurate. */
+/** How many recent pings are kept. The clock offset is taken from the fastest, because it is the most accurate. */
 const PINGS_KEPT = 8;
 
 interface ClockSample {
@@ -114,7 +114,7 @@ class RemotePeer implements Peer {
     return new PeerError('unreachable', `node ${this.node} cannot be reached: ${reason}`);
   }
 
-  /** Derives the state from those of the links, and reports a change. */
+  /** Sets the peer's state to the worse of its two connections' states, and reports a change. */
   #updateState(): void {
     const state = this.#isClosed
       ? { kind: 'closed' as const, reason: 'this node is shutting down' }
@@ -167,7 +167,10 @@ class Link {
   readonly #closing = new AbortController();
   readonly #running: Promise<void>;
   #count = 0;
-  /** The key that authenticates the next connection. */
+  /**
+   * The key that authenticates the next connection. While the root credentials are being rotated, it alternates between
+   * the current and the former key after each refusal.
+   */
   #key: Uint8Array;
 
   constructor(

@@ -36,17 +36,20 @@ const LINGER_MS = 2000;
 /** A mismatch with another node is logged at most once in this time. */
 const LOG_INTERVAL_MS = 60_000;
 const LOGGED_MAX = 1000;
-/** Log lines per address in that time for unauthenticated clients, which can claim any name. */
+/**
+ * The most distinct log lines per address in `LOG_INTERVAL_MS` about unauthenticated clients. Such a client can claim
+ * any node name, and so could cause any number of different lines.
+ */
 const LOG_LINES_PER_ADDRESS_MAX = 16;
 const LOGGED_ADDRESSES_MAX = 100;
 
-/** What both sides of all connections of one node share. */
+/** The settings of this node, used both for the connections that it opens and for those that it accepts. */
 export interface NodeOptions {
   /** This node's `host:port`, as the endpoints of all nodes name it. */
   readonly node: string;
   /** New each time the process starts; letters, digits and dashes. */
   readonly processId: string;
-  /** See `internodeKey`. */
+  /** The key that all nodes derive from the root credentials (see `internodeKey`). */
   readonly key: Uint8Array;
   /** The previous key, during a rolling rotation of the root credentials. */
   readonly formerKey?: Uint8Array | undefined;
@@ -62,8 +65,9 @@ export interface NodeOptions {
   readonly version?: number;
   readonly clusterInfo?: ClusterInfo;
   /**
-   * Asked about each authenticated node of protocol version 1, whose hello does not tell its release. Resolves with the
-   * reason to refuse the node, if any, and rejects if its release is unknown.
+   * Called for each authenticated node of protocol version 1. Several releases report that version in their hello (the
+   * first message of the handshake), so the release has to be checked separately. Resolves with the reason to refuse
+   * the node, if any, and rejects if its release cannot be determined.
    */
   readonly checkFirstVersion?: (node: string, key: Uint8Array) => Promise<string | undefined>;
 }
@@ -113,8 +117,8 @@ export class PeerServer implements PeerService {
   }
 
   /**
-   * Takes over the socket of an upgrade request from a node HTTP server. `channel` is the channel binding of the
-   * caller's connection, if it is not that of the socket.
+   * Takes over the socket of an upgrade request from a Node.js HTTP server. `channel` is the channel binding that the
+   * handshake covers. It is derived from the socket by default; pass `LOCAL_CHANNEL` for a local socket.
    */
   upgrade(request: IncomingMessage, socket: Duplex, early: Buffer, channel?: string): void {
     // A client that disconnects during the handshake is not a server error.
@@ -184,7 +188,8 @@ export class PeerServer implements PeerService {
     const handshake = authenticated ?? new Handshake(key, hellos, channel);
     const handshakeStatus = this.#handshakeStatus(socket, hello, authenticated !== undefined, clock.now());
     if (handshakeStatus !== HANDSHAKE_STATUS.welcome) {
-      // An unauthenticated client gets no proof that it could attack offline.
+      // An unauthenticated client gets zeros instead of this node's proof (an HMAC), against which it could test
+      // guessed root credentials offline.
       return sendAndClose(
         socket,
         Buffer.concat([
@@ -261,7 +266,10 @@ export class PeerServer implements PeerService {
     this.#connections.add(connection);
   }
 
-  /** Logs a few distinct lines per address; beyond more addresses than a cluster has nodes, one line for all. */
+  /**
+   * Logs a warning about an unauthenticated client. In each interval, it logs only a few distinct lines per address,
+   * and a single line for all addresses beyond the first `LOGGED_ADDRESSES_MAX`.
+   */
   #warnUnauthenticated(socket: Socket, message: string): void {
     const nowMs = this.#options.clock.monotonicMs();
     if (nowMs - this.#logWindowStartMs >= LOG_INTERVAL_MS) {

@@ -10,7 +10,7 @@ import type { Channel } from './framing/channel.js';
 import { KIND, ProtocolError, STREAM_WINDOW_BYTES } from './framing/frames.js';
 import { decodeValue, encodeValue } from './framing/values.js';
 
-/** Credit is given back in such portions. */
+/** The receiver sends credit each time it has consumed at least this many bytes. */
 const CREDIT_BYTES = STREAM_WINDOW_BYTES / 4;
 
 export class ChannelStream implements PeerStream {

@@ -14,9 +14,9 @@ export interface PeerTimeouts {
   /** First reconnect delay; it doubles up to `retryLongestMs`, with jitter between 50% and 100% of its value. */
   readonly retryMs: number;
   readonly retryLongestMs: number;
-  /** Clocks further apart are logged. */
+  /** A warning is logged if another node's clock differs from this node's by this much. */
   readonly clockWarnMs: number;
-  /** Clocks further apart are refused, as MinIO does. */
+  /** A node whose clock differs from this node's by more than this is refused, as in MinIO. */
   readonly clockRefuseMs: number;
 }
 

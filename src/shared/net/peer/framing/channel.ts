@@ -1,7 +1,7 @@
 /**
  * An authenticated connection between two nodes: messages, pings and closing. Messages travel in records, each of which
- * is sealed (authenticated, and usually encrypted) as a whole. That costs more than a small call, so the messages of
- * one turn of the event loop share a record.
+ * is sealed (authenticated, and usually encrypted) as a whole. Sealing a record costs more than a small call does, so
+ * the messages of one turn of the event loop share a record.
  */
 import type { Socket } from 'node:net';
 
@@ -22,31 +22,35 @@ import { Outbox, type Batch, type OutgoingMessage } from './outbox.js';
 import { FREED_BYTES_MIN, RecordReader, RecordWriter, type SealKey } from './records.js';
 
 /**
- * A minor garbage collection runs after this many received bytes. After about twice as many, the dead socket buffers
- * would make V8 start a full collection, which costs far more.
+ * A minor garbage collection is triggered after this many received bytes. Otherwise, after about twice as many, the
+ * unreferenced socket buffers would make V8 start a full collection, which costs far more.
  */
 const BYTES_PER_COLLECTION = 4 * 1024 * 1024;
 /**
- * The most bytes that are being written to the socket. A ping may have to wait behind these and the kernel's buffer.
+ * No further record is written while the socket has this many bytes pending. This bounds the delay of a ping, which has
+ * to wait behind these bytes and those in the kernel's buffer.
  */
 const WRITING_BYTES_MAX = 1024 * 1024;
 
 export interface ChannelOptions {
   readonly socket: Socket;
   readonly keys: { readonly out: SealKey; readonly in: SealKey };
-  /** False without keys, and for a node of release 0.6, which cannot read encrypted records. */
+  /**
+   * Whether this side encrypts the records that it sends. False if there are no `keys` (under TLS, or on a local
+   * socket), and if the other node runs release 0.6, which cannot read encrypted records.
+   */
   readonly encrypts: boolean;
   /** The other node's version of the protocol. */
   readonly peerVersion: number;
   readonly timeouts: PeerTimeouts;
   readonly clock: Clock;
-  /** The dialing side pings; both sides close a silent connection. */
+  /** True if this side sends pings; only the side that opened the connection does. Both close a silent connection. */
   readonly pings: boolean;
 }
 
 export interface ChannelEvents extends Omit<InboxEvents, 'frame'> {
   frame(kind: number, id: number, body: Buffer): void;
-  /** Called once. `why` ends a sentence: "the peer closed the connection". */
+  /** Called once. `why` is a clause for use in error messages, such as "the peer closed the connection". */
   closed(why: string): void;
   /** @param aheadMs how far the other clock is ahead of ours */
   clockSampled(aheadMs: number, roundTripMs: number): void;
@@ -192,7 +196,7 @@ export class Channel {
       const last = pieces.length - 1;
       socket.cork();
       for (let index = 0; index < last; index++) socket.write(pieces[index] ?? '');
-      // Also called, with an error, if the connection breaks.
+      // `release` is also called if the connection breaks, so the memory of the batch is always released.
       socket.write(pieces[last] ?? '', batch.release);
       socket.uncork();
     }

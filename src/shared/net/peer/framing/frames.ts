@@ -10,16 +10,17 @@
  *   1       4       id of the call or stream, 0 for the connection itself
  *   5       4       length of what follows
  *
- * A *message* (kinds below `more`) is a head in MessagePack and data as it is. Its first frame begins with their two lengths
- * (4 bytes each); what does not fit follows in frames of kind `more`. Long messages and those with data are sent in
- * such pieces, one message after another; short ones are interleaved between the pieces.
+ * A *message* (kinds 1 to 8) consists of a *head* in MessagePack and optional raw *data*. Its first frame begins with
+ * the lengths of both (4 bytes each); what does not fit follows in frames of kind `more`. Each of these frames carries
+ * one *piece* of the message. Long messages and those with data are sent one after another; short messages are
+ * interleaved between their pieces.
  */
 export const KIND = {
   /** Head: [operation, payload]. */
   call: 1,
   /** Head: the value. */
   answer: 2,
-  /** Head: a failure. Ends a stream too. */
+  /** Head: an error. It fails the call or stream with this ID. */
   failure: 3,
   /** Head: [operation, payload]. */
   open: 4,
@@ -47,11 +48,11 @@ export const FRAME_HEADER_BYTES = 9;
 export const MESSAGE_LENGTHS_BYTES = 8;
 /** Largest record body. None of its messages is delivered before all of it is verified. */
 export const RECORD_BYTES_MAX = 1024 * 1024;
-/** Short messages that are sealed together. */
+/** Short messages are collected into batches of about this size, each of which is sent in one record. */
 export const BATCH_BYTES = 64 * 1024;
-/** Piece of a long message. It fits into a record together with a batch. */
+/** Largest piece of a long message. It fits into a record together with a batch of short messages. */
 export const PIECE_BYTES = 896 * 1024;
-/** Longest head: twice the largest xl.meta that writes accept, which a heal reads whole. */
+/** Longest head: twice the largest xl.meta that writes accept, because healing reads a whole xl.meta in one call. */
 export const HEAD_BYTES_MAX = 512 * 1024 * 1024;
 /** A node of release 0.6 closes the connection if it receives a longer head. */
 export const FIRST_VERSION_HEAD_BYTES_MAX = 64 * 1024 * 1024;
@@ -59,11 +60,17 @@ export const FIRST_VERSION_HEAD_BYTES_MAX = 64 * 1024 * 1024;
 export const DATA_BYTES_MAX = 64 * 1024 * 1024;
 /** The most message data that the handlers of one connection may hold in memory. Further calls are refused. */
 export const INCOMING_BYTES_MAX = 256 * 1024 * 1024;
-/** Bytes of partly received messages. One can begin in the record in which the previous one ends. */
+/**
+ * The most bytes of partly received messages. It allows for two of the largest messages, because one can begin in the
+ * record in which the previous one ends.
+ */
 export const PARTIAL_BYTES_MAX = 2 * (HEAD_BYTES_MAX + DATA_BYTES_MAX);
-/** Send queue of one connection: enough for every drive of a node to have some pieces of data in flight. */
+/** The most bytes in a connection's send queue: enough for every drive of a node to have some data in flight. */
 export const OUTGOING_BYTES_MAX = 256 * 1024 * 1024;
-/** Messages with a longer head count against `OUTGOING_LARGE_BYTES_MAX` instead, so that they crowd out no shards. */
+/**
+ * Messages with a longer head count against `OUTGOING_LARGE_BYTES_MAX` instead of `OUTGOING_BYTES_MAX`, so that they
+ * cannot fill the queue that object data needs.
+ */
 export const LARGE_HEAD_BYTES = 16 * 1024 * 1024;
 export const OUTGOING_LARGE_BYTES_MAX = 2 * HEAD_BYTES_MAX;
 /** Calls in flight on one connection, far more than a server's requests need. */

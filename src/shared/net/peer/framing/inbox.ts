@@ -23,9 +23,12 @@ export interface InboxEvents {
   message(kind: MessageKind, id: number, head: Uint8Array, data: Uint8Array): void;
   /** In place of `message`, for one that exceeded a limit and was discarded. */
   tooLarge(kind: MessageKind, id: number, bytes: number): void;
-  /** False for a response to a canceled call. Its sender may never finish it, so it gets no memory. */
+  /**
+   * False if the call with this ID was canceled. Its response is then ignored and gets no memory, because the sender
+   * may never finish sending it.
+   */
   isExpected?(id: number): boolean;
-  /** Any other frame but `more`. */
+  /** A frame that is not part of a message: a cancel, credit, ping or pong. */
   frame(kind: number, id: number, body: Buffer): void;
   /**
    * Returns the memory for a new message's data: one buffer, several that are filled in order, or undefined to discard
@@ -33,7 +36,7 @@ export interface InboxEvents {
    * the arguments nor the data until `message` is called.
    */
   memoryFor(kind: MessageKind, id: number, dataBytes: number): Uint8Array | readonly Uint8Array[] | undefined;
-  /** Returns the buffer of a message that will not be completed. */
+  /** Hands the buffer from `memoryFor` back to the listener, because its message will not be completed. */
   giveBack(kind: MessageKind, memory: Uint8Array): void;
 }
 
@@ -128,7 +131,10 @@ export class Inbox implements RecordSink {
     else throw new ProtocolError(`unknown frame type ${kind}`);
   }
 
-  /** Adds the first bytes of a frame of `frameBytes` to its message. */
+  /**
+   * Stores `start`, the beginning or all of a frame's content of `frameBytes`, in the frame's message. Returns that
+   * message, or undefined if it is ignored.
+   */
   #store(kind: number, id: number, start: Buffer, frameBytes: number): Partial | undefined {
     if (kind !== KIND.more) return this.#begin(kind as MessageKind, id, start, frameBytes);
     const partial = this.#partials.get(id);

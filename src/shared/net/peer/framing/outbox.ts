@@ -1,6 +1,7 @@
 /**
- * The send queue of one connection. Short messages are batched into one record. Long and ordered messages are sent one
- * after another, in pieces between those batches. Large shards get records of their own, which are not encrypted.
+ * The send queue of one internode connection. Short messages are batched into one record. Long messages, those with
+ * data and those marked `inOrder` are sent one after another, in pieces between those batches. Large shards
+ * (erasure-coded object data) get records of their own, which are not encrypted.
  *
  * A record is a group of frames that is sealed (authenticated, and usually encrypted) as a whole. A message has a head
  * (an encoded value) and optional data.
@@ -24,12 +25,12 @@ export interface OutgoingMessage {
   readonly kind: MessageKind;
   readonly id: number;
   readonly head: Uint8Array;
-  /** Shards, which may be sent unencrypted unless `isSecret` is set. The head is always encrypted. */
+  /** Shards. Unless `isSecret` is set, they may be sent in unencrypted records, which never include the head. */
   readonly data?: readonly Uint8Array[] | undefined;
   readonly isSecret?: boolean | undefined;
   /** Queued in order with the long messages, however short it is. */
   readonly inOrder?: boolean | undefined;
-  /** Nobody waits for it, so it may be held back this long to share a record with a later message. */
+  /** Set if the message is not urgent: it may be held back this long to share a record with a later message. */
   readonly deferMs?: number | undefined;
   /** Called once, when the connection needs the memory no longer. */
   readonly release?: (() => void) | undefined;
@@ -146,7 +147,7 @@ export class Outbox {
     return { pieces, shards, release };
   }
 
-  /** Forgets everything. */
+  /** Discards everything that is queued, and releases the memory of the messages. */
   clear(): void {
     for (const { message } of this.#line) message.release?.();
     this.#short = [];
@@ -177,7 +178,10 @@ export class Outbox {
     return bytes;
   }
 
-  /** The next frame of a message, with at most `bytesMax` of its bytes, as views of its memory. */
+  /**
+   * Appends the next frame of a message to `pieces`: a header, and views of at most `bytesMax` of the message's bytes.
+   * Returns the size of the frame.
+   */
   #takePiece(line: Line, bytesMax: number, pieces: Uint8Array[]): number {
     const { kind, id, head } = line.message;
     const count = Math.min(bytesMax, PIECE_BYTES);

@@ -1,10 +1,12 @@
 /**
- * Records between two nodes. On plain TCP each is sealed with AES-256-GCM, keyed for this connection and direction, with
- * the record's number as nonce. Its tag detects modified, dropped, replayed, reordered and injected records.
+ * Writes and reads records, the units in which two nodes exchange data. A record is a length, a body of frames (see
+ * frames.ts) and an authentication tag. On plain TCP, each record is sealed with AES-256-GCM, with a key for this
+ * connection and direction and the record's number as nonce. The tag detects modified, dropped, replayed, reordered and
+ * injected records.
  *
- * A record is encrypted unless it holds only shards of a part file. Those are the bulk of the traffic, and the objects
- * that they belong to reach clients unencrypted as well. TLS provides integrity and encryption, so its records are not
- * sealed.
+ * A sealed record is also encrypted, unless it holds only erasure-coded shards of object data. Shards are the bulk of
+ * the traffic, and a server without TLS sends the same objects to its clients unencrypted anyway. Over TLS, which
+ * already provides integrity and encryption, records are not sealed and have no tag.
  */
 import { createCipheriv, createDecipheriv, createSecretKey, type DecipherGCM, type KeyObject } from 'node:crypto';
 
@@ -14,9 +16,12 @@ import { FRAME_HEADER_BYTES, ProtocolError, RECORD_BYTES_MAX } from './frames.js
 const CIPHER = 'aes-256-gcm';
 const TAG_BYTES = 16;
 const LENGTH_BYTES = 4;
-/** Added to the length of an encrypted record. */
+/** A flag that is added to the length field of an encrypted record. */
 const ENCRYPTED = 2 ** 31;
-/** Buffered beyond the end of a record. At most this much is moved to the start of the buffer afterwards. */
+/**
+ * How many bytes the reader buffers beyond the end of the incomplete record. So at most this many have to be moved to
+ * the start of the buffer once that record is complete.
+ */
 const SPARE_BYTES = 32 * 1024;
 /** If less than this remains of a record, buffering it is cheaper than treating it as a tail (see `RecordSink`). */
 const TAIL_BYTES_MIN = 32 * 1024;
@@ -30,7 +35,7 @@ export type SealKey = Uint8Array | undefined;
 const CIPHER_OPTIONS = { authTagLength: TAG_BYTES };
 const nonce = new DataView(new ArrayBuffer(12));
 
-/** Valid until the next call. */
+/** The nonce of the record with this number. The result is overwritten by the next call. */
 function nonceOf(number: number): DataView {
   nonce.setUint32(4, number / 2 ** 32);
   nonce.setUint32(8, number % 2 ** 32);
@@ -80,13 +85,20 @@ function joinSmall(pieces: readonly Uint8Array[]): Uint8Array[] {
 }
 
 /**
- * Receives the bodies of records. The *tail* of a large unencrypted record is the content of its last frame, which is stored where it
- * belongs while it arrives. Nothing may be done with it before `take`, because it is verified only then.
+ * Receives the bodies of records. The *tail* of a large unencrypted record is the content of its last frame. Instead of
+ * being buffered, a tail is copied to its destination while it arrives. It must not be used before `take` is called,
+ * because the record is verified only then.
  */
 export interface RecordSink {
-  /** A verified body, as a view that is valid until this returns. If it has a tail, only the frames before that one. */
+  /**
+   * Takes a verified body, as a view that is valid until this returns. If the record has a tail, `body` holds only the
+   * frames before the last.
+   */
   take(body: Buffer): void;
-  /** Starts a tail, if the first bytes of a body include the header of its last frame. Returns the offset of that frame. */
+  /**
+   * Starts a tail, if `start` (the first bytes of a body) includes the header of the body's last frame. Returns the
+   * offset of that frame, or undefined if the record has to be buffered whole.
+   */
   beginTail(start: Buffer, bodyBytes: number): number | undefined;
   /** Stores the next bytes of the tail. */
   fillTail(bytes: Buffer): void;
@@ -174,7 +186,7 @@ export class RecordReader {
     }
     const start = bytes.subarray(LENGTH_BYTES);
     const leftBytes = end - bytes.length;
-    // One attempt per record, so that its frames are not parsed again after each read.
+    // Try to start a tail only once per record, so that its frames are not parsed again after each read.
     const mayBeTail = !isEncrypted && this.#wantedBytes === 0 && leftBytes >= TAIL_BYTES_MIN;
     const offset = mayBeTail ? this.sink.beginTail(start, end - LENGTH_BYTES) : undefined;
     if (offset === undefined) {
@@ -185,7 +197,9 @@ export class RecordReader {
     return bytes.length;
   }
 
-  /** As `#takeRecord`, for the rest of a tail or else its tag. */
+  /**
+   * Consumes the next bytes of a tail or, once it is complete, the record's tag. Returns a count like `#takeRecord`.
+   */
   #takeTail(tail: Tail, bytes: Buffer): number {
     if (tail.leftBytes > 0) {
       const piece = bytes.subarray(0, tail.leftBytes);

@@ -1,4 +1,4 @@
-/** Values and failures as bytes. */
+/** Encodes the values and errors that nodes send each other as MessagePack, and decodes them. */
 import { Decoder, Encoder } from '@msgpack/msgpack';
 
 import { errorMessage, STORAGE_ERROR_CODES, StorageError, type StorageErrorCode } from '../../../base/index.js';
@@ -25,7 +25,7 @@ export function encodeValue(value: unknown): Uint8Array {
 /** Byte strings in the result are views of `bytes`. Throws a ProtocolError. */
 export function decodeValue(bytes: Uint8Array): unknown {
   try {
-    // Not a Buffer, so that byte strings are decoded as plain Uint8Arrays.
+    // The decoder gets a Uint8Array instead of a Buffer, so that byte strings are decoded as plain Uint8Arrays.
     const reader = bytes.length <= REUSED_BYTES_MAX ? decoder : new Decoder(OPTIONS);
     return reader.decode(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   } catch (error) {
