@@ -1,10 +1,11 @@
 /**
- * The arena: one shared memory that holds stripes from the socket to the drives, so that the SIMD kernel, the digest
- * threads and the drive threads work on the same bytes. `transfer-memory.ts` decides who gets how much of it.
+ * The arena: one shared memory that holds object data on its way between the socket and the drives, so that the SIMD
+ * erasure coder, the hashing threads and the drive I/O threads work on the same bytes. `transfer-memory.ts` decides how
+ * much of it each upload or download (a transfer) gets.
  *
  * A slab is the piece of the arena that one holder gets. The memory is divided into slots, each of which is one large
- * slab, two medium or seven small ones. Slabs are reused in LIFO order and new slots are opened only when none is free,
- * so pages that were never needed are never touched.
+ * slab, two medium or seven small ones. Slabs are reused in LIFO order, and a slot that was never used is taken only
+ * when no other is free, so pages that were never needed are never touched.
  *
  * A stripe is one block of an object together with its parity shards.
  */
@@ -13,18 +14,24 @@ import { assert } from '../base/index.js';
 /** The largest stripe in the arena: a block of 1 MiB, and at most as much again for its parity. */
 const LARGE_STRIPE_SIZE = 2 * 1024 * 1024;
 const PAGE_SIZE = 4096;
-/** One more page holds the padding of the shards and a 32-byte hash for each of up to 16. */
+/**
+ * A slot has one page more than the largest stripe, for the shards' padding and a 32-byte hash for each of up to 16
+ * shards.
+ */
 const SLOT_SIZE = LARGE_STRIPE_SIZE + PAGE_SIZE;
 
 /** Slabs of up to this many bytes are small: seven of them take the place of a large one. */
 export const SMALL_SLAB_SIZE = Math.floor(SLOT_SIZE / 7 / PAGE_SIZE) * PAGE_SIZE;
-/** One block without its parity. */
+/** A medium slab fits one block without its parity. */
 const MEDIUM_SLAB_SIZE = SLOT_SIZE / 2;
 /** The largest slab of the arena. */
 export const LARGE_SLAB_SIZE = SLOT_SIZE;
 
 const WASM_PAGE_SIZE = 65536;
-/** More than the 128 MiB that transfers may hold at most, because a slot with one small slab is mostly unused. */
+/**
+ * Transfers may hold at most 128 MiB of slabs. The arena is larger to allow for fragmentation: a single small slab can
+ * occupy a slot whose rest is unused.
+ */
 const ARENA_SIZE_DEFAULT = 144 * 1024 * 1024;
 
 /** A piece of memory for one holder. */
@@ -45,7 +52,7 @@ export interface ArenaOptions {
 /** The slots that are cut into pieces of one size. */
 interface Cut {
   readonly pieceSize: number;
-  /** The offsets of the free pieces, by that of their slot; the slot used last at the end. */
+  /** Maps a slot's offset to the offsets of its free pieces. The next piece is taken from the last entry. */
   readonly free: Map<number, number[]>;
 }
 
@@ -70,7 +77,7 @@ export class Arena {
     this.memory = new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true });
   }
 
-  /** A slab, unless the arena is full or the size exceeds that of a large slab. */
+  /** Returns a slab, or undefined if the arena is full or the size exceeds that of a large slab. */
   tryAcquire(size: number): Slab | undefined {
     if (size > LARGE_SLAB_SIZE) return undefined;
     const cut = this.#cuts.find(({ pieceSize }) => size <= pieceSize);

@@ -1,6 +1,7 @@
 /**
- * This process's erasure implementation and its codecs. Chosen once, on first use: by the environment variable
- * MTS_ERASURE (simd, wasm, reference), else SIMD if WebAssembly supports it, else the wasm package.
+ * This process's erasure implementation (a "body" in the names below) and its codecs. The implementation is chosen
+ * once, on first use: by the environment variable MTS_ERASURE (simd, wasm, reference), else `simd` if WebAssembly
+ * supports SIMD, else `wasm`, which uses an npm package.
  */
 import { assert, SET_DRIVES_MAX, UsageError } from '../base/index.js';
 import { Arena } from './arena.js';
@@ -34,14 +35,14 @@ export function erasureBodyName(): BodyName {
 }
 
 /**
- * The memory of the arena, in which this process keeps the blocks of transfers. Once it is sent to a thread, messages
- * can refer to offsets in it.
+ * The memory of the arena, the shared buffer in which this process keeps the blocks of uploads and downloads. Once it
+ * has been sent to a worker thread, messages can refer to offsets in it.
  */
 export function arenaMemory(): SharedArrayBuffer {
   return processArena().memory.buffer;
 }
 
-/** Opens an implementation by name. `memory` is the arena's, with its first KERNEL_RESERVED_SIZE bytes kept free. */
+/** Opens an implementation by name. The first KERNEL_RESERVED_SIZE bytes of `memory` must be left to the SIMD code. */
 export function openBody(name: BodyName, memory: WebAssembly.Memory): ErasureBackend {
   switch (name) {
     case 'simd':

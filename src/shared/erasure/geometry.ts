@@ -29,7 +29,9 @@ export function shardFileSize(partSize: number, { dataShards, blockSizeBytes }: 
   return fullBlocks * shardSize(blockSizeBytes, dataShards) + shardSize(partSize % blockSizeBytes, dataShards);
 }
 
-/** Bytes of a shard file with a hash before each piece: `part.N`, or the inline stream. 0 for an empty part. */
+/**
+ * Bytes of a shard with a hash before each piece, whether in a `part.N` file or inline in xl.meta. 0 for an empty part.
+ */
 export function framedFileSize(partSize: number, shape: BlockShape): number {
   return shardFileSize(partSize, shape) + blockCount(partSize, shape) * FRAME_HASH_SIZE;
 }

@@ -1,6 +1,7 @@
 /**
- * erasure: Reed-Solomon coding over GF(2^8) with MinIO's matrix, block and shard arithmetic, and the memory of
- * transfers, in which the SIMD kernel works. It opens no file except that kernel, and knows neither hashes nor drives.
+ * erasure: Reed-Solomon coding over GF(2^8) with MinIO's matrix, block and shard arithmetic, and the shared memory in
+ * which the blocks of uploads and downloads are coded. The module reads no files except its WebAssembly binaries. It
+ * computes no hashes and accesses no drives.
  */
 export { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, type Slab } from './arena.js';
 export { arenaMemory, erasureBodyName, erasureCodec } from './codec.js';

@@ -1,6 +1,6 @@
 /**
- * The interface of the erasure code. It has three implementations (SIMD, the wasm package, plain TypeScript), and one
- * contract suite, test/support/contracts/kernel.ts, checks that their results are the same.
+ * The interface of the erasure code. It has three implementations (WebAssembly with SIMD, an npm package's WebAssembly,
+ * plain TypeScript), and one test suite, test/support/contracts/kernel.ts, checks that their results are the same.
  */
 export type BodyName = 'simd' | 'wasm' | 'reference';
 
@@ -31,17 +31,20 @@ export interface Codec {
     wanted: readonly number[],
     targets: readonly Uint8Array[],
   ): void;
-  /** True where the parity shards fit the data shards. All k+m are present. */
+  /** True if the parity shards match the data shards. All k+m shards must be given. */
   verify(shards: readonly Uint8Array[]): boolean;
 }
 
 /** Multiplies shards by a matrix over GF(2^8): encoding and reconstruction are both that. */
 export interface Kernel {
-  /** outputs[r][x] = XOR over c of rows[r][c] * inputs[c][x]. All have the same length. Outputs may be inputs, but not overlap them otherwise. */
+  /**
+   * outputs[r][x] = XOR over c of rows[r][c] * inputs[c][x]. All inputs and outputs have the same length. An output may
+   * be exactly the buffer of an input; otherwise they must not overlap.
+   */
   multiply(rows: readonly Uint8Array[], inputs: readonly Uint8Array[], outputs: readonly Uint8Array[]): void;
 }
 
-/** `Codec.verify` by encoding once more. */
+/** Implements `Codec.verify`: computes the parity shards again and compares them. */
 export function parityFits(codec: Codec, shards: readonly Uint8Array[]): boolean {
   const parity = shards.slice(codec.dataShards);
   const expected = parity.map((shard) => new Uint8Array(shard.length));

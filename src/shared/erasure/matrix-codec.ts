@@ -1,12 +1,13 @@
 /**
- * A codec on top of a kernel: chooses the rows of the matrix, the kernel does the work.
+ * A Reed-Solomon codec that chooses the matrix rows for each operation, and has a `Kernel` multiply the shards by them.
  */
 import { assert } from '../base/index.js';
 import { parityFits, type Codec, type Kernel } from './kernel.js';
 import { decodingMatrix, encodingMatrix, type Matrix } from './matrix.js';
 
 /**
- * Limits the cached decoding matrices. Few are needed at a time, one per set of missing drives; each costs 10 to 50 us.
+ * Limits the cached decoding matrices. Few are needed at a time, one per combination of missing shards, and computing
+ * one again takes only 10 to 50 microseconds.
  */
 const DECODING_MATRIX_COUNT_MAX = 128;
 
@@ -14,7 +15,7 @@ export class MatrixCodec implements Codec {
   readonly #kernel: Kernel;
   readonly #encoding: Matrix;
   readonly #parityRows: Matrix;
-  /** By the bit set of the k shards that are decoded from. */
+  /** The decoding matrices. The key has one bit set for each shard that the matrix takes as input. */
   readonly #decoding = new Map<number, Matrix>();
 
   constructor(

@@ -1,6 +1,4 @@
-/**
- * Matrices over GF(2^8) as arrays of rows, and the two that matter: the one that encodes, and the one that decodes from any k shards.
- */
+/** Matrices over GF(2^8) as arrays of rows, and the encoding and decoding matrices for k data and m parity shards. */
 import { assert } from '../base/index.js';
 import { inverse, multiply, raise } from './galois.js';
 
@@ -18,8 +16,9 @@ export function encodingMatrix(dataShards: number, parityShards: number): Matrix
 }
 
 /**
- * The matrix that gives all k+m shards from the k whose indexes are in `present`: the encoding matrix times the inverse of its
- * rows for those. Any k rows of it can be inverted.
+ * The matrix that computes all k+m shards from the k shards whose indexes are in `present`. It is the encoding matrix
+ * times the inverse of the square matrix formed by the encoding rows with those indexes. Any k encoding rows form an
+ * invertible matrix.
  */
 export function decodingMatrix(encoding: Matrix, present: readonly number[]): Matrix {
   return times(encoding, invert(present.map((index) => rowOf(encoding, index))));

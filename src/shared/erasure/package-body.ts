@@ -1,10 +1,10 @@
 /**
- * The portable implementation: the wasm of the package @subspace/reed-solomon-erasure.wasm, which needs no SIMD. It
- * supports one matrix (MinIO's), needs contiguous shards and rebuilds only data shards. So it implements `Codec`
- * directly, instead of the matrix multiplication that the other implementations provide.
+ * The portable implementation of the erasure code: the wasm of the package @subspace/reed-solomon-erasure.wasm, which
+ * needs no SIMD. The wasm supports one matrix (MinIO's), needs contiguous shards and rebuilds only data shards. So this
+ * file implements `Codec` directly, instead of the matrix multiplication that the other implementations provide.
  *
- * Its wasm is called directly, which also saves two copies. The package's own wrapper frees the flags that it passes to
- * `reconstruct` a second time, which corrupts the heap (version 0.2.5).
+ * The package's JavaScript wrapper is bypassed, because it frees the flags that it passes to `reconstruct` a second
+ * time, which corrupts the heap (version 0.2.5). Calling the wasm directly also saves two copies of the shards.
  */
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/index.js';
@@ -16,7 +16,10 @@ interface PackageExports {
   __wbindgen_free(address: number, size: number): void;
   /** Works in place on k+m contiguous shards, which the caller still owns. */
   encode(shards: number, size: number, dataShards: number, parityShards: number): number;
-  /** As `encode`; takes over the flags, one byte for each shard, 1 for a present one, and frees them. */
+  /**
+   * Works in place, like `encode`. `flags` is the address of one byte for each shard, 1 if the shard is present. This
+   * function frees the flags, so the caller must not.
+   */
   reconstruct(
     shards: number,
     size: number,

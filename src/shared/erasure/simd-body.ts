@@ -1,7 +1,7 @@
 /**
- * The fast implementation: the AssemblyScript kernel of assembly/kernel.ts. It can reach only its WebAssembly memory,
- * which also holds the blocks of transfers. Shards outside that memory, and outputs that overwrite their inputs, are
- * copied through scratch buffers ("windows") at its start.
+ * The fast implementation of the erasure code: the AssemblyScript kernel of assembly/kernel.ts. The kernel can reach
+ * only its WebAssembly memory, which also holds the blocks of uploads and downloads. Shards outside that memory, and
+ * outputs that overwrite their inputs, are copied through scratch buffers ("windows") at the start of the memory.
  */
 import { readFileSync } from 'node:fs';
 import { assert, copyBytes } from '../base/index.js';
@@ -123,7 +123,11 @@ class SimdKernel implements Kernel {
     this.#exports.multiply(INPUTS_OFFSET, inputCount, OUTPUTS_OFFSET, outputCount, PLAN_OFFSET, length);
   }
 
-  /** Lays out the tables in the order in which the kernel walks: groups of four, two and one outputs, inputs, outputs of the group. */
+  /**
+   * Writes the plan: the product tables of all coefficients, in the order in which the kernel reads them. The outputs
+   * (rows) form groups of four, two or one. The tables are ordered by group, then by input, then by output within the
+   * group.
+   */
   #plan(rows: Matrix, inputCount: number): void {
     if (this.#planned === rows) return;
     let offset = PLAN_OFFSET;
@@ -142,12 +146,15 @@ class SimdKernel implements Kernel {
   }
 }
 
-/** True for all encoding and decoding with two data shards, which the kernel has a faster routine for. */
+/**
+ * True if the kernel's faster routine `interpolate` applies: at most two rows, each with two factors that add up to 1.
+ * That covers all encoding and decoding of one or two shards from two data shards.
+ */
 function isInterpolation(rows: Matrix): boolean {
   return rows.length <= 2 && rows.every((row) => row.length === 2 && ((row[0] ?? 0) ^ (row[1] ?? 0)) === 1);
 }
 
-/** For each factor 32 bytes: its products with 0x00 to 0x0f, then with 0x00, 0x10 to 0xf0. */
+/** For each factor 32 bytes: its products with 0x00, 0x01, ..., 0x0f, then with 0x00, 0x10, ..., 0xf0. */
 const productTables = Uint8Array.from({ length: 256 * TABLES_SIZE }, (_, at) => {
   const entry = at % TABLES_SIZE;
   return multiply(Math.floor(at / TABLES_SIZE), entry < 16 ? entry : (entry - 16) << 4);

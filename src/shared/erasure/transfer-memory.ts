@@ -1,10 +1,12 @@
 /**
- * Divides the memory budget among transfers. Blocks that are moving are in *slabs*, shared buffers which together
- * are the *working memory*. If a transfer's client stalls and others need memory, the transfer gives its slabs back and
- * *parks* its incomplete block in the rest of the budget.
+ * Divides the memory budget among transfers (uploads and downloads). The blocks that they are working on are in
+ * *slabs*, shared buffers which together are the *working memory*. If a transfer's client stalls and other transfers
+ * need memory, the transfer gives its slabs back and *parks* its incomplete block: it copies the block into the part of
+ * the budget that is not working memory.
  *
- * Transfers belong to *shares*, such as the uploads to one erasure set. A share, or a transfer that reads ahead, can
- * grow only in proportion to the memory that is still free, so a slow one always leaves memory for the others.
+ * Transfers belong to *shares*, named groups such as the uploads to one erasure set. A share, or a transfer that reads
+ * ahead, can grow only in proportion to the memory that is still free, so a slow one always leaves memory for the
+ * others.
  */
 import {
   freeMemory,
@@ -22,7 +24,9 @@ import { processArena } from './codec.js';
 const SHARE_FACTOR = 2;
 /** The part of the working memory that can be pinned, that is, kept for as long as a client takes. */
 const PINNED_PART = 1 / 4;
-/** A client that takes longer for one block loses its slabs to any other transfer. */
+/**
+ * If a client takes longer than this for one block, its transfer loses its slabs when any other transfer needs memory.
+ */
 const STALL_MS = 200;
 /**
  * While transfers wait for a slab, the clients that hold slabs of the same share are checked at short intervals, called
@@ -30,8 +34,8 @@ const STALL_MS = 200;
  */
 const GRACE_STEPS = 12;
 /**
- * The time between two steps. They are counted instead of measuring time: on a busy server they come later, so that the
- * server's own delay does not make its clients look slow.
+ * The time between two steps. A client's progress is judged by the number of steps, not by elapsed time: on a busy
+ * server the steps come later, so the server's own delay does not make its clients look slow.
  */
 const STEP_MS = 1;
 
@@ -82,8 +86,10 @@ export class TransferMemory {
   }
 
   /**
-   * Waits for a slab. Any other slabs of the caller must become free without its help, or transfers could deadlock.
-   * @param isUrgent goes before the other waiters of the share
+   * Waits for a slab. Any slabs that the caller already holds must be released even while it waits here. Otherwise
+   * transfers could deadlock, each waiting for the slabs of another.
+   * @param name the name of the share
+   * @param isUrgent puts the caller ahead of the share's other waiters
    */
   acquire(name: string, size: number, isUrgent = false): Promise<Lease> {
     const share = this.#share(name, size);
@@ -102,7 +108,7 @@ export class TransferMemory {
     return this.#makeRoom(share, heldCount * footprintOf(size)) ? this.#lease(share, size) : undefined;
   }
 
-  /** A slab beyond the limits, for a drive call that replaces a late or failed one. */
+  /** Returns a slab at once, ignoring the limits. It is for a drive read that replaces a slow or failed one. */
   take(name: string, size: number): Lease {
     return this.#lease(this.#share(name, size), size);
   }
@@ -122,13 +128,19 @@ export class TransferMemory {
     return () => void this.#readerCount--;
   }
 
-  /** The bytes that a download may park: an equal part for each, as far as there is room. */
+  /**
+   * The bytes that one download may park: the budget for parking divided by the number of downloads, but no more than
+   * is still free of that budget.
+   */
   parkingAllowance(): number {
     const total = memoryBudget() - workingMemory();
     return Math.max(0, Math.floor(Math.min(total / this.#readerCount, total - this.#parkedBytes)));
   }
 
-  /** Memory whose pages are mapped as they are filled, and return to the system with its release. */
+  /**
+   * Allocates memory for a parked block. Its pages are mapped as they are filled, and return to the operating system
+   * when it is released.
+   */
   park(size: number): Slab {
     const bytes = new Uint8Array(new ResizableBuffer(size, { maxByteLength: size }), 0, size);
     this.#parkedBytes += size;
@@ -146,7 +158,8 @@ export class TransferMemory {
 
   #hasRoom({ heldBytes }: Share, ownBytes: number): boolean {
     const freeBytes = workingMemory() - this.#workingBytes;
-    // Spare slabs run out well before a share is full, and first for the transfers that have the most.
+    // `ownBytes > 0` means that a transfer with that many bytes asks for a spare slab (`trySpare`). This limit is
+    // stricter than the share's limit below, and the more the transfer holds, the sooner it is refused.
     if (ownBytes > 0) return heldBytes + ownBytes / 2 < freeBytes;
     // An empty share always gets one slab, so that it progresses even if all others hang.
     return heldBytes === 0 || heldBytes < SHARE_FACTOR * freeBytes;

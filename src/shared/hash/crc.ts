@@ -87,7 +87,10 @@ export function combineCrcs(name: CrcName, parts: readonly CrcPart[]): Uint8Arra
   return writeValue(joined, field.width);
 }
 
-/** A polynomial over GF(2) of at most 64 terms: the lowest power is in the highest bit of `width`. */
+/**
+ * A polynomial over GF(2) of at most 64 terms, reflected: x^0 is the top bit of `high` for a 64-bit CRC, and of `low`
+ * for a 32-bit CRC.
+ */
 interface Word64 {
   readonly high: number;
   readonly low: number;
@@ -96,7 +99,7 @@ interface Word64 {
 class CrcField {
   /** Entry i is x^(2^i). */
   readonly #squares: Word64[];
-  /** The parts of an upload mostly have one size. */
+  /** Caches the last result of `shift`, because the parts of a multipart upload mostly have the same size. */
   #lastShift: { readonly size: number; readonly factor: Word64 } | undefined;
 
   constructor(

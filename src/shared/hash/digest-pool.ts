@@ -1,5 +1,6 @@
 /**
- * The digest threads: started when needed and ended when idle, shared by all bodies, never keeping the process alive by themselves.
+ * The worker threads that hash object data. They start when needed, end when idle, and are shared by all bodies (such
+ * as the data of one upload). An idle thread does not keep the process alive.
  */
 import { availableParallelism } from 'node:os';
 import {
@@ -40,13 +41,16 @@ export interface DigestResponse {
   readonly hashes?: readonly string[] | undefined;
 }
 
-/** One core is the event loop's; more than four threads outrun any drive. */
+/** One core is left for the event loop. Four threads already hash faster than drives can write. */
 const THREAD_COUNT_MAX = Math.min(Math.max(availableParallelism() - 1, 1), 4);
 
-/** The thread's only garbage is one message per chunk. */
+/** V8's young generation can be small, because a digest thread's only garbage is one message per chunk. */
 const YOUNG_HEAP_MB = 3;
 
-/** The first thread stays this long when idle. Starting a thread takes several times as long as an upload of 1 MiB. */
+/**
+ * The pool's first thread is kept this long when idle, so that occasional uploads do not each have to start one.
+ * Starting a thread takes several times as long as an upload of 1 MiB.
+ */
 const FIRST_IDLE_MS = 60_000;
 
 const pool = new ThreadPool(
@@ -82,7 +86,9 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** Each open stream is one job of the pool. */
+/**
+ * The calling side of one digest thread. Each open stream counts as one job when the pool picks the least busy thread.
+ */
 class DigestThread {
   readonly #streams = new Map<number, Stream>();
   #nextStream = 1;

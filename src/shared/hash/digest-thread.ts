@@ -1,7 +1,8 @@
 /**
- * Entry point of a digest thread. MD5, the slowest digest, is computed for several bodies in parallel. The state of a
- * native MD5 cannot be exported, so a body keeps the method it started with: native, one chunk after another, if it is
- * likely to stay the only body, and otherwise the kernel's SIMD lanes.
+ * Entry point of a worker thread that hashes bodies, such as the data of uploads. MD5, the slowest digest, is computed
+ * in one of two ways: natively by `node:crypto` if the body is likely to stay the thread's only one, and otherwise by
+ * WebAssembly code that hashes several bodies in parallel, one in each SIMD lane. The state of a native MD5 cannot be
+ * exported, so a body keeps the method that it started with.
  */
 import { parentPort } from 'node:worker_threads';
 import { assert, freeMemory, RangeReceiver } from '../base/index.js';
@@ -14,7 +15,7 @@ import { RangeHasher } from './range-hasher.js';
 interface Body {
   /** All digests, except MD5 if `md5` computes it. */
   readonly digest: InlineDigest;
-  /** MD5 in the lanes. */
+  /** Set if the body's MD5 is computed in a SIMD lane. */
   readonly md5: ScheduledMd5 | undefined;
   /** Set with the first chunk of a body whose byte ranges need a SHA-256 each, as in an upload with signed chunks. */
   ranges?: RangeHasher;

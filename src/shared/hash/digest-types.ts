@@ -1,4 +1,6 @@
-/** The interface that inline and threaded digests share. */
+/**
+ * The interface of digests, whether they are computed on the calling thread or in a worker thread (a digest thread).
+ */
 
 /** Digests over an object's bytes. */
 export type DigestName = 'md5' | 'sha256' | 'sha512' | 'sha1' | 'crc32' | 'crc32c' | 'crc64nvme';
@@ -17,10 +19,11 @@ export interface HashedRange {
  * ranges become known as the body is read.
  */
 export interface RangeOwner {
-  /** From now on a digest thread hashes the ranges. Without this call the owner hashes them itself. */
+  /** Tells the owner that a digest thread will hash the ranges. Without this call the owner hashes them itself. */
   delegate(): void;
   /**
-   * The ranges that are new since the last call: in order, disjoint and not empty. Each is known before its first byte.
+   * The ranges that are new since the last call: in order, disjoint and not empty. A range must be returned no later
+   * than the call to `Digest.update` that passes its first byte.
    */
   takeRanges(): readonly HashedRange[];
   /** Receives the hex SHA-256 of each range, in order, and before the digest finishes. Never throws. */

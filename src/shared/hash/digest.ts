@@ -10,11 +10,20 @@ import { Md5Scheduler, type ScheduledMd5 } from './md5-scheduler.js';
 export { closeDigestThreads } from './digest-pool.js';
 
 export interface DigestOptions {
-  /** In a digest thread: for bodies above some hundred KiB. Chunks in shared memory are read in place, others are copied. */
+  /**
+   * Hash in a worker thread, which pays off for bodies above a few hundred KiB. The thread reads chunks in shared
+   * memory in place; other chunks are copied.
+   */
   readonly threaded: boolean;
-  /** The body is likely to be hashed beside others. In SIMD lanes, the MD5 of eight costs little more than that of one. */
+  /**
+   * True if other bodies are likely to be hashed at the same time. MD5 may then run in SIMD lanes, one body in each,
+   * where eight bodies cost little more than one.
+   */
   readonly prefersLanes?: boolean;
-  /** A threaded digest also hashes these ranges. It must be created before the body is read. */
+  /**
+   * Supplies byte ranges of the body that each need their own SHA-256, such as signed chunks. Only a threaded digest
+   * hashes them, and that digest must be created before the body is read.
+   */
   readonly ranges?: RangeOwner | undefined;
 }
 

@@ -9,7 +9,10 @@ export const HIGHWAY_HASH_SIZE = 32;
 
 const KEY = Buffer.from('4be734fa8e238acd263e83e6bb968552040f935da39f441497e09d1322de36a0', 'hex');
 
-/** From this size on the native hasher wins: its calls cost 1.8 us before the first byte, the wasm hasher's 0.4 us. */
+/**
+ * From this size on the native hasher is faster. It has the higher throughput, but a fixed cost of 1.8 microseconds per
+ * call, against 0.4 for the wasm hasher.
+ */
 const NATIVE_SIZE_MIN = 2048;
 
 interface Hasher {
@@ -23,12 +26,15 @@ interface Addon {
 }
 
 const native = await loadNative();
-// Worker threads use the native hasher for small input too. They seldom hash any, and the wasm hasher would cost each
-// of them 1.5 MB.
+// Worker threads use the native hasher for small input too. They seldom hash small input, and loading the wasm hasher
+// would cost each of them 1.5 MB.
 const small: Hasher = native === undefined || isMainThread ? await WasmHighwayHash.loadModule() : native;
 const large = native ?? small;
 
-/** The package ships binaries for glibc Linux, macOS and Windows; its wasm (a fifth as fast) serves the others. */
+/**
+ * Returns undefined if no native binary loads. The package ships binaries for glibc Linux, macOS and Windows. Other
+ * platforms use its wasm, which is a fifth as fast.
+ */
 async function loadNative(): Promise<Hasher | undefined> {
   try {
     return process.platform === 'linux' && process.arch === 'x64' ? loadOwnCopy() : await HighwayHash.loadModule();

@@ -1,4 +1,7 @@
-/** hash: digests and checksums, one file each, and the threads that compute the slow ones. It does no I/O. */
+/**
+ * hash: digests and checksums, and the worker threads that compute digests of large bodies. The module does no I/O,
+ * except to load its own WebAssembly and native code.
+ */
 export * from './crc.js';
 export * from './digest.js';
 export type * from './digest-types.js';

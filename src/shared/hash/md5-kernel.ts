@@ -33,7 +33,10 @@ interface KernelExports {
 }
 
 export class Md5Kernel {
-  /** Bytes of each stream that are copied and hashed at a time, a multiple of the block's size. */
+  /**
+   * The size of a window, the buffer in the kernel's memory into which one stream's bytes are copied for hashing. It is
+   * a multiple of `MD5_BLOCK_SIZE`.
+   */
   readonly windowSize: number;
   readonly #exports: KernelExports;
   readonly #memory: Buffer;
@@ -56,7 +59,9 @@ export class Md5Kernel {
     return WebAssembly.validate(bytes) ? new Md5Kernel(new WebAssembly.Module(bytes)) : undefined;
   }
 
-  /** Hashes the first `byteCount` bytes of each of one to eight lanes, which are whole blocks. */
+  /**
+   * Hashes the first `byteCount` bytes of each of one to eight lanes. `byteCount` is a multiple of `MD5_BLOCK_SIZE`.
+   */
   hash(lanes: readonly Md5Lane[], byteCount: number): void {
     assert(lanes.length >= 1 && lanes.length <= MD5_LANES_MAX, 'the kernel hashes one to eight streams at a time');
     assert(byteCount % MD5_BLOCK_SIZE === 0, 'the kernel hashes whole blocks');
@@ -73,7 +78,7 @@ export class Md5Kernel {
   #hashWindow(lanes: readonly Md5Lane[], at: number, byteCount: number): void {
     lanes.forEach(({ bytes }, lane) => {
       const window = this.#windows[lane] ?? 0;
-      // Unlike `set`, `fill` copies from shared memory with memcpy.
+      // `Buffer.fill` serves as a copy here. It uses memcpy even if the source is shared memory, which `set` does not.
       this.#memory.fill(at === 0 ? bytes : bytes.subarray(at), window, window + byteCount);
     });
     // With, say, three streams, the fourth SIMD lane hashes stale bytes. Its result is ignored.

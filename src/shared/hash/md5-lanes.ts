@@ -1,8 +1,8 @@
 /**
  * Schedules the chunks of several MD5 streams onto the kernel's lanes, keeping each stream's chunks in order.
  *
- * The kernel hashes up to eight streams at once, one in each SIMD lane. A window is the most bytes of a stream that it
- * takes in one step.
+ * The kernel is WebAssembly code that hashes up to eight streams at once, one in each SIMD lane. A window is the most
+ * bytes of a stream that the kernel takes in one step.
  */
 import { MD5_LANES_MAX, type Md5Kernel } from './md5-kernel.js';
 import type { Md5Stream } from './md5-stream.js';
@@ -14,7 +14,10 @@ interface Job {
 
 export class Md5Lanes {
   readonly #kernel: Md5Kernel;
-  /** Streams take turns: the first eight have the lanes. The first job of each stream has begun. */
+  /**
+   * The pending chunks of each stream; the first of them has been passed to `stream.begin`. The first eight streams of
+   * the map get the lanes. A stream moves to the end after each chunk, so that the streams take turns.
+   */
   readonly #jobs = new Map<Md5Stream, Job[]>();
 
   constructor(kernel: Md5Kernel) {
@@ -42,7 +45,10 @@ export class Md5Lanes {
     for (const { done } of this.#dequeue(stream)) done();
   }
 
-  /** Hashes at most `windowCount` windows of each active chunk, each of which takes about 200 microseconds. */
+  /**
+   * Hashes at most `windowCount` windows of the current chunk of each stream that has a lane. One window of all those
+   * streams together takes about 200 microseconds.
+   */
   work(windowCount = 1): void {
     const active: Md5Stream[] = [];
     const chunkSizes = new Set<number | undefined>();
@@ -55,8 +61,9 @@ export class Md5Lanes {
       if (byteCount > 0) this.#kernel.hash(lanes, byteCount);
       for (const stream of lanes) stream.advance(byteCount);
       budget -= byteCount;
-      // If all chunks have the same size, let the streams that are behind catch up. Otherwise they would stay out of
-      // step, and each chunk would need its own call.
+      // If all chunks have the same size, continue with the unfinished ones, so that the streams begin their next
+      // chunks together. Otherwise their chunks would keep ending at different times, and each end would need its own
+      // call of `work`. If the sizes differ, stop as soon as one chunk is finished.
       lanes = chunkSizes.size === 1 ? lanes.filter(({ bytes }) => bytes.length > 0) : [];
     }
     for (const stream of active) {

@@ -6,7 +6,9 @@ import { Md5Kernel } from './md5-kernel.js';
 import { Md5Lanes } from './md5-lanes.js';
 import { Md5Stream } from './md5-stream.js';
 
-/** A slice of work: 1 MiB of each stream, which takes about 3 ms. */
+/**
+ * The size of a slice of work, in 64 KiB windows (the kernel's input buffers): 1 MiB of each body, about 3 ms in all.
+ */
 const SLICE_WINDOWS = 16;
 
 /** The MD5 of one body. Callbacks come in the order of the calls. */

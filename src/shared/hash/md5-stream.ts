@@ -1,8 +1,11 @@
-/** The MD5 (RFC 1321) state of one stream. The caller hashes its whole blocks, together with those of other streams. */
+/**
+ * The MD5 (RFC 1321) state of one stream. The caller hashes the whole 64-byte blocks in `bytes`, together with those of
+ * other streams. This class itself hashes the blocks that span chunks, and the final padding.
+ */
 import { assert } from '../base/index.js';
 import { MD5_BLOCK_SIZE, type Md5Kernel, type Md5Lane } from './md5-kernel.js';
 
-/** Where the padding's length goes. */
+/** The offset in the last block at which MD5's padding stores the length of the message. */
 const LENGTH_OFFSET = MD5_BLOCK_SIZE - 8;
 
 export class Md5Stream implements Md5Lane {
@@ -19,7 +22,9 @@ export class Md5Stream implements Md5Lane {
     this.#kernel = kernel;
   }
 
-  /** Takes the next chunk, once all of the one before is hashed. Its memory is needed until `bytes` is empty. */
+  /**
+   * Takes the next chunk, once all of the previous one is hashed. The chunk must stay unchanged until `bytes` is empty.
+   */
   begin(chunk: Uint8Array): void {
     assert(this.bytes.length === 0, 'a chunk begins when the one before is hashed');
     this.#length += chunk.length;

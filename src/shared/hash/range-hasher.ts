@@ -7,7 +7,10 @@ export class RangeHasher {
   /** The ranges that have not ended yet. */
   readonly #ranges: HashedRange[] = [];
   #position = 0;
-  /** Only for a range that spans chunks, because creating one is slow. */
+  /**
+   * The running hash of a range that spans chunks. Other ranges use the one-shot `hash`, because creating a `Hash` is
+   * slow.
+   */
   #hash: Hash | undefined;
 
   /** Takes the next chunk, and the ranges that became known with it. Returns the hashes of those that end in it. */

@@ -1,9 +1,9 @@
-/** Digests of secret keys that can be stored, because each guess is slow. */
+/** Digests of secret keys. They are safe to store, because scrypt makes each guess of a brute-force attack slow. */
 import { scrypt } from 'node:crypto';
 
 /**
- * A digest takes 8 MiB and about 20 ms. A higher cost would also slow down the removal of a user or access key, which
- * stores the digest of its secret key.
+ * At this cost a digest takes 8 MiB and about 20 ms. A higher cost would slow down not only attackers but also the
+ * removal of a user or access key, because the server then computes and stores the digest of the removed secret key.
  */
 const SCRYPT_COST = 8192;
 

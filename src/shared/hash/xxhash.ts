@@ -1,6 +1,7 @@
 /**
- * XXH64 and XXH3-64, both with seed 0: the checksum and the signatures inside xl.meta, over some hundred bytes each.
- * hash-wasm's hashers are synchronous once they exist, so they are created when the module loads.
+ * XXH64 and XXH3-64, both with seed 0. They are mainly used for the checksum and the version signatures inside xl.meta,
+ * whose inputs have a few hundred bytes. hash-wasm creates a hasher asynchronously but hashes synchronously, so the
+ * hashers are created when the module loads.
  */
 import bundle3 from 'hash-wasm/dist/xxhash3.umd.min.js';
 import bundle64 from 'hash-wasm/dist/xxhash64.umd.min.js';

@@ -1,4 +1,7 @@
-/** Drives that share a disk or a node: they fail together, and each reports all of the disk's space. */
+/**
+ * Calculations for drives that share a disk or a node. Such drives fail together, and drives on the same disk each
+ * report the space of the whole disk.
+ */
 
 /**
  * How many disks or nodes can fail, whichever they are, while a quorum of drives remains.
@@ -11,7 +14,10 @@ export function toleratedFailures(locations: readonly string[], quorum: number):
   return sizes.sort((a, b) => b - a).filter((size) => (left -= size) >= quorum).length;
 }
 
-/** For sums of space: a disk that serves several pools, as during a resize, counts only in the last of them. */
+/**
+ * Filters drives before their space is summed. If drives of several pools are on one disk, as while a cluster is being
+ * resized, only those of the pool with the highest number are kept. A drive whose disk is unknown is always kept.
+ */
 export function withoutSharedDisks<Drive>(
   drives: readonly Drive[],
   locate: (drive: Drive) => readonly [pool: number, disk: string | undefined],

@@ -13,9 +13,9 @@ export interface DriveFacts {
   readonly isTakenOffline?: boolean | undefined;
   readonly isRebuilding?: boolean | undefined;
   readonly refusesWrites?: WriteRefusal | undefined;
-  /** Heal journal entries for this drive. */
+  /** The number of writes that this drive has missed and that are not healed yet. */
   readonly missedWrites?: number | undefined;
-  /** Healing fails until an operator intervenes. */
+  /** True if healing the drive fails until an operator intervenes. */
   readonly isHindered?: boolean | undefined;
   /** The estimated time until it is rebuilt or has caught up. */
   readonly remainingMs?: number | undefined;
@@ -27,7 +27,7 @@ export interface SetFacts {
   readonly set: number;
   /** The parity of the STANDARD storage class. */
   readonly parity: number;
-  /** Absent if the server does not report it. */
+  /** The parity that the set's existing versions were written with. Absent if the server does not report it. */
   readonly stored?: StoredParity | undefined;
   /** One entry for each position in the erasure set. */
   readonly drives: readonly DriveFacts[];
@@ -48,7 +48,7 @@ export interface NodeFacts {
   readonly unusedDrives?: readonly string[] | undefined;
   /** Endpoints of the drives that this node's running uploads are not writing to. */
   readonly skippedDrives?: readonly string[] | undefined;
-  /** `skippedDrives` may be incomplete. */
+  /** True if the node did not report all its running uploads, so `skippedDrives` may be incomplete. */
   readonly hasUnknownUploads?: boolean | undefined;
   /** The information that the node failed to report, such as `missed writes`. */
   readonly unreported?: string | undefined;
@@ -74,8 +74,8 @@ const LAST_INODES = 1000;
 
 /**
  * The resource that a drive has run out of, if any.
- *
- * @param keepsReserve the server leaves the last 1% free, as MinIO does, and as mts does when it chooses among pools
+ * @param keepsReserve true if the server leaves the last 1% of a drive free, as MinIO does, and as mts does when it has
+ * several pools to choose from. If false, the free rest must also be below `LAST_BYTES` or `LAST_INODES`.
  */
 export function exhausted(space: SpaceFacts, keepsReserve: boolean): 'space' | 'inodes' | undefined {
   const isUsedUp = (used: number, free: number, last: number): boolean =>
@@ -93,11 +93,11 @@ export const isCurrent = (drive: DriveFacts): boolean =>
 
 export const isWritable = (drive: DriveFacts): boolean => drive.isOnline && drive.refusesWrites === undefined;
 
-/** A full drive still takes deletions and the server's own state. */
+/** A full drive still accepts deletions, and writes of the server's own state. */
 export const isWritableOrFull = (drive: DriveFacts): boolean =>
   isWritable(drive) || (drive.isOnline && drive.refusesWrites === 'full');
 
-/** False if the node cannot reach a drive, or has not yet learned that it is back or rebuilt. */
+/** False if the node cannot reach the drive, or has not yet learned that the drive is back online or rebuilt. */
 export function isUsedBy(node: NodeFacts, drive: DriveFacts): boolean {
   if (node.unreachableNodes?.includes(drive.node) === true) return false;
   return drive.isRebuilding === true || node.unusedDrives?.includes(drive.endpoint) !== true;

@@ -30,7 +30,8 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
   const sets = facts.sets.filter(({ isRetired }) => isRetired !== true);
   const found = [
     ...sets.flatMap((set) => quorumObstacles(set, (drive) => drive.node === node, others, need, 'are on other nodes')),
-    // As in MinIO, any rebuild counts: it may need this node's shards of the objects that have less parity.
+    // As in MinIO, a drive rebuild on any other node is an obstacle, even if the quorum would hold. To rebuild objects
+    // that were written with a lower parity, it may need this node's shards.
     ...sets.flatMap(({ drives }) => drives.filter((drive) => drive.node !== node && isRebuilding(drive)).map(rebuild)),
     ...facts.sets.flatMap((set) => (set.pool === 0 ? lockObstacles(set, node, others, need) : [])),
   ];
@@ -40,7 +41,10 @@ export function decideStop(facts: ClusterFacts, node: string, need: 'read' | 'wr
   return { node, canStop: obstacles.length === 0, obstacles, ...(isTimed && { waitMs: Math.max(...waits) }) };
 }
 
-/** Like `decideStop`, but finds no obstacles if no node is connected to `node`, because it is then already gone. */
+/**
+ * The obstacles to cordoning `node`: those of `decideStop`, or none if no online node can reach `node`, because it is
+ * then already out of service.
+ */
 export function decideCordon(facts: ClusterFacts, node: string): readonly Obstacle[] {
   const isRunning = facts.nodes.some((viewer) => viewer.isOnline && !cannotReach(viewer, node));
   return isRunning ? decideStop(facts, node).obstacles : [];
@@ -82,7 +86,10 @@ export function toleranceAfter(facts: ClusterFacts, name: string, change: 'out' 
     });
 }
 
-/** Removes repeated obstacles. If none was found, adds obstacles for the information that nodes have not reported. */
+/**
+ * Removes repeated obstacles. If none was found, adds obstacles for the information that nodes have not reported. A
+ * `layout` obstacle (even a healthy cluster needs the node or drive) is returned alone, because it is permanent.
+ */
 function completed(found: readonly Obstacle[], { nodes }: ClusterFacts): Obstacle[] {
   const all = found.length > 0 ? found : [...unknowns(nodes), ...unreportedViews(nodes)];
   const permanent = all.find(({ kind }) => kind === 'layout');
@@ -90,9 +97,9 @@ function completed(found: readonly Obstacle[], { nodes }: ClusterFacts): Obstacl
 }
 
 /**
- * Checks that the set keeps its quorum without the leaving drives. Changing a version needs a write quorum of drives
- * that have it. It is unknown which objects a drive has missed, so only fully current drives count, and every
- * remaining node must be able to use enough of them.
+ * Checks that the set keeps its quorum without the leaving drives. Changing an object version needs a write quorum of
+ * drives that have that version. It is unknown which objects a drive has missed, so only drives without missed writes
+ * count, and every remaining node must be able to use enough of them.
  */
 function quorumObstacles(
   set: SetFacts,

@@ -28,12 +28,12 @@ export interface ClusterHealth {
   readonly health: Health;
   readonly canRead: boolean;
   readonly canWrite: boolean;
-  /** The further drive failures that the worst set in use tolerates. */
+  /** The further drive failures that the worst set tolerates, not counting the sets of decommissioned pools. */
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   /** Writes fail, and free space would restore them. */
   readonly isOutOfSpace: boolean;
-  /** In the order of the facts. */
+  /** In the order of `ClusterFacts.sets`. */
   readonly sets: readonly SetTolerance[];
 }
 
@@ -49,8 +49,9 @@ export function quorumsOf({ drives, parity }: Drives): Pick<SetTolerance, 'readQ
 }
 
 /**
- * Missed writes, broken links and versions with less parity reduce the tolerance, but never below zero: they affect
- * only some objects or nodes, and the rest are still served.
+ * Computes the set's quorums and how many more drives it can lose. Missed writes, broken connections between nodes and
+ * versions with less parity reduce that number, but never below zero: they affect only some objects or nodes, and the
+ * rest are still served.
  */
 export function setTolerance(set: Drives, nodes: readonly NodeFacts[] = []): SetTolerance {
   const { drives } = set;
@@ -80,7 +81,7 @@ function hasQuorumButForSpace(set: Drives): boolean {
   return set.drives.filter(isWritableOrFull).length >= quorumsOf(set).writeQuorum;
 }
 
-/** A full pool does not stop writes while another pool takes them. */
+/** Combines the health of all sets. A full pool does not stop writes while another pool accepts them. */
 export function clusterHealth({ nodes, sets }: ClusterFacts): ClusterHealth {
   const all = sets.map((set) => ({ facts: set, tolerance: setTolerance(set, nodes) }));
   const inUse = all.filter(({ facts }) => facts.isRetired !== true);

@@ -1,9 +1,14 @@
-/** The files of the history. Each line is one entry: the CRC-32 of its JSON in hexadecimal, a space, and the JSON. */
+/**
+ * The file format of the history, each node's stored log of problems, administrative changes and other events. A file
+ * is called a segment. Each line is one entry: the CRC-32 of its JSON in hexadecimal, a space, and the JSON.
+ */
 import { crc32 } from 'node:zlib';
 import { isRecord, tryParseJson } from '../base/index.js';
 import type { Entry, EntryKind } from './entries.js';
 
-/** In the system volume. The files belong to one node, so no heal copies them. */
+/**
+ * The path below a drive's `.minio.sys`. Each node has its own files, so healing does not copy them to other drives.
+ */
 export const HISTORY_DIRECTORY = 'mts/history';
 
 const CHECKSUM_LENGTH = 8;
@@ -19,13 +24,13 @@ export function parseSegmentName(name: string): { readonly kind: EntryKind; read
 
 const checksumOf = (json: string): string => crc32(json).toString(16).padStart(CHECKSUM_LENGTH, '0');
 
-/** JSON escapes line breaks, so a name cannot start a line of its own. */
+/** JSON escapes line breaks, so a user-supplied name in an entry cannot forge another line. */
 export function encodeEntry(entry: Entry): string {
   const json = JSON.stringify(entry);
   return `${checksumOf(json)} ${json}\n`;
 }
 
-/** Leaves out the lines that are torn or corrupt. */
+/** Leaves out lines that are corrupt or were only partly written. */
 export function decodeSegment(bytes: Uint8Array, kind: EntryKind): Entry[] {
   return new TextDecoder()
     .decode(bytes)
@@ -37,7 +42,7 @@ export function decodeSegment(bytes: Uint8Array, kind: EntryKind): Entry[] {
     });
 }
 
-/** The checksum shows that mts wrote the line, so only what every reader depends on is checked. */
+/** A valid checksum shows that mts wrote the line, so only the fields that every reader depends on are checked. */
 function isEntry(value: unknown, kind: EntryKind): value is Entry {
   if (!isRecord(value) || !isRecord(value['facts']) || value['facts']['kind'] !== kind) return false;
   return (

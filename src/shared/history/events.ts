@@ -1,16 +1,20 @@
 /**
- * What a reader of the history gets. This file has no imports, so the console can use it.
+ * The types in which clients receive the history: the cluster's stored log of problems, node starts and stops, jobs,
+ * administrative changes and deletions. Each node stores its own entries, which are merged into events when they are
+ * read. This file has no imports, so the web console can use it.
  *
  * Times are milliseconds since 1970, by the median of the nodes' clocks. Names come from users and may hold any
- * character, so a view must escape them.
+ * character, so code that displays them must escape them.
  */
 
 export const EVENT_KINDS = ['problem', 'node', 'job', 'admin', 'objects'] as const;
 export type EventKind = (typeof EVENT_KINDS)[number];
 
-/** What an event is about. Views filter by these fields. */
+/** What an event is about. A `HistoryQuery` can filter by most of these fields. */
 export interface Subjects {
-  /** The user who acted: the parent of an access key or session. For `Actor.service`, the name of that service. */
+  /**
+   * The user who acted; for an access key or session, its parent user. If `Actor.service` is set, that service's name.
+   */
   readonly user?: string | undefined;
   /** The client's IP address. */
   readonly address?: string | undefined;
@@ -25,7 +29,10 @@ export interface Subjects {
 }
 
 export interface Actor {
-  /** Set if the server acted by itself or for another site. It tells the service from a user of the same name. */
+  /**
+   * Set if no user acted, but the server itself, another site or an anonymous client. It distinguishes such a service
+   * from a user of the same name.
+   */
   readonly service?: 'lifecycle' | 'replication' | 'provisioning' | 'anonymous' | undefined;
   /** The access key that signed the request, if that is not the user's own name or a temporary credential. */
   readonly accessKey?: string | undefined;
@@ -35,12 +42,21 @@ export interface ProblemFacts extends Subjects {
   readonly kind: 'problem';
   /** The code of the health check. */
   readonly check: string;
-  /** The first of `Problem.subjects` when the check is evaluated per subject; empty if it has none. */
+  /**
+   * The node, drive, erasure set, object or target that has the problem; empty if the problem is about none of them.
+   */
   readonly subject: string;
   readonly severity: 'critical' | 'warning';
-  /** The ID of the status's phrase for the state, such as `offline`, `slow` or `percentFull`; `cutOff` or `brokenLink`. */
+  /**
+   * The subject's state. It is the ID of a phrase in health/status/phrases.ts, such as `offline`, `slow` or
+   * `percentFull`, or else `cutOff` (a node reaches too few others) or `brokenLink` (two nodes cannot reach each
+   * other).
+   */
   readonly condition: string;
-  /** The status's English clause, such as `the drive is offline`, for conditions that a view has no words for. */
+  /**
+   * The problem as an English clause, such as `the drive is offline`. It is shown if there is no phrase for
+   * `condition`.
+   */
   readonly cause: string;
   /** The server's explanation, such as `input/output error`; may be empty. */
   readonly detail: string;
@@ -60,7 +76,7 @@ export interface JobFacts extends Subjects {
   readonly jobKind: string;
   readonly description: string;
   readonly state: 'running' | 'completed' | 'failed' | 'canceled';
-  /** Counts versions. */
+  /** The number of object versions that the job has processed. */
   readonly done?: number | undefined;
   readonly failed?: number | undefined;
   readonly bytes?: number | undefined;
@@ -80,7 +96,7 @@ export interface AdminFacts extends Subjects, Actor {
 
 export interface DeletionFacts extends Subjects, Actor {
   readonly kind: 'objects';
-  /** How many of `count` only added a delete marker, so that the data can be recovered. */
+  /** How many of the deletions (the event's `count`) only added a delete marker, so that the data can be recovered. */
   readonly markers: number;
   /** The bucket or prefix was removed with all its content, which was not counted. */
   readonly isForced?: true | undefined;
@@ -89,14 +105,17 @@ export interface DeletionFacts extends Subjects, Actor {
 export type Facts = ProblemFacts | NodeFacts | JobFacts | AdminFacts | DeletionFacts;
 
 interface Occurrence {
-  /** The same in every response, also after the event has ended or grown. */
+  /** The same in every response, even after the event has ended or its `count` has grown. */
   readonly id: string;
   readonly startMs: number;
-  /** Absent for an instant, and while a problem or job lasts. */
+  /** Absent for an event without a duration, and while a problem or job lasts. */
   readonly endMs?: number | undefined;
   /** The problem was gone when its node started again, so it ended at `endMs` or earlier. */
   readonly isEndUnobserved?: true | undefined;
-  /** Deleted objects or versions. For other kinds, how often it happened, which is 1 unless `isSummed`. */
+  /**
+   * For deletions, the number of objects or versions. For other kinds, how often the event happened: 1 unless
+   * `isSummed`.
+   */
   readonly count: number;
   /** Many similar events in a short time were merged into this one. Fields and details that differed are left out. */
   readonly isSummed?: true | undefined;
@@ -109,12 +128,12 @@ export type AdminEvent = AdminFacts & Occurrence;
 export type DeletionEvent = DeletionFacts & Occurrence;
 export type HistoryEvent = ProblemEvent | NodeEvent | JobEvent | AdminEvent | DeletionEvent;
 
-/** Taken once a day, when all drives respond. */
+/** A sample of the used space. It is taken once a day, at a time when all drives respond. */
 export interface DailySample {
   readonly timeMs: number;
   /** Raw bytes of the drives, with parity. Decommissioned pools are left out. `pool` is zero-based. */
   readonly pools: readonly { readonly pool: number; readonly usedBytes: number; readonly totalBytes: number }[];
-  /** The 20 largest, in bytes of objects. Empty until the scanner has counted them. */
+  /** The 20 largest buckets, with the bytes of their objects. Empty until the scanner has counted them. */
   readonly buckets: readonly { readonly bucket: string; readonly bytes: number }[];
 }
 
@@ -131,26 +150,29 @@ export interface HistoryQuery {
   readonly job?: string | undefined;
 }
 
-/** A response has the newest events up to this number. */
+/** The most events in one response. If more match, it has the newest. */
 export const EVENTS_MAX = 10_000;
 
 export interface HistoryResponse {
   /** By `startMs`, oldest first. */
   readonly events: readonly HistoryEvent[];
-  /** Older events match too, beyond `EVENTS_MAX`. */
+  /** True if older events match too, but were left out because of `EVENTS_MAX`. */
   readonly isTruncated: boolean;
   /** One for each day, oldest first, whatever the query. */
   readonly samples: readonly DailySample[];
-  /** The nodes that could not be asked, whose entries are missing. Without a server: the unreadable drives. */
+  /**
+   * The nodes that could not be queried, so that their entries are missing. If the history was read directly from the
+   * drives, without a server, these are the unreadable drives.
+   */
   readonly unreachable: readonly { readonly node: string; readonly reason: string }[];
   readonly nowMs: number;
 }
 
-/** What the admin info has of the history, as `mts.history`. It comes from the nodes' memory. */
+/** The part of the history that the admin API's server info includes, as `mts.history`. The nodes keep it in memory. */
 export interface RecentHistory {
-  /** The problems that last, without `endMs`, and those that ended within 24 hours. Oldest first. */
+  /** The ongoing problems, which have no `endMs`, and those that ended in the last 24 hours. Oldest first. */
   readonly problems: readonly ProblemEvent[];
-  /** Of the last 30 days, oldest first. */
+  /** The samples of the last 30 days, oldest first. */
   readonly samples: readonly DailySample[];
   readonly nowMs: number;
 }

@@ -1,7 +1,8 @@
 /**
- * Sums deletions by folder. One common prefix would be empty as soon as a user deletes in two places, so a few folders
- * are kept apart. When there are too many, the closest ones give way to their parent: `invoices/2024/01/` to
- * `invoices/2024/12/` become `invoices/2024/`, while `tmp/` stays.
+ * Counts deleted objects by folder (key prefix), for the cluster's event history. A single common prefix of all deleted
+ * keys would be empty as soon as a user deletes in two places, so several folders are counted separately. When there
+ * are too many, those with the deepest common parent are replaced by that parent: the twelve folders from
+ * `invoices/2024/01/` to `invoices/2024/12/` become `invoices/2024/`, while `tmp/` stays.
  */
 
 export interface FolderSum {
@@ -11,17 +12,19 @@ export interface FolderSum {
   markers: number;
   /** Set while all deletions were of this one key. */
   key?: string | undefined;
-  /** It has replaced its subfolders, and takes their further deletions. */
+  /** Set if this sum has replaced those of its subfolders. Later deletions in any subfolder are then added to it. */
   isParent?: true | undefined;
 }
 
 /** Beyond this many, folders with a common parent are joined. */
 const FOLDERS_APART = 8;
-/** Beyond this many, the smallest top-level folders are joined too. */
+/**
+ * Beyond this many folders, those with the fewest deletions are joined into the bucket's root, whose `folder` is empty.
+ */
 export const FOLDERS_MAX = 32;
 const NAME_LENGTH_MAX = 200;
 
-/** The sum for one deletion. A very deep folder is cut to an ancestor. */
+/** The sum for one deletion. A folder name beyond `NAME_LENGTH_MAX` is cut to an ancestor that fits. */
 export function folderOf(key: string, isNewMarker: boolean): FolderSum {
   const folder = key.slice(0, key.lastIndexOf('/', NAME_LENGTH_MAX) + 1);
   return { folder, count: 1, markers: Number(isNewMarker), key: key.length > NAME_LENGTH_MAX ? undefined : key };

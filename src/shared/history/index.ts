@@ -1,6 +1,7 @@
 /**
- * history: what happened in a cluster. Each node stores its own entries, and a reader merges them into events. This
- * module has the types, the format of the files and the merge. It does no I/O.
+ * history: the stored log of a cluster's problems, node starts and stops, jobs, administrative changes and deletions.
+ * Each node stores its own entries, and a reader merges those of all nodes into events. This module has the types, the
+ * file format and the merge. It does no I/O.
  */
 export * from './events.js';
 export { decodeSegment, encodeEntry, HISTORY_DIRECTORY, parseSegmentName, segmentName } from './codec.js';

@@ -1,13 +1,17 @@
 /**
- * Turns the entries of any number of nodes and drives into events. Entries are the same problem, job or end of a node
- * only if their links say so: times and texts decide nothing.
+ * Merges history entries (each node's stored records of what happened) from any number of nodes and drives into the
+ * events that users see. Several nodes may record the same problem, job or node shutdown. Such entries become one event
+ * only if their `links` connect them: one lists the other's ID, or both list the same ID. Equal times or texts do not.
  */
 import { getOrInsert } from '../base/index.js';
 import type { Entry } from './entries.js';
 import type { DailySample, DeletionEvent, Facts, HistoryEvent } from './events.js';
 import { commonFacts } from './sums.js';
 
-/** A load balancer spreads one `rm -r` over all nodes. Sums of one user and folder that are this close are added up. */
+/**
+ * A load balancer spreads one `rm -r` over all nodes, and each records its part. Deletions by the same user in the same
+ * folder therefore become one event if the gap between them is at most this long.
+ */
 const DELETION_GAP_MS = 5 * 60_000;
 const DELETION_SPAN_MS = 3_600_000;
 const DAY_MS = 86_400_000;
@@ -32,7 +36,7 @@ const byStart = (a: Pick<Entry, 'id' | 'startMs'>, b: Pick<Entry, 'id' | 'startM
 
 type Group = [Entry, ...Entry[]];
 
-/** Union-find over IDs and links. */
+/** Groups the entries that belong to one event, by union-find over their IDs and links. */
 function linkedGroups(entries: readonly Entry[]): Group[] {
   const parents = new Map<string, string>();
   const rootOf = (id: string): string => {
@@ -48,12 +52,13 @@ function linkedGroups(entries: readonly Entry[]): Group[] {
   return [...groups.values()] as Group[];
 }
 
-/** The entry of the highest rank describes the event. */
+/** Among the entries of one event, the one with the highest rank supplies the event's `facts`. */
 function rankOf({ facts }: Entry): number {
-  // Prefer what the other nodes saw. A node that is cut off knows only that it reaches too few of them, while they know
-  // which node is gone.
+  // Prefer what the other nodes saw. A node that is cut off from the cluster knows only that it reaches too few nodes,
+  // while the others know which node is gone.
   if (facts.kind === 'problem') return Number(facts.condition !== 'cutOff');
-  // Prefer a recorded stop. A node that starts without the drive that holds that record reports an unclean end instead.
+  // Prefer a recorded clean stop. If a node restarts without the drive that holds the entry of its stop, it wrongly
+  // records an unclean end as well.
   if (facts.kind === 'node') return Number(facts.action === 'stop');
   return Number(facts.kind === 'job' && facts.state !== 'running');
 }
@@ -119,7 +124,10 @@ function deletionEvents(entries: readonly Entry[]): DeletionEvent[] {
   return [...series.values()].flat();
 }
 
-/** Every node stores the day's sample. One that was taken before the scanner's first count has no buckets. */
+/**
+ * One sample of used space for each day, although every node stores its own. A sample that lists buckets is preferred;
+ * one that was taken before the scanner's first count lists none.
+ */
 function dailySamples(entries: readonly Entry[]): DailySample[] {
   const byDay = new Map<number, DailySample>();
   for (const { facts } of entries) {

@@ -1,4 +1,8 @@
-/** Answers a query: each node selects from its entries, and the reader merges and filters what it gets. */
+/**
+ * Answers a query of the cluster's history. Each node stores its own entries, and several entries can make up one
+ * event. So each node first selects the entries that may be needed (`selectEntries`). The reader then merges the
+ * entries of all nodes into events, and filters those (`respond`).
+ */
 import type { Entry } from './entries.js';
 import { EVENTS_MAX, type Facts, type HistoryQuery, type HistoryResponse, type RecentHistory } from './events.js';
 import { mergeEntries } from './merge.js';
@@ -26,14 +30,18 @@ function usersOf(facts: Facts): (string | undefined)[] {
 }
 
 /**
- * False if other entries may belong to the same event. Such an entry is not filtered by time or subject before the
- * merge, because its event could lose its beginning or its end.
+ * True if the entry can be filtered before the merge. False if other entries may belong to the same event, such as a
+ * node outage that several nodes have recorded. Filtering those by time or subject could drop the entry that has the
+ * event's beginning or end.
  */
 function standsAlone({ facts }: Entry): boolean {
   return facts.kind === 'admin' || facts.kind === 'objects' || (facts.kind === 'problem' && facts.drive !== undefined);
 }
 
-/** The entries that a response may need. Those that stand alone and began before `cutoffMs` are left out. */
+/**
+ * The entries that a response may need. Entries for which `standsAlone` is true are left out if they do not match the
+ * query, or began before `cutoffMs`. The others are filtered only by kind.
+ */
 export function selectEntries(entries: readonly Entry[], query: HistoryQuery, cutoffMs: number): Entry[] {
   return entries.filter((entry) => {
     const { facts } = entry;
@@ -43,14 +51,20 @@ export function selectEntries(entries: readonly Entry[], query: HistoryQuery, cu
   });
 }
 
-/** The start times of the matching entries. `cutoffOf` needs only these, which are much smaller than the entries. */
+/**
+ * The start times of the matching entries for which `standsAlone` is true. The reader first collects these from all
+ * nodes, which is much less data than the entries, and passes them to `cutoffOf`.
+ */
 export function startTimes(entries: readonly Entry[], query: HistoryQuery): number[] {
   return selectEntries(entries, query, -Infinity)
     .filter(standsAlone)
     .map(({ startMs }) => startMs);
 }
 
-/** The start of the oldest entry that fits in a response; undefined if all do. */
+/**
+ * The start time of the oldest entry that fits in a response, which holds the newest `EVENTS_MAX`; undefined if all
+ * fit.
+ */
 export function cutoffOf(times: readonly number[]): number | undefined {
   return times.length > EVENTS_MAX ? Float64Array.from(times).sort().at(-EVENTS_MAX) : undefined;
 }

@@ -1,13 +1,16 @@
 /**
- * Multiplies shards by a matrix over GF(2^8) with 128-bit SIMD, in the arena's memory.
+ * Multiplies shards by a matrix over GF(2^8) with 128-bit SIMD. The shards lie in the WebAssembly memory that the
+ * caller provides.
  *
- * A product with a constant is two look-ups of 16 entries, one by each half of the byte: swizzle does sixteen of them at once. One input
- * at a time is multiplied into up to four outputs: their eight tables stay in registers, and so does the input's split. A tile of the outputs
- * stays in the first-level cache meanwhile. (Holding the outputs in registers and walking the inputs inside was a fifth slower: each step
- * then loads its tables again.)
+ * The product of a byte and a constant is the XOR of two look-ups in tables of 16 entries: one by the byte's low four
+ * bits, one by its high four. One swizzle instruction does a look-up for sixteen bytes. One input shard at a time is
+ * multiplied into up to four output shards, so that their eight tables and the input's two halves stay in registers.
+ * The shards are processed in ranges of `TILE` bytes, so that the outputs stay in the L1 cache from one input to the
+ * next. (Keeping the outputs in registers and looping over the inputs innermost measures a fifth slower, because each
+ * iteration must load its tables again.)
  *
- * `inputs` and `outputs` are arrays of 32-bit addresses. `plan` holds the tables: for each group of four, two or one outputs, for each input,
- * for each output of the group 16 bytes for the low half and 16 for the high one.
+ * `inputs` and `outputs` are arrays of 32-bit addresses. `plan` holds the tables: for each group of four, two or one
+ * outputs, for each input, for each output of the group 16 bytes for the low half and 16 for the high one.
  */
 
 /** Four outputs and an input of this many bytes fit the first-level cache. */
@@ -22,7 +25,7 @@ export function multiply(inputs: usize, inputCount: i32, outputs: usize, outputC
   for (let tile = 0; tile < whole; tile += TILE) {
     walk(inputs, inputCount, outputs, outputCount, plan, tile, min(tile + TILE, whole));
   }
-  // The last bytes, as the end of a vector that overlaps the one before.
+  // Fewer than 16 bytes remain. Process the last 16 as one vector, which computes some bytes a second time.
   if (whole < length) walk(inputs, inputCount, outputs, outputCount, plan, length - 16, length);
 }
 
@@ -59,7 +62,10 @@ function product(lowTable: v128, highTable: v128, low: v128, high: v128): v128 {
   return v128.xor(i8x16.swizzle(lowTable, low), i8x16.swizzle(highTable, high));
 }
 
-/** x86 cannot shift single bytes, and V8's emulation recomputes its mask each time. */
+/**
+ * The high four bits of each byte. It shifts 16-bit lanes and applies the caller's mask, because x86 cannot shift
+ * single bytes, and V8's emulation of that recomputes its mask each time.
+ */
 // @ts-ignore
 @inline
 function highHalves(bytes: v128, mask: v128): v128 {
@@ -135,9 +141,9 @@ function one(input: usize, outputs: usize, tables: usize, start: i32, end: i32, 
 }
 
 /**
- * As `multiply`, for two inputs and one or two rows whose factors add up to 1. Then c0 * a + c1 * b is a + c1 * (a + b), which
- * is one product instead of two, in one pass. An output may be one of the inputs.
- * The factors of every row of MinIO's matrices add up to 1.
+ * A faster `multiply` for two inputs a and b, and one or two matrix rows (c0, c1) with c0 + c1 = 1, which holds for
+ * every row of MinIO's matrices for two data shards. Then c0 * a + c1 * b equals a + c1 * (a + b), which needs one
+ * product instead of two, and a single pass. An output may be one of the inputs.
  */
 export function interpolate(inputs: usize, outputs: usize, outputCount: i32, plan: usize, length: i32): void {
   const tables = plan + outputCount * 32;

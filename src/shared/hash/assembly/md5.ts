@@ -1,17 +1,17 @@
 /**
- * MD5 (RFC 1321) of one, up to four or up to eight streams at a time. With 128-bit SIMD, each step runs for four
- * streams in the time of one.
+ * MD5 (RFC 1321) of one, up to four or up to eight streams at a time. With 128-bit SIMD, each of MD5's steps runs for
+ * four streams in the time of one.
  *
- * Each step depends on the previous one, so one vector of four lanes leaves most of the CPU idle. The steps of two
- * vectors are therefore interleaved so that they overlap. V8 reorders code without side effects, and would put the steps of
- * one vector too far ahead for the CPU to overlap them; `keepOrder` prevents that.
+ * Each step depends on the previous one, so one vector of four lanes leaves most of the CPU idle. `hash8` therefore
+ * alternates between the steps of two vectors, which the CPU can execute in parallel. V8 reorders code without side
+ * effects, and would put the steps of one vector too far ahead of the other's for that; `keepOrder` prevents it.
  */
 
-/** Bytes of each stream that one call can take. */
+/** The size of a window, which is one stream's input buffer. One call hashes at most this many bytes of each stream. */
 export const windowSize: i32 = 65536;
 /** Distance between windows, chosen so that equal offsets in them do not map to the same L1 cache line. */
 export const windowStride: i32 = 65536 + 320;
-/** The input buffers of the streams. */
+/** The windows of the eight streams. */
 export const windows: usize = memory.data(8 * 65856, 16);
 /** The states: for each of the words A, B, C, D, the eight streams' words. */
 export const states: usize = memory.data(128, 32);
@@ -25,7 +25,7 @@ const words: usize = memory.data(27 * 32, 32);
 /** The target of `keepOrder`'s stores. It is never read. */
 const sink: usize = memory.data(32, 16);
 
-/** floor(2^32 * |sin(i + 1)|); from step 48 on one less, see `stepI`. */
+/** MD5's constant for each step i: floor(2^32 * |sin(i + 1)|). From step 48 on, 1 is subtracted; see `stepI`. */
 const sines: usize = memory.data<u32>([
   0xd76aa478, 0xe8c7b756, 0x242070db, 0xc1bdceee, 0xf57c0faf, 0x4787c62a, 0xa8304613, 0xfd469501,
   0x698098d8, 0x8b44f7af, 0xffff5bb1, 0x895cd7be, 0x6b901122, 0xfd987193, 0xa679438e, 0x49b40821,
@@ -37,7 +37,7 @@ const sines: usize = memory.data<u32>([
   0x6fa87e4e, 0xfe2ce6df, 0xa3014313, 0x4e0811a0, 0xf7537e81, 0xbd3af234, 0x2ad7d2ba, 0xeb86d390,
 ]);
 
-// Words of one stream (i32) or of four (v128).
+// In the following operations, T is a word of one stream (i32) or one word each of four streams (v128).
 
 // @ts-ignore: decorators of functions are AssemblyScript's
 @inline
@@ -81,7 +81,7 @@ function turn<T>(x: T, bits: i32): T {
   return rotl<i32>(x, bits);
 }
 
-// The four kinds of steps; `word` is the block's word plus the sine's.
+// The four kinds of steps. `word` is the block's word plus the step's constant from `sines`.
 
 // @ts-ignore
 @inline
@@ -89,7 +89,10 @@ function stepF<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
   return add(b, turn(add(add(a, word), xor(d, and(b, xor(c, d)))), bits));
 }
 
-/** Its two terms share no bits, so they are added separately and only the second depends on the previous step. */
+/**
+ * G is (b & d) | (c & ~d). The two terms share no bits, so they can be added separately. Only b & d then has to wait
+ * for b, the result of the previous step.
+ */
 // @ts-ignore
 @inline
 function stepG<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
@@ -102,7 +105,10 @@ function stepH<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
   return add(b, turn(add(add(a, word), xor(b, xor(c, d))), bits));
 }
 
-/** c ^ (b | ~d) is ~(c ^ (d & ~b)), and adding ~x subtracts x + 1. The 1 is already subtracted from the sine. */
+/**
+ * I is c ^ (b | ~d), which equals ~x for x = c ^ (d & ~b). Adding ~x is the same as subtracting x and 1. The 1 is
+ * already subtracted from the constant in `sines`.
+ */
 // @ts-ignore
 @inline
 function stepI<T>(a: T, b: T, c: T, d: T, word: T, bits: i32): T {
@@ -170,7 +176,10 @@ function inputOf(lane: i32): usize {
   return windows + lane * windowStride;
 }
 
-/** Lays out words `first` to `first` + 3 of four blocks. */
+/**
+ * Transposes words `first` to `first` + 3 of four streams' blocks into `words`, so that each vector holds the same word
+ * of all four. `group` is 0 for streams 0 to 3, and 1 for streams 4 to 7.
+ */
 // @ts-ignore
 @inline
 function layOut(block0: usize, block1: usize, block2: usize, block3: usize, first: i32, group: i32): void {

@@ -208,7 +208,10 @@ function absentDrive(pool: number, set: number, slot: number): DriveView {
   };
 }
 
-/** Storage info adds latencies and the drives of offline nodes; server info maps drives to nodes. */
+/**
+ * Lists each drive with its node, merged from three admin responses. Server info maps drives to nodes, storage info
+ * adds latencies and the drives of offline nodes, and the background heal status adds the healing progress.
+ */
 function drivesOf(
   servers: readonly WireServer[],
   storage: StorageInfo | undefined,
@@ -251,7 +254,9 @@ function hostOf(endpoint: string): string | undefined {
   return endpoint.includes('://') ? new URL(endpoint).host : undefined;
 }
 
-/** A normal round trip takes 1-2 ms. A node whose fastest one takes this long delays every request. */
+/**
+ * A normal round trip between nodes takes 1-2 ms. A node whose fastest round trip takes this long delays every request.
+ */
 const SLOW_NODE_MS = 100;
 /**
  * The clock offset at which a node counts as having a problem. Object lock, lifecycle rules and temporary credentials
@@ -259,7 +264,10 @@ const SLOW_NODE_MS = 100;
  */
 const SKEWED_CLOCK_MS = 60_000;
 
-/** The online nodes that an online node cannot reach. */
+/**
+ * A message that names the online nodes that the node `endpoint` cannot reach. Undefined if there are none, or if that
+ * node is not online itself.
+ */
 function brokenLinks(endpoint: string, nodes: readonly NodeFacts[]): string | undefined {
   const own = nodes.find((node) => node.name === endpoint && node.isOnline);
   const lost = nodes.flatMap((node) =>

@@ -1,4 +1,7 @@
-/** The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. */
+/**
+ * The state of a cluster, and of its nodes, erasure sets and drives, as the commands and the console show it. The
+ * queried node is the one that answered the admin API requests.
+ */
 import type { LossSummary, StoredParity } from '../../client/admin/data-types.js';
 import type { WireAnnouncement, WireCordon } from '../../client/admin/maintenance-types.js';
 import type {
@@ -69,7 +72,7 @@ export interface DriveView {
   readonly freeBytes: number | undefined;
   readonly usedInodes?: number;
   readonly freeInodes?: number;
-  /** Its path is a bare mount point. `state` is then `unformatted` or `offline`. */
+  /** Its path is a mount point on which no disk is mounted. `state` is then `unformatted` or `offline`. */
   readonly isUnmounted?: true;
   /** Present if an operator took the drive offline. `state` is then `offline`. */
   readonly takenOffline?: WireAnnouncement & { readonly ageMs: number };
@@ -79,7 +82,7 @@ export interface DriveView {
   readonly record?: WireDriveRecord & { readonly lastErrorAgeMs?: number };
   /** Writes missed while offline and not yet healed. */
   readonly missedChanges: number;
-  /** The estimated time until those are healed. */
+  /** The estimated time until the missed writes are healed. */
   readonly catchUpMs?: number;
   /** Mean over roughly the last minute. */
   readonly latencyMs: number | undefined;
@@ -93,11 +96,14 @@ export interface SetView extends SetTolerance {
   readonly set: number;
   readonly size: number;
   readonly parity: number;
-  /** Absent unless the server reports it. The tolerance then assumes that all versions have `parity`. */
+  /**
+   * The parity that the set's existing versions were written with. If the server does not report it, this is absent,
+   * and `readFailuresLeft` assumes that all versions have `parity`.
+   */
   readonly stored?: StoredParity | undefined;
   /** Its pool is decommissioned, so no request needs its drives. */
   readonly isRetired?: true;
-  /** By slot. */
+  /** Indexed by slot, which is a drive's position in the set. */
   readonly drives: readonly DriveView[];
 }
 
@@ -113,7 +119,7 @@ export const STOPPING = 'it is stopping';
 
 export interface CordonView extends WireCordon {
   readonly ageMs: number;
-  /** The time until `until`; negative after it. */
+  /** The time until the announced end of the maintenance (`until`); negative after that. */
   readonly leftMs: number;
   readonly isOverdue: boolean;
 }
@@ -152,7 +158,7 @@ export interface ClusterState {
   readonly drivesOnline: number;
   readonly drivesOffline: number;
   readonly health: SetHealth;
-  /** The further drive failures that the worst set in use tolerates. */
+  /** The further drive failures that the worst set tolerates, not counting the sets of decommissioned pools. */
   readonly readFailuresLeft: number;
   readonly writeFailuresLeft: number;
   /** Whether each online node can be stopped. Absent without several nodes. */
@@ -165,7 +171,10 @@ export interface ClusterState {
   readonly isOutOfSpace: boolean;
   readonly rawTotalBytes: number;
   readonly rawUsedBytes: number;
-  /** The nodes that the queried node needs to start; empty if it needs only drives. Absent once it has started. */
+  /**
+   * The nodes that the queried node is waiting for before it can start; empty if it waits only for drives. Absent once
+   * it has started.
+   */
   readonly waitingFor?: readonly string[];
   /** Present if the server was started with `--isolated`. */
   readonly isIsolated?: true;

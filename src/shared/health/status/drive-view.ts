@@ -59,10 +59,11 @@ export function driveView(
     state,
     isWritable: isOnline && refusesWrites === undefined,
     ...(refusesWrites !== undefined && { refusesWrites }),
-    // Check `healing` as well, because a drive whose heal is blocked still lacks data.
+    // Test `drive.healing` and not `state`: a drive whose rebuild is blocked can have another state, such as `full`,
+    // but still lacks data.
     isReadable: isOnline && drive.healing !== true,
-    // Cut off the server's hint on how to format an empty mount point anyway. Following it would fill the root file
-    // system.
+    // For an empty mount point, the server's remark ends with a hint on how to format the directory although no disk is
+    // mounted. Cut off that hint, because following it would fill the root file system.
     remark: remarkOn(drive, state, missedChanges).replace(/, or set MINIO_CI_CD.*/, ''),
     ...(isUnmounted && { isUnmounted }),
     isHindered: drive.mts?.trouble !== undefined,
@@ -96,7 +97,7 @@ function recordOf({ mts }: WireDrive, nowMs: number): Pick<DriveView, 'record'> 
 
 /**
  * Returns a test of whether a drive's path is a mount point without its disk, that is, an unusable directory on the
- * root file system. That does not apply if working drives of the node are on the root file system too.
+ * root file system. Being on the root file system is no such sign if working drives of the same node are on it too.
  */
 export function unmountedTest(
   drives: readonly { readonly drive: WireDrive; readonly node: string }[],
@@ -125,7 +126,10 @@ function lacking(drive: WireDrive, keepsReserve: boolean): ReturnType<typeof exh
   return exhausted({ usedBytes, freeBytes, usedInodes, freeInodes }, keepsReserve);
 }
 
-/** A fault comes before missed writes, which cannot be healed until it is fixed. */
+/**
+ * The text shown with the drive's state. A fault is reported in preference to missed writes, because those cannot be
+ * healed until the fault is fixed.
+ */
 function remarkOn(drive: WireDrive, state: DriveState, missedChanges: number): string {
   if (state === 'read-only')
     return 'the file system is read-only: check the kernel log for I/O errors, then remount it read-write or replace the drive';

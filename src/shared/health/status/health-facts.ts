@@ -1,4 +1,4 @@
-/** Translates the views of a cluster into the input of the health model. */
+/** Translates the displayed state of drives and erasure sets into the input of the quorum calculations in `health/`. */
 import type { DriveFacts, SetFacts } from '../../health/index.js';
 import type { ClusterState, DriveView, SetView } from './cluster-views.js';
 
@@ -8,8 +8,9 @@ export function isOnline({ isReadable, isWritable, refusesWrites }: DriveView): 
 }
 
 /**
- * The sets of the first pool with no majority of their nodes online. Those nodes vote on the locks of all pools, even
- * after a decommission, so writes fail although the drives have a quorum.
+ * The sets of the first pool in which no majority of the nodes is online. The nodes of the first pool grant the locks
+ * for all pools by majority, even after that pool is decommissioned. Without the majority, writes fail even if the
+ * drives have a quorum.
  */
 export function setsWithoutLocks({ nodes, sets }: Pick<ClusterState, 'nodes' | 'sets'>): SetView[] {
   const offline = new Set(nodes.flatMap(({ endpoint, state }) => (state === 'online' ? [] : endpoint)));

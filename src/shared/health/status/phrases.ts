@@ -2,7 +2,10 @@
 import { fillPattern } from '../../base/values.js';
 import { HISTORY_WORDS } from './history/words.js';
 
-/** `{name}` stands for a value, `{count|drive|drives}` for a number with its noun. */
+/**
+ * In these templates, `{name}` is replaced by a value, and `{count|drive|drives}` by a number followed by the singular
+ * or plural form.
+ */
 const ENGLISH = {
   ...HISTORY_WORDS,
   space: ' ',
@@ -248,7 +251,7 @@ export function phraseText({ id, values }: Phrase, texts: Translation = ENGLISH)
 export const sentencesText = (phrases: readonly Phrase[], texts: Translation = ENGLISH): string =>
   phrases.map((one) => phraseText(one, texts)).join(texts.space);
 
-/** The largest unit of which there are at least two, so that rounding stays below a quarter. */
+/** Uses the largest unit of which there are at least two, so that rounding changes the value by at most a quarter. */
 export function durationPhrase(ms: number): Phrase {
   const units = [
     ['days', 86_400_000],
@@ -265,7 +268,7 @@ export function namesPhrase(names: readonly string[], shown: number, total = nam
   return total > first.length ? phrase('more', { names: first, count: total - first.length }) : first;
 }
 
-/** `1-8` and `11`, for ascending numbers. */
+/** Joins ascending numbers into ranges: `[1, 2, 3, 11]` becomes `['1-3', '11']`. */
 export function numberRanges(numbers: readonly number[]): string[] {
   const ranges: [first: number, last: number][] = [];
   for (const number of numbers) {

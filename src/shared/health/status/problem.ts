@@ -8,28 +8,36 @@ export interface Problem {
   readonly severity: 'critical' | 'warning';
   /** The endpoints of its nodes and drives, or the names of its sets, objects or targets. */
   readonly subjects: readonly string[];
-  /** The drive failures that the worst affected set still tolerates. It orders the problems of one severity. */
+  /**
+   * The drive failures that the worst affected set still tolerates. Problems of one severity are sorted by it, lowest
+   * first.
+   */
   readonly failuresLeft: number;
   /** A clause that says what is wrong. */
   readonly cause: Phrase;
   /** The server's explanation, which is always in English; empty if there is none. */
   readonly detail: string;
-  /** `detail` has a more exact remedy than `remedy`. */
+  /** True if `detail` includes a more exact remedy than `remedy`, which the English text then omits. */
   readonly isExplained?: boolean;
   readonly effects: readonly Phrase[];
   readonly remedy?: Phrase | undefined;
   /** A warning that applies to either remedy: the one in `detail`, or `remedy`. */
   readonly caution?: Phrase | undefined;
-  /** The command that shows or starts the healing. */
+  /** A sentence with the command that shows or starts the healing. */
   readonly followUp?: Phrase | undefined;
   /** A shell command that fixes the problem of the first subject, or leads to its cause if no command can. */
   readonly command: string;
   /** The server is already healing it. */
   readonly isHealing?: boolean;
   readonly percent?: number | undefined;
-  /** The summary or another problem says the same, so the status leaves it out. `doctor` and the metric have it. */
+  /**
+   * True if the cluster's summary line or another problem says the same. `mts cluster status` then omits this problem,
+   * but `mts doctor` and the metric `mts_health_check` still report it.
+   */
   readonly isImplied?: boolean;
-  /** An operator has announced it, so the metric leaves it out, and it raises no alert. */
+  /**
+   * True if the problem is announced maintenance. The metric `mts_health_check` then omits it, so it raises no alert.
+   */
   readonly isAnnounced?: boolean;
 }
 
@@ -44,7 +52,7 @@ export function problem(
 
 export interface ProblemContext {
   readonly state: ClusterState;
-  /** As it is written in commands. */
+  /** The alias of the cluster, as it is written in the suggested commands. */
   readonly alias: string;
   /** The most names that a problem lists. */
   readonly namesShown: number;
@@ -81,7 +89,7 @@ export function byUrgency(a: SetView, b: SetView): number {
 
 const RANGES_SHOWN = 3;
 
-/** `set 3`, `sets 1-8 of pool 2`, or only their number. */
+/** `set 3` or `sets 1-8 of pool 2`. Gives only the count of the sets if they span pools or form too many ranges. */
 export function setsPhrase(sets: readonly SetView[], state: ClusterState): Phrase {
   const pool = sets[0]?.pool ?? 0;
   const numbers = numberRanges(sets.map(({ set }) => set + 1));

@@ -11,7 +11,7 @@ export interface CheckedProblem extends Problem {
 
 const NAMES_SHOWN = 3;
 
-/** In the order of the checks. */
+/** Returns the problems of all checks, in the order of `HEALTH_CHECKS`. */
 export function evaluateChecks(context: ProblemContext): CheckedProblem[] {
   return HEALTH_CHECKS.flatMap(({ code, evaluate }) =>
     (evaluate?.(context) ?? []).map((problem) => ({ ...problem, check: code })),
@@ -19,10 +19,10 @@ export function evaluateChecks(context: ProblemContext): CheckedProblem[] {
 }
 
 /**
- * The problems that `cluster status`, `admin heal`, the dashboard and the console show, the most urgent first. A cluster
- * that is not healthy has at least one, unless its summary says everything.
- *
- * @param isComplete lists all names of each problem
+ * The problems that `cluster status`, `admin heal`, the dashboard and the console show, the most urgent first. Problems
+ * that only repeat the status's summary line or another problem (`isImplied`) are omitted. A cluster that is not
+ * healthy has at least one problem, unless the summary line already describes the fault.
+ * @param isComplete each problem names all affected drives, nodes or objects, instead of the first `NAMES_SHOWN`
  */
 export function problemsOf(state: ClusterState, alias: string, isComplete = false): CheckedProblem[] {
   const isCritical = ({ severity }: Problem): number => Number(severity === 'critical');

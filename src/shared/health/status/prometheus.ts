@@ -55,7 +55,9 @@ export interface TrafficSample {
   readonly receivedBytes: number;
   readonly sentBytes: number;
   readonly inflight: number;
-  /** Requests by upper bound of the time to the first byte (ms, cumulated), in order. */
+  /**
+   * The cumulative histogram of the time to first byte: the number of requests within each bound, by ascending bound.
+   */
   readonly firstByte: readonly (readonly [boundMs: number, count: number])[];
 }
 

@@ -1,4 +1,7 @@
-/** Whether a set can do without its failed drives. A replacement is rebuilt from the others, so what they lack is lost. */
+/**
+ * Decides whether an erasure set's failing drives can be replaced without losing data. A replacement drive is rebuilt
+ * from the set's other drives, so a version with too few shards on those is lost.
+ */
 import { lowestParity } from '../tolerance.js';
 import type { DriveView, NodeView, SetView } from './cluster-views.js';
 import { isOnline } from './health-facts.js';
@@ -28,8 +31,8 @@ export const mayLackShards = (set: StoredSet): boolean =>
   set.drives.some(({ isReadable }) => !isReadable) && set.drives.filter(isBehind).length > leastParity(set);
 
 /**
- * The drives whose data may be missing after replacements. A drive with a duplicate ID counts twice, because the
- * operator may wipe the one that is in use.
+ * The number of drives whose shards may be missing once the failing drives are replaced. A drive that has the same ID
+ * as another (`doubled`) counts twice, because the operator may wipe the wrong one of the two, the one that is in use.
  */
 function drivesAtStake({ drives }: StoredSet): number {
   const duplicates = drives.filter(({ state }) => state === 'doubled');
@@ -40,9 +43,10 @@ export const needsFailingDrives = (set: StoredSet): boolean =>
   set.isRetired !== true && drivesAtStake(set) > leastParity(set);
 
 /**
- * True unless it is certain that the set can do without its failing drives. That needs a count of the stored parities,
- * which MinIO lacks, and healthy nodes, because an impaired one may not know of missed writes. Even then only one drive
- * is safe: the count lacks the newest versions, which may have reduced redundancy.
+ * True unless it is certain that the set can do without its failing drives. Certainty needs the scanner's count of
+ * versions by parity, which MinIO lacks. It also needs every online node to be free of problems, because an impaired
+ * node may not know of missed writes. Even then, only the loss of a single drive is safe: versions written since the
+ * count may have reduced redundancy.
  */
 export function mayNeedFailingDrives(set: StoredSet, nodes: readonly NodeView[]): boolean {
   const isKnown =
@@ -50,7 +54,9 @@ export function mayNeedFailingDrives(set: StoredSet, nodes: readonly NodeView[])
   return set.isRetired !== true && (!isKnown || drivesAtStake(set) > 1);
 }
 
-/** The set's drives, without any advice to give up one that is needed. */
+/**
+ * The set's drives. If the set needs its failing drives, the advice to replace or wipe a drive is cut from all remarks.
+ */
 export function withSafeRemarks(set: StoredSet): readonly DriveView[] {
   if (!needsFailingDrives(set)) return set.drives;
   return set.drives.map((drive) => ({ ...drive, remark: drive.remark.replace(DISCARD_ADVICE, '') }));

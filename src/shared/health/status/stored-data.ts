@@ -1,4 +1,7 @@
-/** What a cluster's state says about the stored versions, for the commands and both dashboards. */
+/**
+ * What a cluster's state says about the stored object versions, for the commands, the terminal dashboard and the
+ * console.
+ */
 import type { ParityUsage } from '../../client/admin/data-types.js';
 import { sumParities } from '../stored-parity.js';
 import { lowestParity } from '../tolerance.js';
@@ -9,7 +12,7 @@ export interface StoredData {
   readonly parities: readonly ParityUsage[];
   readonly sets: number;
   readonly countedSets: number;
-  /** When the oldest of the counts began. */
+  /** The scanner counts each set separately. This is the start time of the oldest of those counts. */
   readonly countedMs: number | undefined;
   readonly lowestParity: number;
   /** At least this many versions are lost. */

@@ -1,4 +1,7 @@
-/** The first words of every view of a cluster: whether it works, how much more can fail, and what is not known. */
+/**
+ * The summary at the top of every status display: whether the cluster works, how much more can fail, and what is
+ * unknown.
+ */
 import { sum } from '../../base/values.js';
 import type { ClusterState, SetView } from './cluster-views.js';
 import { setsWithoutLocks } from './health-facts.js';
@@ -14,7 +17,9 @@ export interface Summary {
   readonly tolerance: Phrase;
 }
 
-/** @param hasProblems a healthy cluster then has the level `warning`, for example with a drive that is nearly full */
+/**
+ * @param hasProblems if true, a healthy cluster gets the level `warning`, for example because a drive is nearly full
+ */
 export function summaryOf(state: ClusterState, hasProblems = false): Summary {
   const { health, waitingFor, isOutOfSpace, readFailuresLeft: reads, writeFailuresLeft: writes } = state;
   const sets = state.sets.filter(({ isRetired }) => isRetired !== true);
@@ -63,7 +68,7 @@ function lackingForWrites({ writeFailuresLeft, drives }: SetView): number {
   return Math.max(0, -writeFailuresLeft - drives.filter(({ refusesWrites }) => refusesWrites === 'full').length);
 }
 
-/** MinIO's versions are release dates. */
+/** Recognizes MinIO by its version, which is a release date or starts with `DEVELOPMENT`. */
 export const isMinio = ({ nodes }: ClusterState): boolean =>
   nodes.some(({ version }) => /^(?:\d{4}-\d\d-|DEVELOPMENT)/.test(version));
 
@@ -74,7 +79,10 @@ export const isMinio = ({ nodes }: ClusterState): boolean =>
 export const hasMaintenanceCalls = ({ nodes }: ClusterState): boolean =>
   nodes.some(({ resources }) => resources !== undefined);
 
-/** What the summary and the list of problems cannot cover. */
+/**
+ * Notes on the limits of the summary and of the reported problems: the parity of the stored versions is unknown or not
+ * yet counted, or some versions have reduced redundancy.
+ */
 export function caveatsOf(state: ClusterState): Phrase[] {
   const { parity, losses, waitingFor } = state;
   if (parity === 0 || waitingFor !== undefined || state.sets.length === 0) return [];

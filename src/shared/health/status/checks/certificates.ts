@@ -1,4 +1,4 @@
-/** The check `certificate`. */
+/** The health check `certificate`: TLS certificates that have expired or soon will. */
 import { shell } from '../../../base/shell.js';
 import type { CertificateView } from '../cluster-views.js';
 import { namesPhrase, phrase } from '../phrases.js';
@@ -13,7 +13,7 @@ const CRITICAL_MS = 7 * DAY_MS;
 interface ServedCertificate extends Pick<CertificateView, 'leftMs'> {
   /** `host:port`. */
   readonly endpoint: string;
-  /** Unknown if a client has refused the certificate. */
+  /** The expiry time. Absent if the TLS client rejected the certificate as expired, and so could not read the date. */
   readonly expires?: string;
 }
 

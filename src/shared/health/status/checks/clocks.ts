@@ -1,10 +1,15 @@
-/** The check `clock`. */
+/**
+ * The health check `clock`: nodes whose clocks differ. The queried node is the one that answered the admin API request,
+ * and the reported offsets are relative to its clock.
+ */
 import type { NodeView } from '../cluster-views.js';
 import { namesPhrase, phrase } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { byCause } from './subjects.js';
 
-/** A larger offset is a warning, because versions are ordered by the clock of the node that wrote them. */
+/**
+ * From this offset on there is a warning, because object versions are ordered by the clock of the node that wrote them.
+ */
 const SKEW_WARNING_MS = 2000;
 /** From this offset on, nodes refuse each other. At 15 minutes, request signatures fail too. */
 const SKEW_CRITICAL_MS = 300_000;
@@ -21,8 +26,8 @@ export interface ClockOffset {
 }
 
 /**
- * True if the queried node refuses this node because of its clock. It matches the text of the reason, because release
- * 0.6 reports no offset for such a node.
+ * True if the queried node refuses connections with this node because their clocks differ. The test matches the text of
+ * `reason`, because mts 0.6 reports no clock offset for a refused node.
  */
 export const isRefusedForClock = ({ state, reason }: NodeView): boolean =>
   state === 'offline' && reason.includes('synchronize both clocks');

@@ -5,12 +5,15 @@ import { namesPhrase, phrase, type Phrase } from '../phrases.js';
 import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { storedData } from '../stored-data.js';
 
-/** The sort rank of lost data: after the faults that stop requests, and before all others. */
+/**
+ * Problems are sorted by `failuresLeft`, which is -1 or less if requests fail, and otherwise 0 or more. This value puts
+ * lost data after the faults that stop requests, and before all others.
+ */
 const LOSS_RANK = -0.5;
 
 export function quorumProblems({ state, alias }: ProblemContext): Problem[] {
-  // Report sets only if requests fail. A full or decommissioned pool can be below quorum while other pools serve them
-  // all.
+  // Report sets only if requests fail. A full or decommissioned pool can be below quorum while the other pools serve
+  // all requests.
   if (state.health === 'healthy' || state.health === 'degraded') return [];
   return state.sets
     .filter(({ health, isRetired }) => isRetired !== true && (health === 'no-reads' || health === 'no-writes'))

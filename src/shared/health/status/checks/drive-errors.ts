@@ -13,7 +13,10 @@ import { allDrives, byCause, diskEffects, driveNames, setsWith } from './subject
 const REPEATED_ERRORS = 5;
 /** Timeouts are reported only from this number on, because a busy machine or a snapshot also causes some. */
 const REPEATED_TIMEOUTS = 10;
-/** Errors are reported for this long. The counts never fall, so a disk with a fixed cable would be reported forever. */
+/**
+ * A drive is reported until its last error is this old. The error counts never fall, so without this limit a disk would
+ * be reported forever, even after its faulty cable was replaced.
+ */
 const REPORTED_MS = 30 * 86_400_000;
 
 function hasRepeatedErrors({ record }: DriveView): boolean {
@@ -39,15 +42,16 @@ export function driveErrorProblems(context: ProblemContext): Problem[] {
         offline: driveCommand('offline', drives[0], alias),
         online: driveCommand('online', drives[0], alias),
       }),
-      // The status omits this problem for an offline drive, which the check `drives` already reports.
+      // `mts cluster status` omits this problem for an offline drive, which the check `drives` already reports.
       isImplied: !isOnline(drives[0]),
     });
   });
 }
 
 /**
- * A replacement is rebuilt from the other drives, so it is safe only if they have every version. Their shards can be
- * corrupt without a recorded error, which is why a deep heal always comes first.
+ * Chooses the advice for drives with repeated errors. A replacement drive is rebuilt from the set's other drives, so
+ * replacing is safe only if those have every object version. Their shards can be corrupt without a recorded error,
+ * which is why each advice to replace a disk tells the operator to run a deep heal first.
  */
 function remedyFor(drives: readonly DriveView[], { state }: ProblemContext): PhraseId {
   const sets = setsWith(drives, state).map((set) => ({

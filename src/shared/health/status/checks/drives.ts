@@ -26,7 +26,7 @@ type Condition = Exclude<DriveState, 'online'> | 'unmounted' | 'hanging' | 'hind
 interface Cause {
   readonly remedy: PhraseId;
   readonly command: (drive: DriveView, alias: string) => string;
-  /** The state is only a warning while the drive is online. */
+  /** If set, the problem has the severity `warning` instead of `critical`, provided that the drive is online. */
   readonly isMild?: true;
   /**
    * Set if `remedy` may lead to replacing the drive: the remedy to show instead if the drive's data may still be
@@ -103,7 +103,11 @@ function conditionOf(drive: DriveView): Condition | undefined {
 
 export const hasFault = (drive: DriveView): boolean => conditionOf(drive) !== undefined;
 
-/** A full drive belongs to the check of the resource that it lacks. One that is merely too small lacks neither. */
+/**
+ * The check that reports the drive. A drive in the state `full` belongs to `space` or `inodes`, whichever is nearly
+ * used up. If neither is, for example because the drive is merely too small, it belongs to `drives`, like all other
+ * drives.
+ */
 export function checkOf(drive: DriveView): 'drives' | Resource {
   const lacks = (resource: Resource): boolean => drive.state === 'full' && usedFraction(drive, resource) >= NEARLY_FULL;
   if (lacks('inodes') && usedFraction(drive, 'inodes') > usedFraction(drive, 'space')) return 'inodes';
@@ -126,7 +130,10 @@ export function driveProblems(context: ProblemContext, check: 'drives' | Resourc
   return byCause(faulty, context, causeOf).map((drives) => driveProblem(drives, context));
 }
 
-/** The server's remark, without the drive's name and state, which the cause already has. A command in it is quoted. */
+/**
+ * The server's remark on the drive, without the drive's name and state, which the problem's `cause` already shows. A
+ * shell command at the end of the remark is put in backticks.
+ */
 function driveDetail(drive: DriveView): string {
   const { remark, endpoint } = drive;
   const condition = conditionOf(drive);
@@ -177,7 +184,8 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
   const withOffline = hasMaintenanceCalls(state) && !isNeeded ? cause.withOffline : undefined;
   return {
     ...common,
-    // Remove the advice to discard the drive, because the dashboard may show this text without the warning below.
+    // Remove the server's advice to replace or wipe the drive. The dashboard may show `detail` alone, without the
+    // warnings `keepDrives` and `replaceLast` below.
     ...((isNeeded || isGuarded || withOffline !== undefined) && { detail: detail.replace(DISCARD_ADVICE, '') }),
     effects: [
       ...common.effects,
@@ -185,8 +193,9 @@ function driveProblem(drives: Group<DriveView>, context: ProblemContext): Proble
       ...(isReplaceable || condition === 'unmounted' ? diskEffects(drives, context) : []),
     ],
     caution: isDoubtful && (isReplaceable || DISCARD_ADVICE.test(detail)) ? phrase('replaceLast') : undefined,
-    // The server's remark on a failed drive includes a remedy only if it has a semicolon. Otherwise it is a plain
-    // error.
+    // `isExplained` means that `detail` has a remedy of its own, which is shown instead of `remedy`. The server's
+    // remark on a drive that is not online has one only after a semicolon. Without a semicolon it is a plain error
+    // message.
     isExplained: withOffline === undefined && (detail.includes('; ') || (detail !== '' && isOnline(first))),
     remedy: phrase(withOffline ?? (isGuarded ? cause.ifNeeded : undefined) ?? cause.remedy, {
       alias,
@@ -204,7 +213,10 @@ function driveCause(drives: readonly DriveView[], condition: Condition, context:
   return drivesAre(drives, phrase(condition === 'unknown' ? 'unrecognized' : condition, { count }), context);
 }
 
-/** mts serves a drive wherever it is mounted. If only two are misplaced, each belongs at the other's path. */
+/**
+ * The problem for online drives that are mounted at another drive's path, which mts serves anyway. If exactly two are
+ * misplaced, each belongs at the other's path.
+ */
 function swappedProblem(drives: readonly DriveView[], common: Problem, context: ProblemContext): Problem {
   const misplaced = allDrives(context.state).filter(({ state }) => state === 'misplaced');
   const [first = '', second = ''] = misplaced.map(driveName);
@@ -216,7 +228,8 @@ function swappedProblem(drives: readonly DriveView[], common: Problem, context: 
 }
 
 /**
- * The problem for drives that are healing. The slowest decides, so there is an estimate only if every drive has one.
+ * The problem for drives that are healing. It shows the progress and the time left of the slowest drive, so each of
+ * these is shown only if it is known for every drive.
  */
 function healingProblem(drives: readonly DriveView[], common: Problem, { state, alias }: ProblemContext): Problem {
   const percents = drives.flatMap(({ healing }) => healing?.percent ?? []);

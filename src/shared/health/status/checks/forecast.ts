@@ -1,4 +1,6 @@
-/** The check `forecast`, and the words for a forecast that is no problem yet. */
+/**
+ * The health check `forecast`, which warns that a pool will be full soon, and the sentences that describe any forecast.
+ */
 import { shell } from '../../../base/shell.js';
 import { formatSize } from '../../../base/sizes.js';
 import type { Forecast, PoolForecast } from '../history/forecast.js';
@@ -7,7 +9,9 @@ import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { byCause } from './subjects.js';
 
 const WARNING_DAYS = 30;
-/** The forecast names no date beyond this many days, because its one month of samples says little about it. */
+/**
+ * Beyond this many days the text says only "more than a year", because one month of samples cannot predict that far.
+ */
 export const HORIZON_DAYS = 365;
 
 export const wholeDays = (daysLeft: number): number => Math.max(1, Math.floor(daysLeft));
@@ -15,8 +19,8 @@ export const wholeDays = (daysLeft: number): number => Math.max(1, Math.floor(da
 export const isFullSoon = ({ daysLeft = Infinity }: PoolForecast): boolean => daysLeft < WARNING_DAYS;
 
 /**
- * One problem for all pools that will be full soon, worded for the first of them. Pools tend to fill at the same time,
- * because new objects go to them by their free space.
+ * One problem for all pools that will be full soon. Its text describes the pool that will be full first. Pools tend to
+ * fill at the same time, because new objects are distributed among them in proportion to their free space.
  */
 export function forecastProblems(context: ProblemContext): Problem[] {
   const { state, alias } = context;
@@ -53,7 +57,9 @@ export function growingBuckets({ buckets }: Forecast): Phrase[] {
   return [phrase('growingMost', { buckets: others.reduce((a, b) => phrase('pair', { first: a, second: b }), first) })];
 }
 
-/** A sentence for each pool, then the buckets. Empty without enough samples. */
+/**
+ * A sentence for each pool, then one on the fastest-growing buckets. Empty if the forecast has too few daily samples.
+ */
 export const forecastSentences = (forecast: Forecast): Phrase[] => [
   ...forecast.pools.map((pool) => phrase('sentence', { text: outlookOf(pool, forecast) })),
   ...growingBuckets(forecast),

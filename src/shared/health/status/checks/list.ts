@@ -1,6 +1,6 @@
 /**
- * The health checks. The status, the dashboard, the console, `doctor`, the metric `mts_health_check` and
- * docs/reference/checks.md all follow from this list.
+ * The health checks. `mts cluster status`, the terminal dashboard, the web console, `mts doctor`, the metric
+ * `mts_health_check` and docs/reference/checks.md all take their checks from this list.
  */
 import type { Problem, ProblemContext } from '../problem.js';
 import { certificateProblems } from './certificates.js';

@@ -34,7 +34,8 @@ export function takenOfflineProblems(context: ProblemContext): Problem[] {
     const cause = drivesAre([drive], phrase('takenOffline', { by, age: durationPhrase(ageMs) }), context);
     return problem(isUrgent ? 'critical' : 'warning', cause, command, {
       subjects: [drive.endpoint],
-      // One command may end the outage, so this problem comes before the failures that caused it.
+      // Problems are sorted by `failuresLeft`. If requests fail, list this problem before any drive failures, because
+      // bringing the drive back online with one command may end the outage.
       failuresLeft: isUrgent ? -Infinity : failuresLeft,
       effects: [...effects, ...(isNeeded ? [phrase('keepDrives')] : []), ...diskEffects([drive], context)],
       remedy: phrase(isNeeded ? 'bringBack' : isDoubtful ? 'repairThenOnline' : 'replaceThenOnline', { command }),
@@ -46,13 +47,16 @@ export function takenOfflineProblems(context: ProblemContext): Problem[] {
 export const setsOfNode = ({ endpoint }: NodeView, { sets }: ClusterState): SetView[] =>
   sets.filter(({ drives }) => drives.some(({ node }) => node === endpoint));
 
-/** True if the node's absence is no failure: it is cordoned, its time has not ended, and every quorum holds. */
+/**
+ * True if the node may be down without counting as failed: it is cordoned, the announced maintenance period has not
+ * ended, and every quorum holds.
+ */
 export const isExcused = (node: NodeView, state: ClusterState): boolean =>
   node.cordon?.isOverdue === false && !lacksQuorum(setsOfNode(node, state), state);
 
 /**
- * Reports each cordoned node. If one is absent and `isExcused` is false for it, it is also reported like any other
- * absent node.
+ * Reports each cordoned node. If one is offline or starting and `isExcused` is false for it, nodes.ts also reports it
+ * as a failure, like a node that is not cordoned.
  */
 export function cordonProblems(context: ProblemContext): Problem[] {
   const { state, alias, isPerSubject } = context;

@@ -41,7 +41,10 @@ const NETWORK_ERRORS: Readonly<Record<string, string>> = {
   EAI_AGAIN: 'host name lookup failed',
 };
 
-/** Without the node's own address, so that nodes with the same fault have the same text. */
+/**
+ * The node's `reason`, shortened and without the node's own address, so that nodes with the same fault have the same
+ * text.
+ */
 function nodeDetail({ reason, endpoint }: NodeView): string {
   const [, code = ''] = /^(?:connect|read|getaddrinfo) (E\w+)/.exec(reason) ?? [];
   return NETWORK_ERRORS[code] ?? reason.replaceAll(`node ${endpoint} `, 'the node ').replace(/; synchronize .*/, '');
@@ -60,8 +63,8 @@ function nodeCause(nodes: Group<NodeView>, context: ProblemContext): Phrase {
         namesShown,
       ),
     });
-  // Omit `offlineMs` if the history has the problem's age, which is shown instead. That age survives a restart of the
-  // queried node, and `offlineMs` does not.
+  // Omit `offlineMs` if the server's stored event history has the problem's age, which is shown instead. That age
+  // survives a restart of the node that answers the status request, and `offlineMs` does not.
   const hasAge = ageOf('nodes', { severity: 'critical', subjects: [endpoint] }, context.state) !== undefined;
   return offlineMs === undefined || state !== 'offline' || hasAge
     ? phrase('is', { name: endpoint, state: word })
@@ -104,7 +107,10 @@ function nodeProblem(nodes: Group<NodeView>, absent: readonly DriveView[], conte
   });
 }
 
-/** A set can be degraded although all drives work: a node has not yet learned that one is back. */
+/**
+ * Reports erasure sets that are degraded although all their drives work. That happens while a node has not yet learned
+ * that a drive is back online.
+ */
 function unusedDrives({ state, alias }: ProblemContext): Problem[] {
   const sets = state.sets.filter(({ health }) => health !== 'healthy');
   if (sets.length === 0) return [];

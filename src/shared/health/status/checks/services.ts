@@ -59,7 +59,10 @@ export function kmsProblems({ state, alias, isPerSubject }: ProblemContext): Pro
   });
 }
 
-/** The server's own warnings, which say what to do. Those of a server that has not started belong to `nodes`. */
+/**
+ * Reports the server's own warnings, whose text includes the remedy, under the check `site-replication`. While the
+ * server waits to start (`waitingFor`), its warnings are about that instead, and the check `nodes` reports them.
+ */
 export function siteProblems({ state, alias }: ProblemContext): Problem[] {
   return (state.waitingFor === undefined ? (state.warnings ?? []) : []).map((detail) =>
     problem('warning', phrase('warning'), shell`mts admin replicate status ${alias}`, {

@@ -1,4 +1,7 @@
-/** What the checks share: how they group nodes and drives into problems, and how they name them. */
+/**
+ * What the health checks share: how they group subjects (the nodes, drives or other things that a problem is about)
+ * into problems, and how they name them.
+ */
 import { groupBy } from '../../../base/values.js';
 import type { ClusterState, DriveView, NodeView, SetView } from '../cluster-views.js';
 import { isOnline } from '../health-facts.js';
@@ -25,17 +28,20 @@ export const allDrives = ({ sets, strays }: ClusterState): DriveView[] => [
 ];
 
 /**
- * True for a node whose drives are not reported: it is offline or still starting. The exception is when the queried
- * node itself waits to start (`waitingFor`), because it reports drives even then.
+ * True for a node whose drives are not reported: it is offline or still starting. The exception is a starting node that
+ * has itself answered the status request (`waitingFor` is then set), because its response includes its drives.
  */
 export const isAbsent = ({ state }: NodeView, { waitingFor }: ClusterState): boolean =>
   state === 'offline' || (state === 'initializing' && waitingFor === undefined);
 
-/** Tests whether a drive is offline because its node is offline or starting, which is then the problem. */
+/**
+ * Returns a test of whether a drive is offline because its node is offline or starting. Such a drive is reported as
+ * part of the node's problem.
+ */
 export function ofAbsentNode(state: ClusterState): (drive: DriveView) => boolean {
   const absent = state.nodes.filter((node) => isAbsent(node, state));
-  // If an absent node is listed without drives, its slots have an empty node name. So the empty name counts as absent
-  // too.
+  // If an absent node is listed without drives, its positions in the erasure sets hold placeholder drives with an empty
+  // node name. So the empty name counts as absent too.
   const names = new Set(absent.flatMap(({ endpoint, drivesTotal }) => (drivesTotal === 0 ? [endpoint, ''] : endpoint)));
   return (drive) => names.has(drive.node) && !isOnline(drive);
 }
@@ -72,7 +78,9 @@ export function diskName({ hardware = {} }: DriveView): string {
   return [device, model, serial && `S/N ${serial}`].filter(Boolean).join(' ');
 }
 
-/** Identifies the disks for someone who has to pull them. */
+/**
+ * A sentence with the device, model and serial number of each disk, so that an operator can find it. Empty if unknown.
+ */
 export function diskEffects(drives: readonly DriveView[], { namesShown }: ProblemContext): Phrase[] {
   const known = drives.filter((drive) => diskName(drive) !== '');
   if (known.length === 0) return [];
@@ -80,7 +88,10 @@ export function diskEffects(drives: readonly DriveView[], { namesShown }: Proble
   return [phrase(drives.length === 1 ? 'disk' : 'disks', { names: namesPhrase(names, namesShown) })];
 }
 
-/** MinIO does not record all writes that a drive misses, so only a heal of everything restores the parity soon. */
+/**
+ * The advice for after a drive or node is repaired. On mts it is to watch the automatic healing. On MinIO it is to heal
+ * everything, because MinIO does not record all writes that a drive misses, so nothing else restores the parity soon.
+ */
 export const afterRepair = ({ state, alias }: ProblemContext): Phrase | undefined =>
   state.nodes.length === 0 || state.parity === 0
     ? undefined

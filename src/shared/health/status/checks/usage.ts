@@ -1,4 +1,4 @@
-/** How full a drive is, and whether the objects explain that. */
+/** How full a drive is, and whether objects or unrelated files fill it. */
 import { shell } from '../../../base/shell.js';
 import { formatSize } from '../../../base/sizes.js';
 import type { DriveView } from '../cluster-views.js';
@@ -18,15 +18,19 @@ const EXCESS_FRACTION = 0.05;
 const usageOf = (drive: DriveView, resource: Resource): readonly [used: number, free: number] =>
   resource === 'space' ? [drive.usedBytes ?? 0, drive.freeBytes ?? 0] : [drive.usedInodes ?? 0, drive.freeInodes ?? 0];
 
-/** 0 if it is not reported, as by file systems that allocate inodes on demand. */
+/**
+ * Returns 0 if the usage is not reported. For example, file systems that allocate inodes on demand report no inode
+ * usage.
+ */
 export function usedFraction(drive: DriveView, resource: Resource): number {
   const [used, free] = usageOf(drive, resource);
   return used === 0 ? 0 : used / (used + free);
 }
 
 /**
- * How much more the drive holds than the median drive of its set; 0 if that is little or unknown. Each drive of a set has
- * one shard of every version, so the difference is something else, such as a core dump.
+ * How much more the drive holds than the median of the other drives of its set. Each drive of a set has one shard of
+ * every version, so the difference must be unrelated files, such as a core dump. Returns 0 if the difference is small
+ * or unknown, or if the drive shares its file system with another drive.
  */
 export function excessOf(drive: DriveView, resource: Resource, { state }: ProblemContext): number {
   const others = (state.sets.find(({ pool, set }) => pool === drive.pool && set === drive.set)?.drives ?? [])

@@ -6,7 +6,10 @@ import { problem, type Problem, type ProblemContext } from '../problem.js';
 import { hasMaintenanceCalls, isMinio } from '../summary.js';
 import { nodeCommand } from './maintenance.js';
 
-/** `1.0.0-rc1` precedes `1.0.0`. MinIO's versions are dates. */
+/**
+ * Orders versions from oldest to newest: `1.0.0-rc1` precedes `1.0.0`. MinIO's versions are dates, which sort as they
+ * are.
+ */
 function byRelease(a: string, b: string): number {
   const key = (version: string): string =>
     version.replace(/^(\d+\.\d+\.\d+)(-?)/, (_, core, dash) => `${core}${dash ? 'a' : 'b'}`);

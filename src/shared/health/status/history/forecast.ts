@@ -3,30 +3,33 @@ import { sum } from '../../../base/values.js';
 import type { DailySample } from '../../../history/events.js';
 
 const DAY_MS = 86_400_000;
-/** A shorter period would lack either working days or a weekend. */
+/** One week of daily samples. A shorter period could miss the difference between working days and the weekend. */
 export const SAMPLES_NEEDED = 7;
 const BASIS_MS = 30 * DAY_MS;
 /** An import or a deletion that happens once, and takes up to this many days, is not growth. */
 const BURST_DAYS = 3;
-/** ZFS and Btrfs report a size that varies a little. */
+/**
+ * A pool's total size counts as unchanged within this fraction, because ZFS and Btrfs report a size that varies a
+ * little.
+ */
 const SAME_SIZE_TOLERANCE = 0.05;
 const BUCKETS_SHOWN = 3;
 
 export interface PoolForecast {
   /** Zero-based. */
   readonly pool: number;
-  /** With parity; 0 if the pool does not grow. */
+  /** The growth in raw bytes, including parity; 0 if the pool does not grow. */
   readonly bytesPerDay: number;
   /** Absent if the pool does not grow. */
   readonly daysLeft?: number;
 }
 
 export interface Forecast {
-  /** The number of daily samples since the pools last changed. */
+  /** The number of usable daily samples: those of the last 30 days, since a pool was last added, removed or resized. */
   readonly samples: number;
   /** The pool that will be full first comes first. Empty with fewer than `SAMPLES_NEEDED` samples. */
   readonly pools: readonly PoolForecast[];
-  /** Those that grow most, in bytes of objects. */
+  /** The fastest-growing buckets. Their growth is in bytes of object data, without parity. */
   readonly buckets: readonly { readonly bucket: string; readonly bytesPerDay: number }[];
 }
 
@@ -68,7 +71,10 @@ export function forecastOf(samples: readonly DailySample[], sets: Sets, nowMs: n
   };
 }
 
-/** The samples since a pool was last added, removed or enlarged, which changes each pool's share of new objects. */
+/**
+ * The samples of the last 30 days since a pool was last added, removed or resized. Earlier samples are not comparable,
+ * because such a change alters each pool's share of new objects.
+ */
 function comparableSamples(samples: readonly DailySample[], sets: Sets, nowMs: number): DailySample[] {
   const current = new Set(sets.flatMap(({ pool, isRetired }) => (isRetired === true ? [] : pool)));
   const sizes = new Map(samples.at(-1)?.pools.map(({ pool, totalBytes }) => [pool, totalBytes]));
@@ -80,13 +86,17 @@ function comparableSamples(samples: readonly DailySample[], sets: Sets, nowMs: n
         current.has(pool) && Math.abs(totalBytes - (sizes.get(pool) ?? 0)) < SAME_SIZE_TOLERANCE * totalBytes,
     );
   const kept: DailySample[] = [];
-  // Between samples just before and after midnight, one upload would look like an enormous daily rate.
+  // Skip a sample that is less than half a day after the previous one. With samples just before and after midnight, one
+  // upload between them would look like an enormous daily rate.
   for (const sample of samples.slice(samples.findLastIndex((one) => !isComparable(one)) + 1))
     if (sample.timeMs - (kept.at(-1)?.timeMs ?? -Infinity) >= DAY_MS / 2) kept.push(sample);
   return kept;
 }
 
-/** Undefined if no drive reports its space. A drive that is being rebuilt would seem emptier than its pool. */
+/**
+ * The fraction of the pool's space that is free; undefined if no drive reports its space. Only readable drives count,
+ * because a drive that is being rebuilt is emptier than the rest of its pool.
+ */
 function freeFraction(sets: Sets, pool: number): number | undefined {
   const drives = sets.flatMap((set) => (set.pool === pool ? set.drives.filter(({ isReadable }) => isReadable) : []));
   const total = sum(drives.map(({ totalBytes = 0 }) => totalBytes));
@@ -94,8 +104,9 @@ function freeFraction(sets: Sets, pool: number): number | undefined {
 }
 
 /**
- * The mean growth in bytes a day, without the largest burst in each direction; 0 if too few samples have the value.
- * A median would also ignore a one-time import, but it would take a bucket with weekly backups for constant.
+ * The mean growth in bytes a day, without the largest burst of growth and the largest burst of deletion; 0 if too few
+ * samples have the value. The median would also ignore a one-time import, but it would report no growth for a bucket
+ * that receives one backup a week.
  */
 function dailyGrowth(samples: readonly DailySample[], bytesOf: (sample: DailySample) => number | undefined): number {
   const points = samples.flatMap((sample) => {
@@ -114,7 +125,10 @@ function dailyGrowth(samples: readonly DailySample[], bytesOf: (sample: DailySam
   );
 }
 
-/** Limits the highest `BURST_DAYS` consecutive rates to the highest of the others. A burst that recurs thus stays. */
+/**
+ * Finds the run of `BURST_DAYS` consecutive rates that exceeds the median most, and caps it at the highest rate outside
+ * the run. A burst that recurs is thus kept, because its other occurrence sets the cap.
+ */
 function withoutBurst(rates: readonly number[]): number[] {
   const median = rates.toSorted((a, b) => a - b)[Math.floor(rates.length / 2)] ?? 0;
   const excesses = rates.map((_, start) =>

@@ -7,10 +7,16 @@ import type { ClusterState } from '../cluster-views.js';
 import { phrase, type Phrase } from '../phrases.js';
 import type { Problem } from '../problem.js';
 
-/** The nodes record a problem some seconds after it began, so a smaller age would be mostly that error. */
+/**
+ * Smaller ages are not shown. The nodes record a problem some seconds after it began, so a small age would be
+ * inaccurate.
+ */
 const AGE_MIN_MS = 60_000;
 
-/** The age of the problem on the subject that has had it longest; undefined if that is unknown or under a minute. */
+/**
+ * How long the problem has lasted. If it has several subjects (such as drives or nodes), this is the longest of their
+ * times. Undefined if it is unknown or under a minute.
+ */
 export function ageOf(
   check: string,
   { severity, subjects }: Pick<Problem, 'severity' | 'subjects'>,

@@ -15,14 +15,20 @@ import type {
 import { phrase, phraseText, type Phrase, type PhraseId, type Translation } from '../phrases.js';
 import { CHANGES } from './words.js';
 
-/** Formats a second time within a sentence. A view can leave out the date if it is that of `startMs`. */
+/**
+ * Formats a timestamp that appears inside an event's sentence, such as the event's end. `startMs` is the event's start,
+ * so that the function can leave out the date if both are on the same day.
+ */
 type TimeText = (atMs: number, startMs: number) => string;
 
 /** The result has no line breaks or other control characters, whatever the event contains. */
 export const eventText = (event: HistoryEvent, timeText: TimeText, texts?: Translation): string =>
   escapeControls(phraseText(eventPhrase(event, timeText), texts));
 
-/** Says that the entries of a node, or of a drive that was read without a server, are missing. */
+/**
+ * The message that some events may be missing, because a node did not respond, or because a drive could not be read by
+ * a command that reads the drives directly.
+ */
 export const gapText = (gap: HistoryResponse['unreachable'][number], texts?: Translation): string =>
   escapeControls(phraseText(phrase('notAsked', gap), texts));
 
@@ -54,7 +60,9 @@ const MINUTE_MS = 60_000;
 /** Quotes a name that could pass for part of the sentence, such as the key `a, until 03:00`. */
 const quoted = (name: string): string => (/^[^\s\p{C}\p{Z}"\\()]+$/u.test(name) ? name : JSON.stringify(name));
 
-/** A count of 1 stays a number, because the patterns choose the singular by it. */
+/**
+ * Adds thousands separators. A count of 1 stays a number, because the phrase templates use the singular only for that.
+ */
 const counted = (count: number): string | number => (count === 1 ? count : count.toLocaleString('en-US'));
 
 const withoutScheme = (endpoint: string): string => endpoint.replace(/^https?:\/\//, '');
@@ -62,7 +70,10 @@ const withoutScheme = (endpoint: string): string => endpoint.replace(/^https?:\/
 const withDetail = (text: Phrase, detail: string | Phrase | undefined): Phrase =>
   detail === undefined || detail === '' ? text : phrase('withDetail', { text, detail });
 
-/** The row of a table for a key from the server, which may be any text, also `constructor`. */
+/**
+ * Looks up a key that comes from the server. It may be any text, so inherited names such as `constructor` must not
+ * match.
+ */
 const rowOf = <T>(table: Readonly<Record<string, T>>, key: string): T | undefined =>
   Object.hasOwn(table, key) ? table[key] : undefined;
 
@@ -99,8 +110,8 @@ const PLAIN_STATES: readonly PhraseId[] = [
 ];
 
 /**
- * The phrase for each condition of a problem. Where the status uses a phrase with a number, such as `percentFull`, this
- * table has one without it.
+ * The phrase for each `condition` of a problem event. Where `cluster status` uses a phrase with placeholders, such as
+ * `percentFull`, this table has one without them, because the event does not store their values.
  */
 const STATES: Readonly<Record<string, PhraseId>> = {
   ...Object.fromEntries(PLAIN_STATES.map((id) => [id, id])),
@@ -123,14 +134,14 @@ const TOPICS: Readonly<Record<string, PhraseId>> = {
   forecast: 'ofForecast',
 };
 
-/** `NAME was offline`, or `NAME: CAUSE` for a condition that has no words here. */
+/** `NAME was offline`, or `NAME: CAUSE` for a condition that is not in `STATES`. */
 function problemState({ check, subject, condition, cause }: ProblemEvent, tense: 'is' | 'was'): Phrase {
   // Quote the subject if it is an object key. Other checks have endpoints or names such as `pool 1, set 2`.
   const name = check === 'unreadable-objects' && subject !== '' ? quoted(subject) : withoutScheme(subject);
   const state = rowOf(STATES, condition);
   if (state !== undefined && name !== '') return phrase(tense, { name, state: phrase(state) });
   const detail = phrase(cause === '' ? 'severalProblems' : (rowOf(TOPICS, check) ?? 'ofOtherCheck'), { cause });
-  // The cause of a broken link already names both nodes.
+  // `brokenLink` means that two nodes cannot reach each other. Its cause already names both nodes.
   return name === '' || condition === 'brokenLink' ? detail : phrase('withDetail', { text: name, detail });
 }
 
@@ -197,13 +208,16 @@ const PUBLIC_ACCESS: Readonly<Record<string, PhraseId>> = {
   none: 'notPublic',
 };
 
-/** Details that the pattern has no place for follow in parentheses, so that the line never hides one. */
+/**
+ * Describes an administrative change with its template in `CHANGES`. Details for which the template has no placeholder
+ * follow in parentheses, so that none is hidden.
+ */
 function changePhrase({ action, bucket, details }: AdminEvent): Phrase {
   const given = Object.entries({ ...(bucket !== undefined && { bucket }), ...details });
   const values = Object.fromEntries(given.map(([key, value]) => [key, quoted(value)]));
   const holder = values['user'] === undefined ? 'group' : 'user';
   const target = phrase(holder === 'user' ? 'userNamed' : 'groupNamed', { name: values[holder] ?? '' });
-  // The variants of a call for LDAP users and for newer clients make the same change.
+  // Admin calls with the suffix `LDAP` or `V2` make the same change as the call without it, so they share its template.
   const change = action.replace(/(?:LDAP|V2)$/, '');
   const pattern = rowOf(CHANGES, change);
   const needed = (pattern?.match(/(?<=\{)\w+/g) ?? []).map((key) => (key === 'target' ? holder : key));

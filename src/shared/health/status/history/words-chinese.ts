@@ -1,4 +1,4 @@
-/** The history and the forecast in Chinese, for the console. */
+/** The Chinese phrase templates for the cluster's event history and space forecast, used by the web console. */
 import type { HISTORY_WORDS } from './words.js';
 
 export const CHINESE_HISTORY: Readonly<Record<keyof typeof HISTORY_WORDS, string>> = {

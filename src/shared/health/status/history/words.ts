@@ -66,7 +66,8 @@ export const HISTORY_WORDS = {
 
   acted: '{actor} {action}',
   withKey: 'access key {name}',
-  // Each of these contains a space. A user name with a space is shown in quotes, so no user can pass for one of them.
+  // The `by...` phrases appear in place of a user name. Each contains a space, and a user name with a space is shown in
+  // quotes, so no user name can be mistaken for one of them.
   byLifecycle: 'a lifecycle rule',
   byReplication: 'replication from another site',
   byProvisioning: 'the provisioning file',
