@@ -1,6 +1,6 @@
 /**
- * Tagging: the document for both bucket and object tags. Limits follow AWS. The allowed characters follow MinIO, which
- * cannot load a bucket whose tags contain others.
+ * Tagging: the XML document for both bucket and object tags. Limits follow AWS. The allowed characters follow MinIO,
+ * which cannot load a bucket whose tags contain any other character.
  */
 import { StorageError } from '../base/index.js';
 import {

@@ -11,7 +11,7 @@ export function tiersOfRule({ transitions, noncurrentTransitions }: LifecycleRul
   return [...transitions, ...noncurrentTransitions].map(({ tier }) => tier);
 }
 
-/** True if a write to the key can make a version due at once. */
+/** True if a write to the key can make a version due for transition immediately. */
 export function transitionsAtOnce(rules: readonly LifecycleRule[], key: string, nowMs: number): boolean {
   return rules.some(
     ({ filter, transitions, noncurrentTransitions }) =>
@@ -21,7 +21,8 @@ export function transitionsAtOnce(rules: readonly LifecycleRule[], key: string, 
 }
 
 /**
- * The tier for `versions[index]`; undefined if no transition is due. Of several, the one that became due first applies.
+ * The tier for `versions[index]`; undefined if no transition is due. If several transitions are due, the one that
+ * became due first applies.
  * @param versions all versions of the key, newest first
  */
 export function dueTier(
@@ -31,7 +32,7 @@ export function dueTier(
   dayMs: number,
 ): string | undefined {
   const version = versions[index];
-  // A noncurrent version's age counts from its replacement.
+  // A noncurrent version's age counts from the time when the next newer version was written.
   const sinceMs = versions[Math.max(index - 1, 0)]?.modTimeMs ?? 0;
   if (version === undefined || version.isDeleteMarker || sinceMs <= 0) return undefined;
   let first: { readonly tier: string; readonly dueMs: number } | undefined;
@@ -40,7 +41,7 @@ export function dueTier(
     const actions =
       index === 0 ? transitions : noncurrentTransitions.filter(({ newerVersions = 0 }) => index > newerVersions);
     for (const { tier, days = 0, dateMs } of actions) {
-      // Zero days means now, even if the clock of the writer was ahead.
+      // Zero days means now, even if the version is dated in the future because its writer's clock was ahead.
       const dueMs = dateMs ?? (days === 0 ? 0 : midnightAfter(sinceMs, days, dayMs));
       if (dueMs <= nowMs && dueMs < (first?.dueMs ?? Infinity) && fits(filter, version)) first = { tier, dueMs };
     }

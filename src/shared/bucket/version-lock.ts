@@ -29,7 +29,7 @@ export function lockOf(metaUser: Metadata): VersionLock {
   };
 }
 
-/** The metadata with its lock replaced by this one. */
+/** Returns a copy of the metadata in which the given retention and legal hold replace the stored ones. */
 export function withLock(metaUser: Metadata, { retention, legalHold }: VersionLock): Map<string, string> {
   const locked = new Map([...metaUser].filter(([name]) => !KEYS.has(name.toLowerCase())));
   if (retention !== undefined) {
@@ -53,14 +53,20 @@ export function isLocked({ retention, legalHold }: VersionLock, { nowMs, mayBypa
   );
 }
 
-/** Applies `change`. Throws retention-past, and object-locked if it would shorten an active retention. */
+/**
+ * Applies `change`. Throws retention-past if the new retention has already ended. Throws object-locked if the change
+ * would shorten or remove an active retention, or change its mode, unless governance mode is bypassed.
+ */
 export function changedLock(current: VersionLock, change: VersionLock, asking: ExpiryContext): VersionLock {
   if (change.retention !== undefined && !holds(change.retention, asking.nowMs))
     throw new StorageError('retention-past', 'The retain until date must be in the future.');
   return replicatedLock(current, change, asking);
 }
 
-/** As `changedLock`, for a change that was made on a replication source: its retention may have ended since. */
+/**
+ * Like `changedLock`, for a change that arrives by replication. It accepts a retention that has already ended, because
+ * the date may have passed since the change was made on the source.
+ */
 export function replicatedLock(
   current: VersionLock,
   change: VersionLock,
@@ -79,7 +85,7 @@ export function replicatedLock(
   return { ...current, ...change };
 }
 
-/** As in "the version is ...". */
+/** Describes the lock in words that complete the sentence "The version is ...". */
 export function lockText({ retention, legalHold }: VersionLock): string {
   if (legalHold === 'ON') return 'under legal hold';
   if (retention === undefined) return 'not locked';

@@ -30,7 +30,7 @@ export interface VersioningSettings {
   readonly documents: ReadonlyMap<BucketDocumentName, Uint8Array>;
 }
 
-/** MinIO cannot load a bucket with more. */
+/** MinIO cannot load a bucket that has more excluded prefixes than this. */
 const PREFIXES_MAX = 10;
 
 interface VersioningDocument {
@@ -52,7 +52,10 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Throws document-malformed for a document that MinIO would reject, document-unserved. */
+/**
+ * Throws document-malformed for a document that MinIO would reject, and document-unserved (NotImplemented) for a
+ * feature that mts does not support, such as MFA delete.
+ */
 export function parseVersioning(bytes: Uint8Array, source: DocumentSource = 'new'): VersioningDocument {
   const root = parseDocument(bytes, SCHEMA, source);
   const status = childText(root, 'Status');
@@ -97,14 +100,15 @@ export function keyVersioning(settings: VersioningSettings, key: string): Versio
 }
 
 /**
- * True for an excluded key of a versioned bucket. As in MinIO, folders are always excluded, except with object lock.
+ * True for an excluded key of a versioned bucket. As in MinIO, folders are excluded whatever `ExcludeFolders` says. In
+ * a bucket with object lock, no key is excluded.
  */
 export function isExcludedFromVersioning(settings: VersioningSettings, key: string): boolean {
   if (settings.versioning === 'unversioned' || settings.objectLockEnabled) return false;
   return key.endsWith('/') || hasExcludedPrefix(settings, key);
 }
 
-/** Such keys are neither versioned nor replicated. */
+/** A key under an excluded prefix is neither versioned nor replicated. */
 export function hasExcludedPrefix({ documents, objectLockEnabled }: VersioningSettings, key: string): boolean {
   return !objectLockEnabled && isBelowAny(excludedPrefixes(documents), key);
 }

@@ -1,4 +1,7 @@
-/** Asks a server what it can do, before a request that it would accept and then misapply. */
+/**
+ * Checks which features a server supports. Callers check first where a server without the feature would not reject the
+ * request, but accept it and do something else, such as ignore the size filter of a lifecycle rule.
+ */
 import { isRecord, UsageError } from '../base/index.js';
 import type { ServerInfo } from './admin/types.js';
 import { readText } from './body.js';
@@ -56,7 +59,7 @@ export async function requireJoinable(
  */
 export const acceptsReplicas = (s3: S3, signal?: AbortSignal): Promise<boolean> => s3.runs(['mts', 'minio'], signal);
 
-/** Each element has the first release of MinIO that knows it. */
+/** Maps an XML element of a lifecycle rule to the date of the first MinIO release that supports it. */
 const LIFECYCLE_ELEMENTS: Readonly<Record<string, string>> = {
   ObjectSizeGreaterThan: '2023-12-02',
   ObjectSizeLessThan: '2023-12-02',

@@ -89,7 +89,7 @@ export function parseAlias(name: string, stored: unknown, source: string, where:
     sessionToken: field('sessionToken') || undefined,
     ...(provider === 'aws' && { credentialProvider: provider, awsProfile: field('awsProfile') || undefined }),
     api: choice('api', { '': 's3v4', s3v4: 's3v4', s3v2: 's3v2' }),
-    // Until 2020 it was called lookup.
+    // Until 2020, mc called this field `lookup`.
     path: choice(field('path') === '' ? 'lookup' : 'path', {
       '': 'auto',
       auto: 'auto',
@@ -108,7 +108,7 @@ export function aliasDocument(alias: Omit<Alias, 'source'>): object {
   return { url, accessKey, secretKey, sessionToken, credentialProvider, awsProfile, api, path };
 }
 
-/** Parses `https://ACCESS:SECRET[:TOKEN]@host`, taking credentials verbatim. Throws a UsageError that omits them. */
+/** Parses `https://ACCESS:SECRET[:TOKEN]@host`, taking credentials verbatim. A UsageError never quotes them. */
 export function parseAliasUrl(name: string, value: string, source: string, where: string): Alias {
   // The URL class cannot be used: the last "@" ends the credentials, and "%41" in them must not be decoded.
   const match = /^(https?:\/\/)(?:(.*)@)?([^@/]+)\/?$/i.exec(value.trim());

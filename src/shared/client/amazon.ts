@@ -10,7 +10,7 @@ export interface AmazonEndpoint {
   readonly isFips: boolean;
   readonly isDualStack: boolean;
   readonly isAccelerated: boolean;
-  /** Differs between partitions, which do not share credentials. */
+  /** Differs between AWS partitions, such as China, which do not share credentials. */
   readonly domain: string;
 }
 
@@ -45,13 +45,15 @@ export function regionalHost(endpoint: AmazonEndpoint, region: string): string |
     const { hostname } = rules({ Region: region, UseFIPS: endpoint.isFips, UseDualStack: endpoint.isDualStack }).url;
     return hostname.endsWith(`.${endpoint.domain}`) ? hostname : undefined;
   } catch {
-    // The region is invalid or has no such endpoint, which the server's error will say.
+    // The region is invalid or has no endpoint of this kind. The request then stays at the given endpoint, whose error
+    // response tells the user what is wrong.
     return undefined;
   }
 }
 
 /**
- * Loads the SDK's endpoint rules. That takes longer than most commands, so only a bucket in another region needs it.
+ * Loads the SDK's endpoint rules. Loading takes longer than most commands run, so it is put off until a bucket turns
+ * out to be in another region.
  */
 function loadRules(): NonNullable<typeof rules> {
   silenceSdk();

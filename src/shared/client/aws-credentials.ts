@@ -97,14 +97,17 @@ export async function awsCredentials(
     });
     const { accessKeyId: accessKey, secretAccessKey: secretKey, expiration: expiresAt } = found;
     const sessionToken = found.sessionToken || undefined;
-    // Signing keys are cached by object identity.
+    // Return the same object while the credentials are unchanged, because signing keys are cached by its identity.
     if (last?.accessKey !== accessKey || last.secretKey !== secretKey || last.sessionToken !== sessionToken)
       last = { accessKey, secretKey, sessionToken, expiresAt };
     return last;
   };
 }
 
-/** Sends the SDK's STS and SSO requests with the proxies and CAs of all others, but without custom headers or a trace. */
+/**
+ * Sends the SDK's STS and SSO requests with the same proxies and CA certificates as the client's S3 requests, but
+ * without their custom headers and tracing.
+ */
 function requestHandler(options: ConnectionOptions): {
   handle(request: SdkRequest): Promise<{ response: SdkResponse }>;
 } {

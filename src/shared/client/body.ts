@@ -23,7 +23,7 @@ export function chunksOf(body: IncomingMessage): AsyncIterable<Uint8Array> {
 
 /** Reads a stream to its end. If it is longer than `limitBytes`, destroys it and resolves to undefined. */
 export function readBytes(body: Readable, limitBytes: number): Promise<Buffer | undefined> {
-  // Listeners cost a fraction of an async iterator.
+  // Event listeners use much less CPU time than an async iterator.
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = [];
     let size = 0;
@@ -48,7 +48,8 @@ export async function readDocument(body: Readable, headers: IncomingHttpHeaders,
   const limitBytes = isAdmin ? ADMIN_BYTES_MAX : DOCUMENT_BYTES_MAX;
   const bytes = await readBytes(body, limitBytes);
   if (bytes === undefined) throw new Error(`the response exceeds ${limitBytes} bytes and is not a valid S3 document`);
-  // Some servers describe an object's own coding in the empty response to a write.
+  // Check gzip's first byte too: some servers repeat an object's own Content-Encoding in the empty response to its
+  // upload.
   if (headers['content-encoding'] !== 'gzip' || bytes[0] !== 0x1f) return bytes;
   const { gunzip } = process.getBuiltinModule('node:zlib');
   return new Promise((resolve, reject) =>

@@ -12,7 +12,7 @@ export async function getBucketDocument(
 ): Promise<string> {
   try {
     const text = await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body);
-    // A release that does not know the resource lists the bucket.
+    // A server that does not know the subresource ignores the query, and responds with a listing of the bucket.
     return /^(?:<\?[^>]*>\s*)?<ListBucketResult\b/.test(text) ? '' : text;
   } catch (error) {
     if (isS3Error(error) && [404, 501].includes(error.status) && error.code !== 'NoSuchBucket') return '';

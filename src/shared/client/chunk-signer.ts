@@ -1,9 +1,13 @@
-/** Bodies of unknown hash over plain HTTP: `STREAMING-AWS4-HMAC-SHA256-PAYLOAD`, each chunk signed after the one before. */
+/**
+ * Signs a request body in chunks (`STREAMING-AWS4-HMAC-SHA256-PAYLOAD`), for uploads over plain HTTP whose hash is not
+ * known in advance. The signature of each chunk covers the signature of the previous one.
+ */
 import { amzDate, EMPTY_SHA256, hmacHex, sha256Hex, signingKey, type SigningContext } from './sign.js';
 
 /**
- * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Each chunk costs a signature and two writes, but nothing is
- * sent until it is full, so a slow body needs small ones to keep its connection alive.
+ * Data bytes of a chunk; MinIO and AWS want at least 8 KiB. Large chunks are cheaper, because each chunk costs a
+ * signature and two writes. But a chunk is sent only once it is full, so a body that is produced slowly needs small
+ * chunks to keep its connection alive.
  */
 export const chunkBytesOf = (isFast: boolean): number => (isFast ? 512 : 64) * 1024;
 const SIGNATURE_CHARACTERS = 64;
@@ -19,8 +23,8 @@ export function chunkedSizeBytes(sizeBytes: number, chunkBytes: number): number 
 }
 
 /**
- * Turns a body into signed chunks. `seed` is the signature of the request's headers. Memory is reused: data of the body
- * and of the result is valid until more is requested.
+ * Turns a body into signed chunks. `seed` is the signature of the request's headers. Buffers are reused: each array
+ * from `body`, and each array that this function yields, is valid only until the next one is requested.
  */
 export async function* signChunks(
   body: AsyncIterable<Uint8Array>,

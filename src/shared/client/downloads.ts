@@ -42,7 +42,7 @@ export class Download extends Duplex {
   }
 
   override _write(chunk: Buffer, _: BufferEncoding, done: () => void): void {
-    // The reading side reports a failure.
+    // A write error is not handled here: it also fails the next read from the socket, which reports it.
     this.connection.socket.write(chunk);
     done();
   }
@@ -64,7 +64,10 @@ export class Download extends Duplex {
     this.push(copy.length === 0 ? null : copy);
   }
 
-  /** Returns the offset in the next bytes at which a plain body starts, if one does. */
+  /**
+   * Takes the next bytes of the response. If the headers end in them, and the body is to bypass `node:http` (see
+   * `plainLength`), sets `chunks` and returns the offset of the body in `bytes`.
+   */
   #findBody(bytes: Buffer): number | undefined {
     const before = this.#head;
     if (before === undefined) return undefined;

@@ -18,7 +18,7 @@ interface Rule {
   readonly prefix: string;
   /** Headers for a new object. */
   readonly write: Readonly<Record<string, string>>;
-  /** Sent with every request for the object's content; absent if the server manages the key. */
+  /** The SSE-C key, sent with every request for the object's content; absent if the server manages the key. */
   readonly key?: CustomerKeyValues;
 }
 

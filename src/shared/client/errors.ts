@@ -150,7 +150,10 @@ function retryAfterMs(answer: ErrorResponse, code: string): number | undefined {
   return delayMs >= 0 ? delayMs : undefined;
 }
 
-/** The status that S3 normally sends with each code. Other codes are treated as permanent failures. */
+/**
+ * For an error in the body of a 200 response: the status that S3 normally sends with its code. Other codes get 400, and
+ * so are treated as permanent failures.
+ */
 const LATE_STATUS: Readonly<Record<string, number>> = {
   InternalError: 500,
   ServiceUnavailable: 503,
@@ -165,7 +168,10 @@ const LATE_STATUS: Readonly<Record<string, number>> = {
   PreconditionFailed: 412,
 };
 
-/** Slow operations send 200 before they finish, so a failure appears only in the body. */
+/**
+ * Builds the error for a 200 response whose body is an `<Error>` document. Slow operations, such as CopyObject, send
+ * the status before they finish, so a failure appears only in the body.
+ */
 export function lateError(
   headers: ErrorResponse['headers'],
   body: string,
@@ -258,7 +264,7 @@ const NODE_DOWN = new Set([
   'EAI_AGAIN',
 ]);
 
-/** True if the server cannot be reached, as opposed to one that is reached but not trusted. */
+/** True if the server cannot be reached, as opposed to one whose TLS certificate is not trusted. */
 export const isNodeDown = (error: unknown): error is ConnectionError =>
   error instanceof ConnectionError && NODE_DOWN.has(error.code);
 

@@ -1,6 +1,7 @@
 /**
  * Relates ETags to content. In S3, the ETag is the MD5 of a single-part object that is unencrypted or uses SSE-S3.
- * MinIO with --no-compat, and other servers for parts, mark a non-MD5 ETag with a dash.
+ * An ETag with a dash is not an MD5. Servers return such ETags for multipart objects, and MinIO with --no-compat does
+ * so for other objects too.
  */
 import { createHash } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';

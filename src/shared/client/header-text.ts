@@ -12,7 +12,7 @@ export function toHeader(text: string): string {
 const strict = new TextDecoder('utf-8', { fatal: true });
 const WORDS = /=\?([\w-]+)\?([bq])\?([^?\s]*)\?=(?:\s+(?==\?[\w-]+\?[bq]\?[^?\s]*\?=))?/gi;
 
-/** The text that a header holds. */
+/** Decodes a header value from UTF-8 or from RFC 2047 encoded words. What cannot be decoded stays unchanged. */
 export function fromHeader(value: string): string {
   if (!isAscii(value)) {
     const bytes = Buffer.from(value, 'latin1');

@@ -16,9 +16,9 @@ export interface ConnectionOptions {
   readonly authorities?: readonly string[];
   /** Opens the connection for each request, in place of the network. */
   readonly createConnection?: () => Duplex;
-  /** Replaces the time after which a silent server fails a request. */
+  /** A request fails if the server stays silent for this long. Overrides the default timeout. */
   readonly idleTimeoutMs?: number | undefined;
-  /** Replaces that time for requests during which the server copies or assembles data. */
+  /** Like `idleTimeoutMs`, for requests with `isSlow`, such as those that make the server copy or assemble data. */
   readonly slowTimeoutMs?: number | undefined;
   /** Includes the TLS handshake. For this timeout and the two above, 0 means no limit. */
   readonly connectTimeoutMs?: number | undefined;
@@ -45,7 +45,10 @@ export interface HttpRequest {
   readonly signal?: AbortSignal | undefined;
   /** The server may take a long time to respond. */
   readonly isSlow?: boolean | undefined;
-  /** Saves CPU time, but may take a new connection. Only `chunksOf` can read the body of a successful response. */
+  /**
+   * Reads the response into reused buffers, which saves CPU time but may need a new connection. The body of a
+   * successful response must then be read with `chunksOf` (body.ts).
+   */
   readonly isLargeDownload?: boolean | undefined;
   /** Lets the server refuse the request before the body is sent. */
   readonly expectsContinue?: boolean;

@@ -35,7 +35,7 @@ export { childrenOf, escapeXml, parseResponse, textOf, type XmlElement } from '.
 export { metricsPath, type MetricKind, type MetricsEndpoint } from './metrics-path.js';
 /** Sent by the checks of `mts doctor`, some of which expect an error. */
 export const DOCTOR_USER_AGENT = 'mts-doctor';
-/** Changes of tags and locks, which need the bucket documents. */
+/** Updates the tags and object lock of a version. Loaded on demand, because it imports the bucket module. */
 export const loadVersionUpdate = () => import('./versions/update-version.js');
 /** Server information, healing, traces, logs and metrics. */
 export const loadAdmin = () => import('./admin/index.js');
@@ -62,7 +62,7 @@ export type { BatchCalls, BatchStatus } from './batch/index.js';
 export const loadJoin = () => import('./join/index.js');
 export type * from './join/index.js';
 
-/** The checks of policies for MinIO, which need the policy module. */
+/** Checks policies before they are sent to MinIO. Loaded on demand, because it imports the policy module. */
 export const loadPolicyWrites = () => import('./policy-writes.js');
 export * from './site-removal.js';
 export type { PeerReach } from './identities/peer-sites.js';

@@ -1,4 +1,4 @@
-/** Interprets the responses of HeadObject and GetObject. A header that is missing or malformed is unknown. */
+/** Interprets the responses of HeadObject and GetObject. A missing or malformed header leaves its value unknown. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { UsageError } from '../base/index.js';
 import { readableHeaders } from './header-text.js';
@@ -113,14 +113,17 @@ const codingOf = (value: string | string[] | undefined): string =>
 /** Proxies that compress or decompress a response weaken its ETag or append the coding to it. */
 const hasAlteredEtag = ({ etag = '' }: IncomingHttpHeaders): boolean => /^W\/|-(?:gzip|br|zstd|deflate)"?$/.test(etag);
 
-/** S3 always states the length, which a proxy that changes the content coding does not know in advance. */
+/**
+ * True if a proxy may have compressed or decompressed the response. One sign is a missing Content-Length: S3 always
+ * sends it, but a proxy that changes the content coding does not know the new length in advance.
+ */
 export const mayBeRecoded = (headers: IncomingHttpHeaders): boolean =>
   headers.etag !== undefined && (headers['content-length'] === undefined || hasAlteredEtag(headers));
 
 export const mayBeDecompressed = (headers: IncomingHttpHeaders): boolean =>
   mayBeRecoded(headers) && codingOf(headers['content-encoding']) === '';
 
-/** False if a proxy has compressed the response itself. */
+/** True if the object is stored with `Content-Encoding: gzip`. False if a proxy may have applied the compression. */
 export const isStoredGzip = (headers: IncomingHttpHeaders): boolean =>
   !mayBeRecoded(headers) && codingOf(headers['content-encoding']) === 'gzip';
 

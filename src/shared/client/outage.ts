@@ -8,7 +8,7 @@ import type { RetryDecision } from './retry.js';
 
 /** 520 to 524 are Cloudflare's statuses for an origin that is down. */
 const OUTAGE_STATUSES: ReadonlySet<unknown> = new Set([502, 503, 504, 520, 521, 522, 523, 524]);
-/** The name of a container does not resolve while it restarts. */
+/** DNS failures count as an outage, because the host name of a container does not resolve while it restarts. */
 const OUTAGE_CODES: ReadonlySet<string> = new Set(['ETIMEDOUT', 'EAI_AGAIN', 'ENOTFOUND']);
 
 function isOutage(error: unknown): boolean {
@@ -35,7 +35,7 @@ export interface OutageOptions {
 }
 
 export class OutageClock {
-  /** Separate, because a cluster that has lost its write quorum still serves reads. */
+  /** Reads and writes are tracked separately, because a cluster that has lost its write quorum still serves reads. */
   readonly #reads: Service = { answeredCount: 0, failing: undefined };
   readonly #writes: Service = { answeredCount: 0, failing: undefined };
 

@@ -13,7 +13,10 @@ export async function* entriesOf<T>(fetch: (marker: Marker | undefined) => Promi
   for await (const page of pages(fetch)) yield* page.entries;
 }
 
-/** Newest first. Most keys have few versions and other keys follow them, so the first page is small. */
+/**
+ * Yields the versions of one key, newest first. The first request asks for a small page, because most keys have few
+ * versions, and the rest of a full page would list other keys that merely begin with `key`.
+ */
 export async function* versionsOfKey(
   s3: S3,
   bucket: string,

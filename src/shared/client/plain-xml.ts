@@ -1,7 +1,7 @@
 /**
- * A shortcut for the XML that S3 servers write: unprefixed elements and text, with a namespace as the only attribute.
- * With saxes alone, `mts ls -r` of 3,000 objects takes a quarter longer (1.26 times as long as mc instead of 1.01), and
- * 13% more CPU time for 100,000 objects.
+ * A fast parser for the XML that S3 servers write: unprefixed elements and text, with a namespace as the only
+ * attribute. Any other document needs the full parser, saxes. With saxes alone, `mts ls -r` takes a quarter longer for
+ * 3,000 objects (1.26 times as long as mc instead of 1.01), and uses 13% more CPU time for 100,000 objects.
  */
 import type { XmlElement } from '../encoding/index.js';
 

@@ -1,4 +1,7 @@
-/** Every policy that is sent to a server passes here, because MinIO stores some documents with another meaning. */
+/**
+ * Every policy that is sent to a server passes through this file, because MinIO changes the meaning of some policy
+ * documents when it stores them. For MinIO, a policy is rewritten into a form that keeps its meaning, or refused.
+ */
 import { errorMessage, isRecord, tryParseJson, UsageError } from '../base/index.js';
 import { readZip, writeZip, type ZipEntry } from '../encoding/index.js';
 import { checkMinioRelease, grantsMore, minioPolicy, PolicyError } from '../policy/index.js';
@@ -6,10 +9,13 @@ import { minioRelease } from './abilities.js';
 import { isS3Error } from './errors.js';
 import type { S3 } from './s3.js';
 
-/** Concurrent writes share one request for the release. */
+/** Concurrent writes share one request for the server's MinIO release. */
 const pendingReleases = new WeakMap<S3, Promise<string | undefined>>();
 
-/** Undefined if the caller may not ask. The server then decides when it gets the policy. */
+/**
+ * The date of the server's MinIO release, or undefined if the server refuses to report it. The policy is then sent
+ * without the check against the release, and the server accepts or rejects it.
+ */
 function releaseOf(s3: S3): Promise<string | undefined> {
   const release =
     pendingReleases.get(s3) ??
@@ -24,7 +30,7 @@ function releaseOf(s3: S3): Promise<string | undefined> {
 type Release = () => Promise<string | undefined>;
 
 /**
- * The document to send to MinIO. Throws policy-invalid if its release cannot store it.
+ * The document to send to MinIO. Throws policy-invalid if the server's release cannot store the policy.
  * @param bucket undefined for the policy of an identity
  */
 export async function policyForMinio<T>(
@@ -39,7 +45,7 @@ export async function policyForMinio<T>(
   return policy;
 }
 
-/** The same for any server. Only MinIO gets another document than the given one. */
+/** Like `policyForMinio`, but for any server. If the server is not MinIO, returns the document unchanged. */
 export async function storablePolicy<T>(
   s3: S3,
   document: T,
@@ -56,7 +62,10 @@ const isPolicyForMinio = async (s3: S3, document: unknown): Promise<boolean> =>
 const hasContent = (document: unknown): boolean =>
   typeof document === 'object' && Object.values(document ?? {}).some((member) => member !== null && member !== '');
 
-/** An archive of identities or of bucket settings, with storable policies. Throws UsageError if one is not. */
+/**
+ * Applies `storablePolicy` to each policy in an archive of identities or of bucket settings. Throws UsageError if the
+ * server cannot store one of the policies.
+ */
 export async function withStorablePolicies(s3: S3, archive: Buffer): Promise<Buffer> {
   const entries: ZipEntry[] = [];
   let isRewritten = false;
@@ -96,7 +105,7 @@ interface PolicyPlace {
   readonly bucket?: string;
   /** Nothing is stored yet. */
   readonly isNew?: boolean;
-  /** No policy here means no restriction, as for an access key. */
+  /** True if the policy only restricts access, as an access key's does. Storing no policy then grants more. */
   readonly isRestriction?: boolean;
   readonly read: () => Promise<string>;
   readonly write: (document: string) => Promise<unknown>;

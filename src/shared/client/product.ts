@@ -8,7 +8,10 @@ export type Product = 'mts' | 'minio' | 'amazon' | 'other' | 'unknown';
 export const isStandard = ({ product }: { readonly product: Product }): boolean =>
   product === 'mts' || product === 'minio' || product === 'amazon';
 
-/** No server has this admin call. MinIO and mts say so without a signature, each in its own words. */
+/**
+ * An admin call that no server implements. MinIO and mts both report that even to an unsigned request, but with
+ * different messages, which tells them apart.
+ */
 export const PROBE_PATH = '/minio/admin/v3/identify';
 
 const DAY_MS = 24 * 3600 * 1000;
@@ -25,7 +28,10 @@ export function productOfHeaders(headers: IncomingHttpHeaders): Product {
   return Math.abs(Number.parseInt(requestId, 16) / 1e6 - Date.now()) < DAY_MS ? 'minio' : 'unknown';
 }
 
-/** An error page of a proxy says nothing about the server behind it. */
+/**
+ * Recognizes the server by its error response to `PROBE_PATH`. The result is `unknown` for what may be a proxy's error
+ * page, which says nothing about the server behind the proxy.
+ */
 export function productOfProbe(status: number, body: string): Product {
   if (body.includes('"XMinioAdminVersionMismatch"')) return body.includes('admin call') ? 'mts' : 'minio';
   return status < 500 && status !== 429 && /<Error[ >].*<Code>/s.test(body) ? 'other' : 'unknown';

@@ -1,11 +1,11 @@
 /**
- * A ceiling on bytes per second that all streams of one direction share.
+ * A ceiling on bytes per second that all streams of one direction (uploads or downloads) share.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../base/index.js';
 
 export class RateLimit {
-  /** The moment at which everything granted so far has been paid for, on the `monotonicMs()` clock. */
+  /** When all bytes taken so far will have passed at the allowed rate, on the `monotonicMs()` clock. */
   #paidUntilMs = 0;
 
   /** @param bytesPerSecond above 0 */
@@ -16,7 +16,7 @@ export class RateLimit {
     const now = monotonicMs();
     const start = Math.max(this.#paidUntilMs, now);
     this.#paidUntilMs = start + (count / this.bytesPerSecond) * 1000;
-    // Timers are coarse: debts below 5 ms are carried over instead of slept.
+    // Timers are coarse, so skip a wait of up to 5 ms. It remains in `#paidUntilMs`, and so lengthens the next wait.
     const waitMs = this.#paidUntilMs - now;
     if (waitMs > 5) await sleep(waitMs, undefined, { signal });
   }

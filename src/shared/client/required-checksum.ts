@@ -1,6 +1,7 @@
 /**
  * Amazon S3 requires a checksum for every upload to a bucket with a default retention, and for most configuration
- * requests. Computing one reads the data twice, so it is added only after a bucket has refused a request.
+ * requests. A checksum costs an extra read of the data, so the client adds one only after the server has refused a
+ * request to that bucket for lacking it.
  */
 import { createHash } from 'node:crypto';
 import type { S3Error } from './errors.js';

@@ -3,13 +3,16 @@ import type { IncomingMessage } from 'node:http';
 import type { Socket } from 'node:net';
 import { rewriteResponseHead } from '../platform/index.js';
 
-/** Go's limit. That of Node.js is 16 KiB, which metadata and the cookies of a proxy can exceed. */
+/** Go's limit for the size of response headers. Metadata and a proxy's cookies can exceed Node.js's 16 KiB. */
 export const HEAD_BYTES_MAX = 10 * 1024 * 1024;
 
 /** Headers that have commas in every response, and whose repetition is harmless. */
 const WITH_COMMAS = new Set(['date', 'last-modified', 'vary']);
 
-/** Node.js joins repeated values with commas, which would corrupt a version ID or a checksum. */
+/**
+ * Reduces a header that is repeated with the same value to that one value. Node.js joins repeated values with commas,
+ * which would corrupt a version ID or a checksum.
+ */
 export function dropRepeatedValues({ headers, rawHeaders }: IncomingMessage): void {
   const names = Object.keys(headers);
   if (rawHeaders.length === 2 * names.length) return;
@@ -27,7 +30,10 @@ export function dropRepeatedValues({ headers, rawHeaders }: IncomingMessage): vo
 export const isFramingError = (error: unknown): boolean =>
   /^HPE_\w+_(?:CONTENT_LENGTH|TRANSFER_ENCODING)$/.test(String((error as { readonly code?: unknown }).code));
 
-/** Chunked encoding overrides a length. Lengths that differ remain, and are refused. */
+/**
+ * Removes duplicate Content-Length and Transfer-Encoding lines, and any Content-Length of a chunked response. Otherwise
+ * Content-Length lines with different values remain, so that the parser of Node.js refuses the response.
+ */
 function withSingleFraming(head: string): string {
   const isChunked = /^transfer-encoding:\s*chunked\s*$/im.test(head);
   const seen = new Set<string>();

@@ -9,11 +9,11 @@ import { backoffMs, isTransientCode, isTransientStatus, withJitter, type Backoff
 export type RetryDecision = 'give-up' | { readonly isCounted: boolean; readonly minMs: number; readonly maxMs: number };
 
 export interface RetryPolicy extends Backoff {
-  /** Including the first. */
+  /** The most attempts to make, including the first. */
   readonly attempts: number;
   /** Limits the transient errors that are retried. */
   readonly isRetried?: (error: unknown) => boolean;
-  /** Judges a failure that may be part of an outage. */
+  /** Decides what to do about a failure during a server outage. If it returns undefined, the usual rules apply. */
   readonly judge?: ((error: unknown) => RetryDecision | undefined) | undefined;
   /** Called before the delay that precedes each further attempt. */
   readonly onRetry?: ((error: Error) => void) | undefined;

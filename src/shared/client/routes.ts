@@ -16,7 +16,10 @@ export interface Route {
 const VIRTUAL_HOSTS = /(^|\.)(storage\.googleapis\.com|aliyuncs\.com)$/;
 /** Old buckets can have names that are not valid in a host name. */
 const DNS_NAME = /^[a-z\d][a-z\d.-]{1,61}[a-z\d]$/;
-/** `BadRequest` stands for any status 400 in response to HEAD. */
+/**
+ * The error codes that can mean that a request was signed for the wrong region. `BadRequest` is the code that the
+ * client gives to any status 400 in response to HEAD, because that response has no body with the real code.
+ */
 const WRONG_REGION = [
   'AuthorizationHeaderMalformed',
   'InvalidRegion',
@@ -59,7 +62,8 @@ export class Routes {
     const { endpoint } = error;
     const host = endpoint?.startsWith(`${bucket}.`) === true ? endpoint.slice(bucket.length + 1) : endpoint;
     const region = error.fields.Region || amazonEndpoint(host ?? '')?.region;
-    // The endpoint in Amazon's redirects is always the public one, without FIPS or dual-stack.
+    // Use the host in the error only if the server is not Amazon. Amazon's redirects always name the public endpoint
+    // without FIPS or dual-stack, so for Amazon `setRegion` derives the host from the region instead.
     if (this.#amazon === undefined && host !== undefined && URL.canParse(`http://${host}`))
       this.#set(bucket, region ?? (failed.isRegionKnown ? failed.region : undefined), host);
     else if (region !== undefined) this.setRegion(bucket, region);

@@ -47,7 +47,10 @@ import { parseResponse, type XmlElement } from './xml.js';
 
 /** How often a body is sent again after the server reports that it does not match its signature. */
 const RESENDS_MAX = 2;
-/** Except during an outage or with a stated number of attempts, a request fails at once if the server cannot be reached. */
+/**
+ * The default retry policy: a request fails at once if the server cannot be reached. It is retried all the same if
+ * `S3Options.attempts` is set, or while `S3Options.outage` makes it wait for a server that has become unavailable.
+ */
 const REQUEST_RETRY: RetryPolicy = {
   ...RETRY_DEFAULT,
   maxMs: 5_000,
@@ -55,11 +58,11 @@ const REQUEST_RETRY: RetryPolicy = {
 };
 /** Redirects and corrected regions followed for one request. */
 const REROUTES_MAX = 3;
-/** Health checks and the probe need no signature, and metrics use a bearer token. */
+/** Health checks and the request that `identify` sends need no signature, and metrics use a bearer token. */
 const UNSIGNED_PATH = /^\/minio\/(health|v2\/metrics|metrics\/v3|admin\/v3\/identify)(\/|$)/;
-/** From this size on, a refusal can close the connection before the body is sent. */
+/** From this body size on, a server that refuses the request may close the connection before the body is all sent. */
 const LARGE_BODY_BYTES = 256 * 1024;
-/** The servers that verify the signatures of chunks. Some others discard them. */
+/** The servers that verify the signatures of chunks. Some other servers ignore those signatures. */
 const CHECKS_CHUNKS: readonly Product[] = ['amazon', 'minio', 'mts'];
 const THROTTLING_STATUS = new Set([429, 503]);
 /**
@@ -95,7 +98,7 @@ export class S3Connection {
   readonly alias: Alias;
   readonly transport: Transport;
   readonly support = new Support();
-  /** The responses so far that asked for fewer requests, including those that were retried. */
+  /** The number of throttling responses (429 or 503) so far, including those whose request was then retried. */
   throttledCount = 0;
   readonly #endpoint: URL;
   readonly #encryption: Encryption | undefined;
@@ -139,7 +142,10 @@ export class S3Connection {
     return this.#product;
   }
 
-  /** For decisions that have no safe default: throws UsageError if the software stays unknown. */
+  /**
+   * True if the server runs one of `products`. Throws UsageError if its software cannot be identified, so use this for
+   * decisions that have no safe default.
+   */
   async runs(products: readonly Product[], signal?: AbortSignal): Promise<boolean> {
     const product = await this.identify(signal);
     if (product !== 'unknown') return products.includes(product);
@@ -186,7 +192,7 @@ export class S3Connection {
     return this.alias.api !== 's3v2' && this.#credentials.accessKey !== '' && this.#endpoint.protocol === 'http:';
   }
 
-  /** Changes with the object's encryption settings. */
+  /** A hash of the encryption settings that `S3Options.encryption` has for this object; empty if it has none. */
   encryptionStamp(bucket: string, key: string): string {
     return this.#encryption?.stampOf(this.alias.name, bucket, key) ?? '';
   }
@@ -205,7 +211,10 @@ export class S3Connection {
     return { status, headers, body: Readable.from([bytes], { objectMode: false }) };
   }
 
-  /** For objects and event streams. The response holds its connection until the caller has read or destroyed the body. */
+  /**
+   * Like `request`, but streams the response, for objects and event streams. The response holds its connection until
+   * the caller has read or destroyed the body.
+   */
   stream(request: S3Request): Promise<S3ClientResponse<IncomingMessage>> {
     return this.#repeat(request, (sent) => this.#sendOnce(sent));
   }
@@ -246,8 +255,8 @@ export class S3Connection {
   }
 
   /**
-   * Returns the response document. A malformed or unexpected one must not be treated as empty, or a mirror would empty
-   * its target.
+   * Returns the XML document of the response. Throws UsageError if it is malformed or its root is not one of `names`.
+   * If such a response passed for an empty listing, `mts mirror --remove` would delete everything in its target.
    */
   protected async document(request: S3Request, ...names: readonly string[]): Promise<XmlElement> {
     return (await this.answered(request, ...names)).root;
@@ -369,7 +378,7 @@ export class S3Connection {
       const answer = await this.transport.send({
         method: request.method,
         target,
-        // Google's front end changes this header, so it must not be signed.
+        // Add Accept-Encoding after signing: Google Cloud Storage's front end changes it, which breaks a signature.
         headers: request.acceptsGzip === true ? { ...headers, 'accept-encoding': 'gzip' } : headers,
         signal: request.signal,
         isSlow: request.isSlow,
@@ -392,7 +401,7 @@ export class S3Connection {
     }
   }
 
-  /** A server that requires TLS closes plain HTTP connections without a response. */
+  /** True if the request failed because the server requires TLS, and so closed the plain HTTP connection. */
   async #wantsTls(error: unknown): Promise<boolean> {
     const isCutOff = error instanceof ConnectionError && isInterruptedCode(error.code);
     if (!isCutOff || this.#endpoint.protocol !== 'http:') return false;

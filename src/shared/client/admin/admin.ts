@@ -1,7 +1,7 @@
 /**
  * The admin calls of one server. Failures are S3Errors (with MinIO's admin codes) and ConnectionErrors, as for S3.
  *
- * Only mts lists losses and has a quarantine. A lost version is one that too few drives hold for healing to repair it.
+ * Only mts lists losses and has a quarantine. A loss is a version that too few drives hold for healing to repair it.
  * A quarantined version is removed from its bucket, but kept on the drives so that an administrator can restore it.
  */
 import { addAbortSignal } from 'node:stream';
@@ -81,7 +81,7 @@ export const TRACE_TYPES: readonly TraceType[] = [
 export interface TraceOptions {
   readonly types: readonly TraceType[];
   readonly onlyErrors?: boolean;
-  /** Requests that took at least this long. */
+  /** Selects only the requests that took at least this long. */
   readonly thresholdMs?: number;
   /** Ends the stream this long after the server has accepted it. It is then an error if the server ends it earlier. */
   readonly durationMs?: number;
@@ -101,11 +101,12 @@ interface CallOptions {
 /** Bit in the admin API's metrics `types` that selects the scanner. */
 const SCANNER_METRICS = 1;
 const OS_METRICS = 4;
-/** Polls repeat anyway, so a failed one is not retried. */
+/** Disables retries, for a poll that is repeated anyway and for a call that must not run twice. */
 const ONE_ATTEMPT = 1;
-/** This many IDs fit into the body of one request. */
+/** This many IDs of quarantined versions fit into the body of one request. */
 const QUARANTINE_IDS_MAX = 2000;
 
+/** The dry run of `reclaimSpace`, which removes unused files of a minimum age from the drives. */
 interface ReclaimPreview {
   readonly result: ReclaimResult;
   /**
@@ -116,7 +117,7 @@ interface ReclaimPreview {
 }
 
 export class Admin {
-  /** @param onInfo sees each result of `info` */
+  /** @param onInfo is called with each result of `info` */
   constructor(
     readonly s3: S3,
     private readonly onInfo?: (info: ServerInfo) => void,
@@ -147,8 +148,8 @@ export class Admin {
   }
 
   /**
-   * `Policy` has all policies of the caller's user, without that of the access key or session. `mts.isOwner`, which
-   * only mts sends, is true for the root user's unrestricted credentials.
+   * `Policy` combines all policies of the caller's user. It leaves out the inline policy of the caller's access key or
+   * STS session. `mts.isOwner`, which only mts sends, is true for the root user's unrestricted credentials.
    */
   ownAccount(): Promise<{ readonly Policy?: object | null; readonly mts?: { readonly isOwner: boolean } }> {
     return this.#json('GET', 'accountinfo', { query: { 'mts-owner': 'true' } });
@@ -166,7 +167,7 @@ export class Admin {
     return this.#json('POST', 'mts/permissions', { body: { questions, bucketPolicy } });
   }
 
-  /** MinIO lists the policies of LDAP users only if LDAP is enabled. */
+  /** Detects LDAP by listing the LDAP users of a policy, a call that MinIO refuses unless LDAP is enabled. */
   usesLdap(): Promise<boolean> {
     return this.#call('GET', 'idp/ldap/policy-entities', { query: { policy: 'consoleAdmin' } }).then(
       ({ body }) => buffer(body).then(() => true),
@@ -211,12 +212,12 @@ export class Admin {
     return this.#json('POST', 'service', { query: { action, 'dry-run': String(isDryRun), type: '2' } });
   }
 
-  /** Only mts. Fails with XMinioAdminNodeNotStoppable unless the cluster can serve without the node. */
+  /** Only mts has this call. Fails with XMinioAdminNodeNotStoppable unless the cluster can serve without the node. */
   async restartNode(node: string, signal?: AbortSignal): Promise<void> {
     await this.#json('POST', 'mts/restart-node', { query: { node }, signal, attempts: ONE_ATTEMPT });
   }
 
-  /** Events until the signal aborts or the server ends the stream. */
+  /** Yields trace events until the signal aborts or the server ends the stream. */
   async *trace({
     types,
     onlyErrors = false,
@@ -244,7 +245,7 @@ export class Admin {
     readonly node?: string | undefined;
     readonly limit: number;
     readonly kind: string;
-    /** As for `trace`. */
+    /** See `TraceOptions.durationMs`. */
     readonly durationMs?: number;
     readonly signal?: AbortSignal;
   }): AsyncGenerator<LogLine, void> {
@@ -307,7 +308,7 @@ export class Admin {
     return signJwt({ exp, sub: accessKey, iss: 'prometheus' }, secretKey);
   }
 
-  /** A file as each drive has it, e.g. `.minio.sys`, `format.json`. */
+  /** Returns each drive's copy of a file, for example of the file `format.json` in the volume `.minio.sys`. */
   async inspect(volume: string, file: string, signal?: AbortSignal): Promise<readonly InspectedFile[]> {
     const answer = await this.#call('GET', 'inspect-data', { query: { volume, file }, signal });
     const { readInspectResponse } = await import('./inspect.js');
@@ -371,8 +372,8 @@ export class Admin {
   }
 
   /**
-   * Acknowledges exactly these versions, so that a loss found meanwhile stays on the list. Returns how many were
-   * listed.
+   * Acknowledges lost versions, which removes them from the server's list of losses. The request names each version,
+   * so a loss that was found after the user confirmed stays listed. Returns how many of the versions were on the list.
    */
   async acknowledgeLosses(lost: Confirmed<readonly LostVersion[]>): Promise<number> {
     let count = 0;
@@ -388,12 +389,15 @@ export class Admin {
     return count;
   }
 
-  /** Only mts. */
+  /** Only mts has this call. */
   space(signal?: AbortSignal): Promise<SpaceReport> {
     return this.#json('GET', 'mts/space', { signal });
   }
 
-  /** MinIO and mts 0.6 have no history: `isUnknownAdminCall` is true for their error. */
+  /**
+   * Queries the server's history of events. MinIO and mts 0.6 lack this call: `isUnknownAdminCall` is true for their
+   * error.
+   */
   history({ sinceMs, untilMs, kinds, ...subjects }: HistoryQuery, signal?: AbortSignal): Promise<HistoryResponse> {
     const query = { ...subjects, since: sinceMs?.toFixed(0), until: untilMs?.toFixed(0), kinds: kinds?.join(',') };
     return this.#json('GET', 'mts/history', { query, signal });
@@ -411,7 +415,7 @@ export class Admin {
     return this.#reclaim('reclaim-shown', flags, olderThanMs(), signal, result.shown);
   }
 
-  /** The server keeps the connection alive while it works, and stops when it is closed. */
+  /** The server keeps the connection alive while it works, and stops working if the client closes the connection. */
   async #reclaim(
     call: string,
     flags: Readonly<Record<'dry-run' | 'orphans', boolean>>,

@@ -12,8 +12,8 @@ const bucketsIn = (entries: readonly ZipEntry[]): string[] => [
 ];
 
 /**
- * Filters the archive to one bucket (all if `bucket` is empty), because MinIO imports everything. Throws if it is
- * invalid.
+ * Filters the archive to one bucket (all if `bucket` is empty), because MinIO imports every bucket in an archive.
+ * Throws if the archive is invalid or lacks the bucket.
  */
 export async function settingsOfBucket(archive: Buffer, bucket: string): Promise<Buffer> {
   const entries = await readZip(archive);
@@ -27,8 +27,8 @@ export async function settingsOfBucket(archive: Buffer, bucket: string): Promise
 }
 
 /**
- * Adds the bucket policies, which MinIO omitted until August 2024. Throws if the archive is damaged or cannot be
- * completed.
+ * Adds the bucket policies, which MinIO omitted from its export until August 2024. Throws if the archive is damaged or
+ * a policy cannot be read.
  */
 export async function withPolicies(s3: S3, archive: Buffer): Promise<Buffer> {
   const entries = await readZip(archive);

@@ -1,12 +1,13 @@
 /**
- * What an mts server reports about its stored versions: their parity, and those that no heal can bring back.
+ * What an mts server reports about its stored data: the parity of versions, the lost versions (losses) that healing
+ * cannot repair, and the progress of a resize.
  *
  * A resize moves all data from one layout of nodes and drives to another, while the server runs with both.
  */
 
 export interface LostVersion {
   readonly id: string;
-  /** `.minio.sys` for a document of the server. */
+  /** `.minio.sys` for one of the server's own objects, such as its configuration. */
   readonly bucket: string;
   readonly key: string;
   /** Empty if no drive has readable metadata for the key. */
@@ -17,10 +18,10 @@ export interface LostVersion {
   readonly foundMs: number;
   /**
    * True if the key has no later version, so that restoring this one replaces nothing newer. Absent while that is
-   * unknown, because offline drives could have one.
+   * unknown, because an offline drive could hold a later version.
    */
   readonly isCurrent?: boolean | undefined;
-  /** It is probably the remains of a deletion or a failed write by MinIO, and counts as no loss. */
+  /** True if the version is probably left over from a deletion or failed write by MinIO. It then counts as no loss. */
   readonly isProbablyDeleted?: boolean | undefined;
 }
 
@@ -36,11 +37,11 @@ export interface LossSummary {
    * When the server last read its whole list of losses. Absent if it has not managed to; `count` may then be too low.
    */
   readonly countedMs?: number | undefined;
-  /** At most `LOSS_PAGE_SIZE`. */
+  /** The start of the list of losses: at most `LOSS_PAGE_SIZE` versions. */
   readonly first: readonly LostVersion[];
 }
 
-/** Also the most versions that one request acknowledges. */
+/** The most lost versions in one page of the listing, and in one request that acknowledges losses. */
 export const LOSS_PAGE_SIZE = 100;
 
 export interface ParityUsage {
@@ -54,8 +55,8 @@ export interface ParityUsage {
 /** What is known about the versions of one erasure set. */
 export interface StoredParity {
   /**
-   * The lowest parity among the counted STANDARD versions and all parity settings since that count began. If there is
-   * no count yet, stored versions can have a lower parity.
+   * The lowest parity that a STANDARD version can have: the minimum of the parities in the scanner's last count and of
+   * every parity that was configured since that count began. Before the first count, stored versions can have less.
    */
   readonly lowest: number;
   /** Absent until the scanner has counted the set. */
@@ -74,26 +75,29 @@ export interface LayoutSummary {
 }
 
 export interface ResizePlan {
-  /** `planned`: the server has only the current layout. `ready`: it has both. `moved`: the current one is empty. */
+  /**
+   * `planned`: the server runs with only the old layout (`before`). `ready`: it runs with both layouts, and the move
+   * has not started. `moved`: the old layout is empty.
+   */
   readonly stage: 'planned' | 'ready' | 'moving' | 'failed' | 'moved';
   readonly before: LayoutSummary;
   readonly after: LayoutSummary;
   /** What remains to be moved. Absent while the move runs, and afterwards. */
   readonly move?: {
     readonly bytes: number;
-    /** Absent if `bytes` comes from the drives' usage. */
+    /** Absent if `bytes` is estimated from the used space of the drives instead of counted. */
     readonly counted?: { readonly objects: number; readonly versions: number; readonly uploads: number };
-    /** Absent if that depends on drives that could not be measured. */
+    /** Whether the data fits into the new layout. Absent if that depends on drives that could not be measured. */
     readonly fits?: boolean;
   };
-  /** Each of them prevents the start, and says what to do. */
+  /** Each problem prevents the resize from starting, and its text says what to do. */
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
-  /** The job of the decommission that is running or has failed. */
+  /** The ID of the decommission job that moves the data, while that job is running or after it has failed. */
   readonly jobId?: string | undefined;
 }
 
-/** The drive arguments for a start of these nodes. A single server has no node names. */
+/** The drive arguments with which `nodes` are started. A single server has no node names. */
 export interface NodeArguments {
   readonly nodes: readonly string[];
   readonly args: readonly string[];
@@ -111,6 +115,7 @@ export interface OldDrive {
 export type ResizeStatus =
   | {
       readonly stage: 'done';
-      /** Known from the last restart of a resize until the next one. */ readonly oldDrives?: readonly OldDrive[];
+      /** Reported after the server restart that completes a resize, until the server is restarted again. */
+      readonly oldDrives?: readonly OldDrive[];
     }
   | (ResizePlan & Readonly<Record<'from' | 'both' | 'to', NodeArguments>>);

@@ -17,7 +17,7 @@ export interface LockEntry {
   readonly owner: string;
 }
 
-/** Bytes per second. */
+/** Throughputs are in bytes per second. */
 export interface DriveSpeedRow {
   readonly node: string;
   readonly path: string;
@@ -34,7 +34,7 @@ export interface NetworkSpeedRow {
 }
 
 interface NodeDriveSpeeds {
-  /** Empty in the objects that keep the connection alive. */
+  /** Empty in the JSON objects that the server sends only to keep the connection alive. */
   readonly endpoint: string;
   readonly drivePerf?: readonly Omit<DriveSpeedRow, 'node'>[];
   /** The node's error. */
@@ -69,7 +69,7 @@ export class Diagnostics {
         (await this.#json<{ nodeResults: NetworkSpeedRow[] | null }>('POST', 'speedtest/net', query)).nodeResults ?? []
       );
     } catch (error) {
-      // MinIO's message is about an unsupported header.
+      // Replace MinIO's message for a single node, which misleadingly blames an unsupported header.
       if (isS3Error(error, 'NotImplemented'))
         throw new Error('The network test requires a cluster of several nodes.', { cause: error });
       throw error;

@@ -1,6 +1,6 @@
 /**
- * The `inspect-data` response: the byte 1, a key, and a zip encrypted with it. mts adds a manifest mapping files to
- * drives.
+ * The `inspect-data` response: a format byte with the value 1, a key, and a zip archive encrypted with that key. mts
+ * adds a manifest to the archive, which maps its files to drives.
  */
 import { openChunks, readZip } from '../../encoding/index.js';
 import type { InspectedFile } from './types.js';

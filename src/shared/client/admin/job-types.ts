@@ -35,7 +35,7 @@ export interface JobDetails extends JobSummary {
   /** Why the job is waiting, or why it failed. */
   readonly error?: string | undefined;
   readonly counters: Readonly<Record<string, number>>;
-  /** At most 100. */
+  /** Lists at most 100 of the failures. */
   readonly failures: readonly {
     readonly bucket: string;
     readonly key: string;

@@ -1,4 +1,7 @@
-/** Background jobs: the calls of mts, and the same view of what a MinIO server reports through its own calls. */
+/**
+ * Lists and controls background jobs through the `mts/jobs` admin calls. MinIO lacks those calls, so what it reports
+ * through its own admin calls is converted to the same types.
+ */
 import { isUnknownAdminCall } from '../errors.js';
 import type { S3 } from '../s3.js';
 import { responseBytes } from './response.js';

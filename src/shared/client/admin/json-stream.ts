@@ -13,7 +13,7 @@ export async function* jsonObjects(body: Readable): AsyncGenerator<unknown, void
   }
 }
 
-/** Finds where each object ends: braces outside of strings. */
+/** Finds where each object ends by counting the braces and brackets outside of strings. */
 class ObjectCutter {
   #text = '';
   #at = 0;

@@ -14,7 +14,10 @@ export interface WireAnnouncement {
 }
 
 export interface WireCordon extends WireAnnouncement {
-  /** Until then, the node's absence raises no critical alert. The node stays cordoned until it is uncordoned. */
+  /**
+   * Until this time, the node can be offline without raising a critical alert. The cordon itself does not expire: it
+   * lasts until an operator uncordons the node.
+   */
   readonly until: string;
 }
 
@@ -29,9 +32,13 @@ export type MaintenanceRequest =
   | { readonly action: 'uncordon'; readonly node: string };
 
 /**
- * `layout`: even a healthy cluster needs the node or drive. `unknown`: a node has not reported enough to decide.
- * `rebuild` and `missed-writes` end by themselves. `drive`, `node` and `link` are faults. `maintenance`: another drive
- * was taken offline, or another node is cordoned. `release`: a node runs a release that would ignore the command.
+ * Why a drive or node cannot be taken out of service.
+ * - `layout`: even a healthy cluster needs the node or drive.
+ * - `unknown`: a node has not reported enough for a decision.
+ * - `rebuild`, `missed-writes`: a drive is being rebuilt, or has missed writes. Healing ends both without an operator.
+ * - `drive`, `node`, `link`: a drive, a node or a connection between nodes has failed.
+ * - `maintenance`: another drive was taken offline, or another node is cordoned.
+ * - `release`: a node runs a release of mts that would ignore the command.
  */
 export type ObstacleKind =
   | 'layout'
@@ -48,7 +55,7 @@ export interface Obstacle {
   readonly kind: ObstacleKind;
   /** A clause, such as `drive X is being rebuilt`. */
   readonly reason: string;
-  /** The estimated time until it ends by itself. */
+  /** The estimated time until the obstacle ends by itself. */
   readonly remainingMs?: number | undefined;
 }
 

@@ -12,7 +12,10 @@ export class MaintenanceClient {
     return this.#send(request, true, signal);
   }
 
-  /** The server decides again. If it refuses, this fails with XMinioAdminMaintenanceRefused and the reasons. */
+  /**
+   * Makes the change. The server checks for obstacles again, whatever `plan` returned. If it finds any, this fails with
+   * XMinioAdminMaintenanceRefused and the reasons.
+   */
   apply(request: MaintenanceRequest, signal?: AbortSignal): Promise<MaintenanceResult> {
     return this.#send(request, false, signal);
   }

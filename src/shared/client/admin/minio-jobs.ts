@@ -175,7 +175,10 @@ async function batchJobs(call: AdminCaller): Promise<JobDetails[]> {
   return jobs;
 }
 
-/** Completes a job with what follows from its other fields. MinIO reports no recent rate, so this is the average. */
+/**
+ * Fills in the fields that can be derived from the given ones. MinIO reports no recent rate, so `rate` is the average
+ * since the job started.
+ */
 function job(
   given: Pick<JobDetails, 'id' | 'kind' | 'description' | 'state' | 'done'> & Partial<JobDetails>,
 ): JobDetails {

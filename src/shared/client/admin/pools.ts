@@ -33,7 +33,7 @@ export interface RebalanceInfo {
   readonly pools: readonly {
     readonly id: number;
     readonly status: 'None' | 'Started' | 'Completed' | 'Stopped' | 'Failed';
-    /** From 0 to 1. */
+    /** The used fraction of the pool's space, from 0 to 1. */
     readonly used: number;
     /** Times are in nanoseconds. */
     readonly progress?: Readonly<Record<'objects' | 'versions' | 'bytes' | 'elapsed' | 'eta', number>>;
@@ -53,7 +53,7 @@ export interface MovePlan {
     readonly freeBytes: number;
     readonly moveBytes: number;
   }[];
-  /** Absent if the sizes come from the drives' usage. */
+  /** What would be moved. Absent if the sizes are estimated from the used space of the drives instead of counted. */
   readonly counted?: { readonly objects: number; readonly versions: number; readonly uploads: number };
   readonly bytes: number;
   readonly requiredBytes: number;
@@ -94,7 +94,7 @@ export class PoolsClient {
     await this.#text('POST', 'pools/cancel', { pool });
   }
 
-  /** MinIO has no dry run; its plan is estimated from the sizes of the pools. */
+  /** MinIO has no dry run, so for MinIO this client estimates the plan from the sizes of the pools. */
   async planDecommission(pool: string): Promise<MovePlan> {
     const own = await this.#own('mts/decommission-plan', { pool });
     if (own !== undefined) return own;
@@ -130,7 +130,10 @@ export class PoolsClient {
     );
   }
 
-  /** Only on mts. Without `starts`, nothing changes. */
+  /**
+   * Moves all data to a new layout, given by the drive arguments `drives`. If `starts` is false, it only returns the
+   * plan or the progress, and changes nothing. Only mts has this call.
+   */
   async resize(
     drives: readonly string[],
     { starts, allowsLowerTolerance }: Readonly<Record<'starts' | 'allowsLowerTolerance', boolean>>,
@@ -174,7 +177,7 @@ export class PoolsClient {
     return (await responseBytes(response)).toString();
   }
 
-  /** MinIO gives no reason if the deployment has a single pool, or no pool of that name. */
+  /** Replaces the generic messages that MinIO sends if the deployment has a single pool, or no pool named `pool`. */
   async #explained(error: S3Error, pool: string | undefined): Promise<S3Error> {
     const saying = (Message: string): S3Error => new S3Error(error.status, { ...error.fields, Message });
     if (error.code === 'NotImplemented' && error.message.startsWith('A header you provided'))

@@ -20,7 +20,7 @@ export interface FollowerStatus {
   readonly lagChanges: number | null;
   /** The time since the site last had all changes. */
   readonly copiedSecondsAgo: number | null;
-  /** The accounts that were disabled on that site, and not yet on the primary. */
+  /** The number of accounts that were disabled on this follower, but are not yet disabled on the primary. */
   readonly heldAccounts: number;
   readonly error?: string;
 }
@@ -31,9 +31,9 @@ export interface PrimaryStatus {
   readonly term: number;
   readonly online: boolean;
   readonly followers: readonly FollowerStatus[];
-  /** Why this site refuses changes of identities and buckets. */
+  /** Why the queried site refuses changes of identities and buckets. */
   readonly problem?: { readonly kind: string; readonly reason: string; readonly command: string };
-  /** Only while the sites have no primary. */
+  /** Empty unless the sites have no primary. */
   readonly differences: readonly ItemDifference[];
   /**
    * For each site, the changes that it lost when a forced promotion replaced its state, with the command that clears
@@ -49,11 +49,11 @@ export interface PrimaryStatus {
 export interface PromotionPlan {
   /** The promoted site. */
   readonly site: string;
-  /** The new primary: the promoted site, unless MinIO is a member. */
+  /** The new primary: the promoted site, unless one of the sites runs MinIO. The MinIO site is then the primary. */
   readonly primary: string;
   readonly term: number;
   readonly needsForce: boolean;
-  /** The mts sites that could not be compared. */
+  /** The mts sites that did not respond, and so could not be compared with the promoted site. */
   readonly offline: readonly string[];
   readonly differences: readonly ItemDifference[];
 }

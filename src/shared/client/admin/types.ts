@@ -35,7 +35,7 @@ export interface WireHealInfo {
 export interface WireDriveRecord {
   /** When counting began. */
   readonly since: string;
-  /** A shard counts once, however often it is read before its repair. */
+  /** A shard counts once, however often it is read before it is repaired. */
   readonly corruptShards: number;
   readonly ioErrors: number;
   readonly timeouts: number;
@@ -61,7 +61,7 @@ export interface WireDrive {
   readonly rootDisk?: boolean;
   readonly healing?: boolean;
   readonly scanning?: boolean;
-  /** The device of its file system. */
+  /** `major` and `minor` are the device numbers of the drive's file system. */
   readonly major?: number;
   readonly minor?: number;
   readonly totalspace?: number;
@@ -90,7 +90,10 @@ export interface WireDrive {
     readonly full?: boolean;
     /** The estimated time until its missed writes are healed. */
     readonly catchUp?: number;
-    /** Why healing cannot finish: `denied`, `full`, `small` or `failing`. `remark` describes the fix. */
+    /**
+     * Why healing cannot finish: `denied` (no permission to write), `full`, `small` (too small for the rebuild) or
+     * `failing` (any other repeated failure). `remark` describes the fix.
+     */
     readonly trouble?: string;
     readonly latency?: number;
     readonly record?: WireDriveRecord;
@@ -111,17 +114,17 @@ export interface WireScanner {
   readonly checked?: number;
 }
 
-/** As MinIO streams it: the cycles of the server that scans. */
+/** The scanner's cycles, as MinIO reports them in the stream of the `metrics` admin call. */
 export interface WireScannerMetrics {
-  /** Year 1 if no cycle is running. */
+  /** Go's zero time (year 1) if no cycle is running. */
   readonly current_started?: string;
   /** When recent cycles were completed, newest last. */
   readonly cycle_complete_times?: readonly string[] | null;
-  /** By operation, since the servers started. */
+  /** How often each scanner operation has run since the servers started. */
   readonly life_time_ops?: Readonly<Record<string, number>>;
 }
 
-/** Damaged on more drives than parity covers. */
+/** An object that is damaged on more drives than parity covers. */
 export interface UnreadableObject {
   readonly bucket: string;
   readonly key: string;
@@ -134,7 +137,7 @@ export interface WireResources {
   readonly cpuPercent?: number;
   readonly memoryUsedBytes?: number;
   readonly memoryTotalBytes?: number;
-  /** The resident memory of the server, with its request workers. */
+  /** The resident memory of the server, including its request workers (the processes that serve S3 requests). */
   readonly serverMemoryBytes?: number;
   /** On all network interfaces except loopback. */
   readonly receivedBytesPerSecond?: number;
@@ -166,9 +169,12 @@ export interface WireServer {
     readonly unusedDrives?: readonly string[];
     /** Drives that this node's running uploads are not writing to. */
     readonly skippedDrives?: readonly string[];
-    /** A request worker did not report its uploads. */
+    /** A request worker did not report its running uploads, so `skippedDrives` may be incomplete. */
     readonly unknownUploads?: boolean;
-    /** How far its clock is ahead of the queried node's. Also reported for a node that is refused for its clock. */
+    /**
+     * How far this node's clock is ahead of the clock of the queried node (the one that answers the admin call). Also
+     * reported if the queried node refuses to connect to this node because their clocks differ too much.
+     */
     readonly clockOffset?: number;
     /** The earliest expiry of the TLS certificates that it serves. */
     readonly certificateExpires?: string;
@@ -202,10 +208,11 @@ export interface EventTargetStatus {
   };
 }
 
+/** A dead letter: an event that a notification or log target has rejected, and that the server has stored. */
 export interface DeadLetterEntry {
   readonly id: string;
   readonly node: string;
-  /** `primary:webhook`. */
+  /** `NAME:TYPE`, such as `primary:webhook`. */
   readonly target: string;
   readonly rejected: string;
   readonly reason: string;
@@ -216,7 +223,7 @@ export interface DeadLetterEntry {
   readonly record: unknown;
 }
 
-/** A node that did not report its dead letters, the events that a notification or log target has rejected. */
+/** A node that did not report its dead letters. */
 export interface NodeFailure {
   readonly node: string;
   readonly reason: string;
@@ -231,7 +238,7 @@ export interface DeadLetterPage {
 
 export interface DeadLetterResult {
   readonly count: number;
-  /** Selected events that are still in the store. */
+  /** The number of selected events that were not replayed or removed, and so remain dead letters. */
   readonly skipped: number;
   readonly notFound: readonly string[];
   readonly failures: readonly NodeFailure[];
@@ -245,7 +252,7 @@ export interface ReplicationTargetStatus {
   readonly online: boolean;
   readonly backlog: { readonly count: number; readonly bytes: number; readonly oldestAgeSeconds: number };
   readonly failing: { readonly count: number; readonly bytes: number };
-  /** The backlog may be larger than reported. */
+  /** True while the bucket is being listed to find unsent changes. The backlog may then be larger than reported. */
   readonly scanning: boolean;
   readonly lastError?: { readonly message: string; readonly time: string; readonly key?: string };
 }
@@ -271,8 +278,8 @@ export interface ServerInfo {
   /** Only from an mts server. */
   readonly mts?: {
     /**
-     * True if the server's drives were used with --isolated, which keeps a server on a copy of the drives from
-     * contacting other servers.
+     * True if the server's drives were used with --isolated. That flag is for a server that runs on a copy of another
+     * server's drives, and keeps it from contacting other servers.
      */
     readonly isolated?: boolean;
     readonly history?: RecentHistory;
@@ -541,7 +548,7 @@ export type BucketImport = Readonly<
   >
 > & { readonly error?: string };
 
-/** Bytes; 0 for none. Older servers support only `quota`. */
+/** `quota` and `size` both give the limit in bytes, or 0 for no limit. Older servers support only `quota`. */
 export interface BucketQuota {
   readonly quota: number;
   readonly size?: number;

@@ -25,7 +25,7 @@ export interface BatchStatus {
     readonly complete: boolean;
     readonly failed: boolean;
   } & Partial<Record<'replicate' | 'rotation' | 'expired', Counts>>;
-  /** Only mts reports these. */
+  /** Only mts reports `state`, `error` and `failures`. */
   readonly state?: string;
   readonly error?: string;
   readonly failures?: readonly { readonly key: string; readonly versionId?: string; readonly reason: string }[];
@@ -52,7 +52,10 @@ export class BatchCalls {
     return this.#calls.json('POST', 'start-job', { body: Buffer.from(yaml), attempts: 1 });
   }
 
-  /** Only mts has this call. It is not a parameter of `start-job`, which MinIO would ignore. */
+  /**
+   * Lists the versions that the job would delete. Only mts has this call. It is a separate call because MinIO would
+   * ignore a dry-run parameter of `start-job`, and run the job.
+   */
   async *dryRun(yaml: string): AsyncGenerator<PlannedDeletion, void> {
     for await (const value of this.#calls.objects('POST', 'mts/batch-dry-run', { body: Buffer.from(yaml) })) {
       const line = value as PlannedDeletion | { readonly done: true } | { readonly error: string };

@@ -21,7 +21,7 @@ export interface SettingsHelp {
 export interface Applied {
   /** False if the server needs a restart. */
   readonly isApplied: boolean;
-  /** Settings that were stored but have no effect: `api list_quorum`. */
+  /** Settings that were stored but have no effect, such as `api list_quorum`. */
   readonly idle: readonly string[];
 }
 
@@ -41,7 +41,7 @@ export class Configuration {
     const help = await this.#calls.json<SettingsHelp>('GET', 'help-config-kv', { query });
     return {
       ...help,
-      // In the order in which mc shows them.
+      // Put the fields of each entry in the order in which mc prints them.
       keysHelp: help.keysHelp.map(({ key: name, description, optional, type, multipleTargets }) => ({
         key: name,
         description,
@@ -91,12 +91,15 @@ export class Configuration {
     return text;
   }
 
-  /** Replaces all settings. Throws a UsageError before that if the server lacks one that is not at its default. */
+  /**
+   * Replaces all settings. Throws a UsageError, and changes nothing, if `text` has a non-default value for a setting
+   * that a MinIO server does not support.
+   */
   async import(text: string): Promise<Applied> {
     if (await this.#calls.s3.runs(['mts'])) return this.#change('PUT', 'config', text);
     const { supportedLines } = await import('./supported.js');
     const targets = readShown((await this.#calls.sealedText('GET', 'config')).replace(/^# (?!MINIO_)/gm, ''));
-    // MinIO's export and its help each omit some keys.
+    // MinIO's export and its help each omit some keys, so combine the keys of both.
     const keysOf = async (name: string): Promise<string[]> => {
       const shown = targets.flatMap(({ subSystem, kv }) => (subSystem === name ? kv : []));
       const described = shown.length === 0 ? [] : (await this.help(name, '', false)).keysHelp;

@@ -1,5 +1,6 @@
 /**
- * Keeps a disabled target disabled when its settings change. Servers enable a target whenever a change omits `enable`.
+ * Keeps a disabled configuration target, such as `notify_webhook:primary`, disabled when its settings change. Servers
+ * enable a target whenever a change omits `enable`.
  */
 import { MAIN_TARGET, settingNamed, subsystemNamed } from '../../config/index.js';
 import { responseBytes } from '../admin/response.js';
@@ -9,12 +10,13 @@ import type { IdentityCalls } from '../identities/calls.js';
 import { readShown, type PastChange } from './shown.js';
 
 const OFF = /^(?:off|false|f|0|disabled)$/i;
-/** MinIO returns its history in no order, so all of it is needed. */
+/** MinIO returns its configuration history in no order, so all of it is needed. */
 const HISTORY_MAX = '1000000';
 
 /**
- * Adds `enable=off` to the settings for a target that is configured and disabled. MinIO's history can be incomplete, so
- * `onKept` must tell the user.
+ * Adds `enable=off` to the settings for a target that is configured and disabled. On MinIO, that state is derived from
+ * the configuration history, which can be incomplete, so a target may be kept disabled by mistake. `onKept` is called
+ * whenever `enable=off` is added, and must tell the user.
  *
  * @param name `SUBSYSTEM[:TARGET]`
  * @param settings space-separated `key=value` pairs
@@ -48,8 +50,8 @@ export async function keepingDisabled(
 
 /**
  * The changes that MinIO has stored but does not show: it shows most settings as they were at its start, and later
- * changes only in its history. Oldest first. If the caller may not ask for the start time, earlier changes are
- * included.
+ * changes only in its history. Oldest first. If the caller may not ask when the server started, the changes from before
+ * that start are included too, and `areSinceStart` is false.
  */
 async function unshownChanges(
   calls: IdentityCalls,

@@ -18,7 +18,7 @@ export async function supportedLines(
   const unsupported: string[] = [];
   const fit = async (line: string): Promise<string> => {
     const subsystem = subsystemNamed(/^\w+/.exec(line)?.[0] ?? '');
-    // Servers accept deprecated settings without listing them.
+    // Keep the line of a deprecated subsystem (`isFormer`): servers accept its settings, although `keysOf` omits them.
     if (subsystem === undefined || subsystem.isFormer === true) return line;
     const keys = await keysOf(subsystem.name);
     const rest = line.replace(PAIR, (pair, key: string, quoted?: string, plain?: string) => {

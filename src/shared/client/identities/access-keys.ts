@@ -152,7 +152,7 @@ export class AccessKeys {
     return (answer?.accounts ?? []).toSorted((a, b) => (a.accessKey < b.accessKey ? -1 : 1));
   }
 
-  /** By user. */
+  /** Lists the access keys and temporary credentials, grouped by user name. */
   async list(
     whose: KeyOwners,
     listType: KeyListType,
@@ -172,7 +172,7 @@ export class AccessKeys {
     return (await this.#listed<OpenIdKeys[]>('idp/openid/list-access-keys-bulk', whose, { listType, ...config })) ?? [];
   }
 
-  /** The temporary keys of a user, or of the caller: those of one type, or all. */
+  /** Revokes the temporary keys of `user`, or of the caller if it is empty. `tokenType` limits this to one type. */
   async revokeTemporary(user = '', tokenType?: string, directory: Directory = 'builtin'): Promise<void> {
     const query = { user, tokenRevokeType: tokenType ?? '', fullRevoke: tokenType === undefined ? 'true' : undefined };
     await this.calls.bytes('POST', `revoke-tokens/${directory}`, { query });
@@ -184,7 +184,10 @@ export class AccessKeys {
     return impliedPolicy ? '' : policy;
   }
 
-  /** MinIO removes a policy that an update omits, which gives the key all permissions of its owner. mts keeps it. */
+  /**
+   * The key's current policy, if an update must send it again. MinIO removes a policy that an update omits, which gives
+   * the key all permissions of its owner. mts keeps the policy, so the result is undefined for mts.
+   */
   async #policyToRepeat(accessKey: string): Promise<object | undefined> {
     try {
       const bytes = await responseBytes(await this.calls.send('GET', 'info-service-account', { query: { accessKey } }));

@@ -7,8 +7,8 @@ const KEYS_FILE = 'iam-assets/svcaccts.json';
 const CONCURRENT_READS = 4;
 
 /**
- * Adds the expirations, names and descriptions of access keys, which MinIO omitted until April 2024. Throws if the
- * archive is damaged or cannot be completed.
+ * Adds the expirations, names and descriptions of access keys, which MinIO omitted from its export until April 2024.
+ * Throws if the archive is damaged, or if the details of a key cannot be read.
  */
 export async function withKeyDetails(archive: Buffer, accessKeys: AccessKeys): Promise<Buffer> {
   const files = await readZip(archive);

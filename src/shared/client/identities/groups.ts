@@ -1,4 +1,4 @@
-/** The server's own groups. */
+/** The admin calls for the server's built-in groups, as opposed to those of an identity provider. */
 import type { IdentityCalls } from './calls.js';
 import type { AccountStatus } from './users.js';
 
@@ -18,7 +18,7 @@ export class Groups {
     return this.#update(group, members, false);
   }
 
-  /** Without members the group itself is removed, which must be empty. */
+  /** Removes members from the group. If `members` is empty, removes the group itself, which must have no members. */
   remove(group: string, members: readonly string[]): Promise<void> {
     return this.#update(group, members, true);
   }

@@ -29,7 +29,10 @@ export type * from './users.js';
 /** The result of importing an archive. */
 export type ImportReport = Readonly<Partial<Record<'skipped' | 'removed' | 'added' | 'failed', ImportedEntries>>>;
 
-/** Entries are names. A mapping is an object keyed by the name; a failed entry is an object with `name`. */
+/**
+ * Most entries are plain names. A policy attachment is an object whose key is the name of the user or group, and an
+ * entry under `failed` is an object with a `name` field.
+ */
 export type ImportedEntries = Readonly<
   Partial<
     Record<
@@ -58,7 +61,7 @@ export class Identities {
     this.sites = new PeerSites(this.#calls);
   }
 
-  /** True if joining the group can take access away, because it is disabled or has a Deny statement. */
+  /** True if joining the group can take access away, because it is disabled or one of its policies has a Deny. */
   async restrictsMembers(group: string): Promise<boolean> {
     const info = await this.groups.info(group).catch((error: unknown) => {
       if (!isS3Error(error, 'XMinioAdminNoSuchGroup')) throw error;
@@ -96,7 +99,7 @@ export class Identities {
     const enabled = read('users', true).flatMap(([name, user]) => (user?.status === 'disabled' ? [] : name));
     await this.users.beforeEnabling(enabled, wait);
     const report = await this.#send(archive);
-    // MinIO enables all groups and access keys that it imports.
+    // MinIO enables all groups and access keys that it imports, so disable those that are disabled in the archive.
     const isIn = (kind: 'groups' | 'serviceAccounts', name: string): boolean =>
       report === undefined || report.added?.[kind]?.includes(name) === true;
     for (const [group] of disabled.groups.filter(([name]) => isIn('groups', name)))

@@ -8,15 +8,15 @@ import { isS3Error } from '../errors.js';
 import type { SitesStatus } from '../replication/types.js';
 import type { IdentityCalls } from './calls.js';
 
-/** Healing runs about every 30 seconds. */
+/** Long enough for several runs of MinIO's site healing, which runs about every 30 seconds. */
 const WAIT_MS = 180_000;
 const POLL_MS = 2000;
 
 export interface PeerWait {
   readonly signal?: AbortSignal;
-  /** Gets one line when the wait begins, or if the caller may not compare the sites. */
+  /** Called with a message when the wait begins, or with a warning if the user lacks permission to compare sites. */
   readonly notify?: (message: string) => void;
-  /** A caller who may not compare the sites gets an error instead of that line. */
+  /** If true, a missing permission to compare the sites is no mere warning: the wait continues and ends in an error. */
   readonly isRequired?: boolean;
   readonly waitMs?: number;
 }
@@ -33,7 +33,10 @@ interface OwnRecords {
 const named = ([first, ...others]: readonly string[]): string =>
   `user ${first}${others.length > 0 ? ` and ${others.length} more` : ''}`;
 
-/** Undefined if the server has no peers, or if all of them have this site's policies for these users. */
+/**
+ * Why the users cannot be enabled yet. Undefined if the server is mts, has no peers, or if all peers have this site's
+ * policies for these users.
+ */
 async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promise<Obstacle | undefined> {
   // Ask about a single user by name. For several, ask about all users at once: the response lists only those that
   // differ, but it makes each site read all of its users.
@@ -59,12 +62,12 @@ async function obstacleOf(calls: IdentityCalls, users: readonly string[]): Promi
   return differing.length > 0 ? { users: differing, reason: 'the sites differ' } : undefined;
 }
 
-/** An mts server needs no wait, because it sends its changes to each peer in their order. */
+/** An mts server needs no wait, because it sends its changes to each peer in the order in which they were made. */
 export async function mayBeMinio({ s3 }: IdentityCalls, signal?: AbortSignal): Promise<boolean> {
   return ['minio', 'unknown'].includes(await s3.identify(signal));
 }
 
-/** Throws unless all sites come to show the same policies for these users. */
+/** Waits until all sites show the same policies for these users. Throws if that takes longer than `waitMs`. */
 export async function awaitPeerPolicies(
   calls: IdentityCalls,
   users: readonly string[],
@@ -74,7 +77,8 @@ export async function awaitPeerPolicies(
   const deadlineMs = performance.now() + waitMs;
   let obstacle = await obstacleOf(calls, users).catch((error: unknown): Obstacle | undefined => {
     if (!isS3Error(error) || isRequired) return { users, reason: errorMessage(error) };
-    // The caller may not ask whether the server has peers. Refusing for that would also affect standalone servers.
+    // If the caller lacks permission to ask whether the server has peers, only warn. An error would also keep such a
+    // caller from enabling users on a server without peers.
     if (error.code === 'AccessDenied')
       return void notify?.(
         `If this server has peer sites, they may have former policies of ${named(users)}. Checking that needs admin:SiteReplicationInfo.`,

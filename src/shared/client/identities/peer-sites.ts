@@ -9,10 +9,11 @@ import type { SitesInfo, SitesStatus } from '../replication/types.js';
 import type { IdentityCalls } from './calls.js';
 import { mayBeMinio, type PeerWait } from './peer-policies.js';
 
-/** MinIO retries a peer that does not respond for minutes, which must not delay a revocation. */
+/** The time limit of a check. MinIO spends minutes retrying an unresponsive peer, which must not delay a revocation. */
 const LIMIT_MS = 15_000;
 /**
- * The policy whose status shows which sites respond. Every site has it, and the cost does not grow with its identities.
+ * The replication status of this policy shows which sites respond, because every site has the policy. Unlike a request
+ * for the full status, a request for one policy does not get slower with the number of identities.
  */
 const PROBED_POLICY = 'consoleAdmin';
 
@@ -21,7 +22,7 @@ export interface PeerReach {
   readonly peers: readonly string[];
   /** The peers that MinIO cannot reach, if that is known. */
   readonly offline?: readonly string[];
-  /** Why a change may not reach all of them now. */
+  /** Why a change may not reach all peers now. */
   readonly obstacle?: string | undefined;
 }
 
@@ -32,8 +33,8 @@ export interface Revocation extends PeerWait {
    */
   readonly isRevoking?: () => Promise<boolean>;
   /**
-   * True for disabling an account, the only change that is made while a peer is offline, because it can be repeated
-   * later.
+   * True if the change disables an account. That is the only revocation that is made even while a peer is offline,
+   * because it can be repeated once the peer is back.
    */
   readonly isDisabling?: boolean;
 }
@@ -121,8 +122,8 @@ export class PeerSites {
       };
     } catch (error) {
       outer?.throwIfAborted();
-      // The caller may not ask whether the server has peers. Continue, or the change would fail on standalone servers
-      // too.
+      // The server refused to say whether it has peers, for example because the caller lacks the permission. Report no
+      // obstacle, or that caller's changes would fail even on a server without peers.
       if (peers.length === 0 && isS3Error(error) && isRejectionStatus(error.status)) {
         if (error.code === 'AccessDenied')
           notify?.(

@@ -58,7 +58,7 @@ export class IdentityProviders {
     return this.#changed('POST', type, name, await this.calls.seal(kept));
   }
 
-  /** Returns the same as `add`. */
+  /** Returns true if the removal takes effect immediately, false if the server needs a restart. */
   remove(type: ProviderType, name: string): Promise<boolean> {
     return this.#changed('DELETE', type, name);
   }

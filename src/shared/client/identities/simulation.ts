@@ -1,6 +1,6 @@
 /** The request and response of the policy simulator. */
 
-/** Exactly one of `user`, `group`, `accessKey` and `anonymous`, and the request that they would send. */
+/** A request to simulate, and its sender: exactly one of `user`, `group`, `accessKey` and `anonymous` is set. */
 export interface SimulationQuestion {
   readonly user?: string | undefined;
   readonly group?: string | undefined;

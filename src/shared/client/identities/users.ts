@@ -1,4 +1,4 @@
-/** The server's own users. */
+/** The admin calls for the server's built-in users, as opposed to those of an identity provider. */
 import { isRejectionStatus } from '../../base/index.js';
 import { isS3Error } from '../errors.js';
 import type { IdentityCalls } from './calls.js';
@@ -16,7 +16,7 @@ export interface UserInfo {
 }
 
 export interface AdoptedRoot {
-  /** Settings and identities that were re-encrypted. */
+  /** The number of settings and identities that `adoptRoot` re-encrypted. */
   readonly documents: number;
   readonly accessKeys: number;
 }
@@ -39,8 +39,8 @@ export interface RetiredAccount {
 export interface RetiredAccounts {
   readonly accounts: readonly RetiredAccount[];
   /**
-   * Names whose list of former secret keys is damaged, or on a primary site that is offline. Any secret key may then be
-   * one that the account has had before.
+   * The accounts whose former secret keys are unknown: their list is damaged, or is kept on the primary site of a site
+   * replication, which is offline. Any secret key may then be one that the account has had before.
    */
   readonly unknown: readonly string[];
 }
@@ -49,8 +49,9 @@ export class Users {
   constructor(private readonly calls: IdentityCalls) {}
 
   /**
-   * Creates a user, or changes only the secret key of an existing one. Returns the user's status, unless the caller may
-   * not read it. MinIO requires a status in the request, so on MinIO such a caller also enables the user.
+   * Creates a user, or changes only the secret key of an existing one. Returns the user's status. If the caller lacks
+   * permission to read the status, mts leaves it unchanged and the result is undefined. MinIO requires a status in the
+   * request, so on MinIO such a caller also enables the user.
    */
   async add(accessKey: string, secretKey: string, wait: PeerWait = {}): Promise<AccountStatus | undefined> {
     const status = await this.info(accessKey).then(
@@ -95,7 +96,10 @@ export class Users {
     await this.calls.bytes('PUT', 'set-user-status', { query: { accessKey, status } });
   }
 
-  /** On a MinIO site, a disabled user is enabled only when the peers have the same policies. */
+  /**
+   * On MinIO with site replication, first waits until the peer sites have the same policies for a disabled user.
+   * Otherwise the user could regain former policies on a peer that has not received the current ones.
+   */
   async enable(accessKey: string, wait: PeerWait): Promise<void> {
     if (await mayBeMinio(this.calls)) {
       const user = await this.info(accessKey).catch(() => undefined);
@@ -111,14 +115,14 @@ export class Users {
     await this.awaitPeerPolicies(users ? names.filter((name) => users[name]?.status === 'disabled') : names, wait);
   }
 
-  /** Throws unless the peers of a MinIO site come to show the same policies for these users. */
+  /** Waits until the peers of a MinIO site show the same policies for these users. Throws if the wait times out. */
   awaitPeerPolicies(names: readonly string[], wait: PeerWait): Promise<void> {
     return awaitPeerPolicies(this.calls, names, wait);
   }
 
   /**
-   * Only mts has this call. Re-encrypts data from the former root credentials and moves their access keys to the
-   * current root user.
+   * Only mts has this call. Takes the former root credentials, re-encrypts the data that was encrypted with them, and
+   * moves the former root user's access keys to the current root user.
    */
   async adoptRoot(accessKey: string, secretKey: string): Promise<AdoptedRoot> {
     return this.calls.json('POST', 'mts/former-root', { body: await this.calls.seal({ accessKey, secretKey }) });
@@ -134,7 +138,7 @@ export class Users {
     return (await this.calls.json<{ keys: SshKey[] }>('GET', 'mts/ssh-keys', { query: { accessKey } })).keys;
   }
 
-  /** Empty if the server does not have them, or the caller may not list them. */
+  /** Like `sshKeys`, but empty on any failure, as when the server is not mts or the caller may not list the keys. */
   async visibleSshKeys(accessKey: string): Promise<readonly SshKey[]> {
     try {
       return (await this.calls.s3.runs(['mts'])) ? await this.sshKeys(accessKey) : [];

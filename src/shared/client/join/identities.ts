@@ -27,13 +27,13 @@ async function sharedIdentities({ s3 }: InspectedSite): Promise<ById> {
   return new Map((await identitiesOf(s3)).flatMap((one) => (one.isLocal === true ? [] : [[idOf(one), one]])));
 }
 
-/** Changes nothing. */
+/** Adds to `plan` the identities that the join would add, replace or remove. Changes nothing on any site. */
 export async function planIdentities(members: Sides['members'], joiner: Joiner, plan: JoinPlan): Promise<IdentityPlan> {
   const [member] = members;
   const [theirs, own] = await Promise.all([sharedIdentities(member), sharedIdentities(joiner)]);
   const kept = new Set<string>();
   for (const [id, identity] of theirs) {
-    // Releases differ in their built-in policies.
+    // Do not compare a built-in policy that was never edited on the joining site: its text differs between releases.
     const isBuiltIn = BUILT_IN.test(id) && joiner.history?.changedMs[id] === undefined;
     if (!isBuiltIn && !isDeepStrictEqual(identity.fields, own.get(id)?.fields))
       plan.note(joiner.name, own.has(id) ? 'identitiesReplaced' : 'identitiesAdded', id);

@@ -48,13 +48,14 @@ export class Join {
     readonly replicatesExpiry: boolean,
   ) {}
 
-  /** All methods throw JoinRefusal. */
+  /** Inspects the sites. This and all other methods of the class report failures as JoinRefusal. */
   static async of(clients: readonly S3[], options: JoinOptions): Promise<Join> {
     const sites = await Promise.all(clients.map((s3) => naming(s3, inspectSite(s3))));
     const sides = chooseSides(sites, options.returning);
     const replicatesExpiry =
       options.replicatesExpiry || sides.members[0].group.some((site) => site['replicate-ilm-expiry']);
-    // Without an mts site, the rules of MinIO apply.
+    // Only a current mts reports a `history`. If one takes part, check that each other site can replicate with it.
+    // Otherwise, leave it to the servers to accept or refuse the sites.
     if (sites.some(({ history }) => history !== undefined))
       for (const { s3, history } of sites)
         if (history === undefined) await naming(s3, requireJoinable(s3, { replicatesExpiry }));
@@ -62,8 +63,9 @@ export class Join {
   }
 
   /**
-   * The site to which the request that adds the sites is sent. If a joining site has buckets, it must be a current mts,
-   * because MinIO adds only sites without buckets. Throws JoinRefusal if there is none.
+   * The site to which the request that adds the sites is sent. If a joining site has buckets, the request must go to a
+   * current release of mts, because MinIO adds only sites without buckets. Throws JoinRefusal if no suitable site runs
+   * such a release.
    */
   get adder(): InspectedSite {
     const { members, joiners } = this.sides;
@@ -82,7 +84,11 @@ export class Join {
     return this.sides.joiners.filter((one) => !wasRemoved(this.sides, one)).map(({ name }) => name);
   }
 
-  /** Changes nothing. @param isComplete also counts what each side gains, which is only shown and decides nothing */
+  /**
+   * Computes what the join would change, without changing any site.
+   * @param isComplete also counts the buckets and versions that each side would receive. These counts are only for
+   * display, and do not affect whether the join is allowed.
+   */
   async plan({
     isComplete,
     limits,
@@ -168,7 +174,7 @@ function isBlank({ buckets, history }: InspectedSite): boolean {
   return history !== undefined && buckets.length + Object.keys({ ...history.peers, ...history.changedMs }).length === 0;
 }
 
-/** A site that cannot be aligned may join only if nothing on it conflicts with the members. */
+/** A site that cannot be aligned (MinIO or an older mts) may join only if nothing on it conflicts with the members. */
 function requireAligned(member: InspectedSite, joiner: Joiner, plan: JoinPlan): void {
   const remedy = `It does not run a current release of mts, so it cannot take over the members' state. ${REPLACE}`;
   if (joiner.isReturning && joiner.buckets.length > 0)

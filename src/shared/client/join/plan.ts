@@ -4,7 +4,7 @@
  * In a join, a site is added to a site replication, whose existing sites are the members. A returning site has
  * replicated with the members before, and is being added again. A quarantined version is removed from its bucket, but
  * kept on the drives so that an administrator can restore it. A gain is a change that takes nothing away from a site,
- * and a removal is one that needs a confirmation.
+ * and a removal is any change that the operator must confirm, even one that deletes nothing, such as `locksAdded`.
  */
 
 const EXAMPLES_MAX = 3;
@@ -36,7 +36,7 @@ export interface JoinChange {
   readonly effect: JoinEffect;
   readonly count: number;
   readonly examples: readonly string[];
-  /** The count stopped at its limit. */
+  /** True if counting stopped early to save time, so that the real number may be higher than `count`. */
   readonly isMinimum?: boolean;
 }
 
@@ -51,8 +51,9 @@ export class JoinPlan {
   readonly #changes = new Map<string, JoinChange>();
 
   /**
-   * @param doubtful the joining sites that are not known to have been removed from the members. The operator may have
-   * mixed up the aliases, so every change to such a site, except a gain, needs a confirmation.
+   * @param doubtful the joining sites that are not known to have been removed from this site replication earlier. The
+   * operator may have mixed up the aliases, so that the site whose data should prevail is the one that joins. Every
+   * change to such a site, except a gain, therefore needs a confirmation.
    * @param confirmed the `limits` of the plan that the operator has seen; recording more removals throws JoinRefusal
    */
   constructor(
@@ -109,7 +110,7 @@ export class JoinPlan {
   }
 }
 
-/** A join that cannot be made safely. The message names the way out. */
+/** A join that cannot be made safely. The message tells the operator what to do instead. */
 export class JoinRefusal extends Error {
   override readonly name = 'JoinRefusal';
 }

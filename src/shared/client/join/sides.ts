@@ -16,13 +16,16 @@ import { JoinRefusal } from './plan.js';
 export interface SiteHistory {
   /**
    * For each former peer, by deployment ID: whether this site stayed in the replication or left it when the two were
-   * separated. `*` stands for the peers that an earlier release did not record.
+   * separated. The key `*` stands for former peers whose IDs an earlier release of mts did not record.
    */
   readonly peers: Readonly<Record<string, 'stayed' | 'left' | ''>>;
-  /** Its keys are the stored identities, as `KIND NAME`. Only release 0.6 uses the times in this and in `removedMs`. */
+  /**
+   * The keys name the identities that the site has stored, as `KIND NAME`, such as `user alice`. Only mts 0.6 uses the
+   * times in `changedMs` and `removedMs`.
+   */
   readonly changedMs: Readonly<Record<string, number>>;
   readonly removedMs: Readonly<Record<string, number>>;
-  /** By bucket: the time from which a deletion applies to it. */
+  /** By bucket: the time since which it exists. A replicated deletion of that name from before then is ignored. */
   readonly liveMs: Readonly<Record<string, number>>;
 }
 
@@ -42,7 +45,7 @@ export interface Joiner extends InspectedSite {
 }
 
 export interface Sides {
-  /** The joining sites are compared with the first. */
+  /** The joining sites are compared with the first member. */
   readonly members: readonly [InspectedSite, ...InspectedSite[]];
   readonly joiners: readonly Joiner[];
 }
@@ -122,7 +125,7 @@ function membersOf({ group }: InspectedSite, listed: readonly InspectedSite[]): 
   return members;
 }
 
-/** Also true for sites with a common former peer, through which they have shared their data. */
+/** True if the sites have replicated with each other, or have shared their data through a common former peer. */
 function werePeers(one: InspectedSite, other: InspectedSite): boolean {
   const knows = ({ history }: InspectedSite, site: InspectedSite): boolean => {
     const theirs = Object.keys(site.history?.peers ?? { '*': '' });
@@ -134,8 +137,9 @@ function werePeers(one: InspectedSite, other: InspectedSite): boolean {
 }
 
 /**
- * For two sites that have replicated before, throws JoinRefusal unless it is clear that `first` stayed in use. Being
- * listed first is enough only if the sites' own records confirm it, or if `joiner` is empty.
+ * For two sites that have replicated before, throws JoinRefusal unless it is clear that `first` stayed in use. That is
+ * clear if neither site's `history` contradicts it, and one of these holds: a `history` confirms it, `first` still
+ * replicates with other sites, or `joiner` has no buckets.
  */
 function requireClear(first: InspectedSite, joiner: InspectedSite): void {
   const [own, theirs] = [first.history?.peers[joiner.deploymentID], joiner.history?.peers[first.deploymentID]];
@@ -152,7 +156,7 @@ function requireClear(first: InspectedSite, joiner: InspectedSite): void {
   );
 }
 
-/** True if the sites' own records show that the joining site was removed, and none of them shows the opposite. */
+/** True if some site's `history` shows that the joining site left the replication, and none shows the opposite. */
 export function wasRemoved({ members }: Sides, { history, deploymentID }: InspectedSite): boolean {
   const ofMembers = members.map((member) => member.history?.peers[deploymentID]);
   const own = members.map((member) => history?.peers[member.deploymentID]);

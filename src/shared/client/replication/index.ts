@@ -1,10 +1,11 @@
 /**
  * The calls of bucket replication and site replication.
  *
- * A returning site has replicated with the members before, and is being added again. A quarantined version is removed
- * from its bucket, but kept on the drives so that an administrator can restore it. Adding a site quarantines those of
- * its versions that the members, the existing sites, have deleted. A promotion makes a site the primary, whose
- * identities and buckets the other sites copy.
+ * In a join, a site is added to a site replication, whose existing sites are the members. A returning site has
+ * replicated with the members before, and is being added again. A join quarantines those versions on the added site
+ * that the members have deleted: it removes them from their bucket, but keeps them on the drives so that an
+ * administrator can restore them. A promotion makes a site the primary, whose identities and buckets the other sites
+ * copy.
  */
 import type { Confirmed } from '../../base/index.js';
 import { responseBytes } from '../admin/response.js';
@@ -114,9 +115,9 @@ export class ReplicationAdmin {
       readonly returning?: readonly string[];
       /** Confirms that the join quarantines versions or revokes access. */
       readonly allowRemovals?: boolean;
-      /** The join stops before it removes more than this plan. */
+      /** The plan that the operator has confirmed. The join stops before it removes more items than the plan lists. */
       readonly plan?: Confirmed<{ limits(allowsMoreQuarantined: boolean): string }>;
-      /** With `--yes`, further versions of a returning site may be quarantined. */
+      /** True with `--yes`. The join may then quarantine more versions of a returning site than `plan` lists. */
       readonly isUnattended?: boolean;
     },
   ): Promise<SitesResult> {
@@ -139,7 +140,7 @@ export class ReplicationAdmin {
     return this.#site('PUT', 'edit', query, await this.#calls.seal(site));
   }
 
-  /** The peers of a MinIO site, and whether it reaches them. An mts site shows none. */
+  /** The peers of a MinIO site, and whether it reaches them. For an mts site, the list of peers is empty. */
   peersOfMinio(signal: AbortSignal): Promise<PeerReach> {
     return new PeerSites(this.#calls).reach({ signal });
   }
@@ -153,8 +154,8 @@ export class ReplicationAdmin {
   }
 
   /**
-   * Promotes this site. It gives up the changes that only other sites have, but only if the confirmed plan has shown
-   * that the promotion needs force.
+   * Promotes this site. A forced promotion discards the changes that only other sites have, so the request is forced
+   * only if the plan that the operator confirmed has `needsForce`.
    */
   async promote({ needsForce }: Confirmed<PromotionPlan>): Promise<PromotionPlan> {
     return (
@@ -181,7 +182,10 @@ export class ReplicationAdmin {
     return aggregated?.siteResync?.resyncID ? aggregated.siteResync : undefined;
   }
 
-  /** A server responds to a change only when it has applied it to every bucket and identity. */
+  /**
+   * Sends a site replication call. A call with a body is a change. It gets the longer timeout (`isSlow`), because the
+   * server responds only after it has applied the change to every bucket and identity.
+   */
   #site<T>(method: 'GET' | 'PUT', path: string, query: Query, body?: Uint8Array): Promise<T> {
     const options = { query: { ...query, 'api-version': '1' }, ...(body && { body, attempts: 1, isSlow: true }) };
     return this.#calls.json(method, `site-replication/${path}`, options);

@@ -129,11 +129,11 @@ export interface SitesStatus {
   /** By deployment ID, for the sites that were compared. */
   readonly StatsSummary?: Readonly<Record<string, object>> | null;
   readonly mts?: {
-    /** Release 0.6 has none. */
+    /** The site whose identities and buckets the other sites copy, and their lag. mts 0.6 does not report it. */
     readonly primary?: PrimaryStatus;
     /**
-     * What the sites have yet to send each other after a join or a restore from a backup, and changes that this site or
-     * a peer has refused.
+     * Messages for the operator. They describe what the sites have yet to send each other after a site was added or
+     * restored from a backup, and the changes that this site or a peer has refused.
      */
     readonly waits?: readonly string[];
     /**
