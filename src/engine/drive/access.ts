@@ -3,7 +3,10 @@ import { constants, accessSync, lstatSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { isErrno } from '../../shared/base/index.js';
 
-/** The errno with which access to a path is denied: EPERM if even its owner may not change it. */
+/**
+ * Returns the errno with which access to a path is denied, or undefined if it is allowed. EPERM means that even the
+ * owner may not change the path.
+ */
 type AccessCheck = (path: string, isDirectory: boolean) => 'EACCES' | 'EPERM' | undefined;
 
 /**

@@ -1,6 +1,6 @@
 /**
- * Call counts, durations and errors of a drive. Counting a call costs a few additions, because the link to the drive's
- * thread measures the time anyway.
+ * Call counts, durations and errors of a drive. Counting a call costs only a few additions, because the code that sends
+ * calls to the drive's worker thread measures their duration anyway.
  */
 import type { DriveErrorCode } from '../../shared/base/index.js';
 
@@ -107,7 +107,7 @@ export class CallMeter {
 
   #rotate(nowMs: number): void {
     if (nowMs - this.#windowStartMs < WINDOW_MS) return;
-    // If a whole window has passed without a call, the counts of the last one are too old to keep.
+    // If the current window began two window lengths ago or earlier, its counts are too old to keep.
     this.#previous = nowMs - this.#windowStartMs < 2 * WINDOW_MS ? this.#recent : new Map<string, Counters>();
     this.#recent = new Map();
     this.#windowStartMs = nowMs;

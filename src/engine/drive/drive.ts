@@ -1,18 +1,18 @@
 /**
- * One drive, local or remote. The contract suite in test/support/contracts/drive.ts holds every implementation to these comments.
+ * One drive, local or remote. The contract suite in test/support/contracts/drive.ts holds every implementation to these
+ * comments.
  *
- * Names: a *volume* is a bucket or `.minio.sys`; a *path* is relative to its volume with `/` between components, none of
- * them empty, `.` or `..`. A call that breaks this is refused with `file-name-invalid`.
+ * Names: a *volume* is a bucket or the *system volume* `.minio.sys`; a *path* is relative to its volume with `/`
+ * between components, none of them empty, `.` or `..`. A call that breaks this is refused with `file-name-invalid`.
  *
- * Errors: calls reject with StorageErrors of the drive family only. A possible fault of the drive itself is
- * `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no response in time), never
- * `file-not-found`.
- * Every call ends within the drive's deadline, even when a system call hangs.
+ * Errors: calls reject only with StorageErrors whose code is a `DriveErrorCode`. A possible fault of the drive itself
+ * is `drive-faulty` (I/O error), `drive-not-found` (gone) or `drive-timeout` (no response in time), never
+ * `file-not-found`. Every call ends within the drive's deadline, even when a system call hangs.
  *
  * Terms: a write is a *transaction* that is *staged* (made durable, but invisible), *committed* (made visible) and
  * *settled* (cleaned up). A version's *data dir* holds its part files, which consist of *frames*: a bitrot hash and a
  * piece of a shard. The *heal journal* lists the changes that other drives of the erasure set have missed; it names
- * them by *slot*, their position in the set.
+ * those drives by *slot*, their position in the set. A *walk* lists the objects of a volume in key order.
  */
 import type { VersionSelection, XlVersionEntry } from '../../shared/format/index.js';
 import type { DiskHardware } from '../../shared/platform/index.js';
@@ -38,7 +38,10 @@ export interface DriveInfo {
   readonly isRootDevice: boolean;
   /** The type of the drive's file system, as `mount` prints it. */
   readonly fileSystem?: string | undefined;
-  /** The modification time of its format.json, once it has an ID. A node of release 0.6 does not report it. */
+  /**
+   * The modification time of the drive's format.json, once the drive has an ID. A node that runs mts 0.6 does not
+   * report it.
+   */
   readonly formattedMs?: number | undefined;
   /** Why the drive takes no writes at present. Never set by a drive that was opened read-only. */
   readonly refusesWrites?: 'read-only' | 'denied' | 'full';
@@ -48,11 +51,14 @@ export interface DriveInfo {
   readonly isKnocked?: true;
   /** Set if any local user can enter the drive's directory. */
   readonly admitsOthers?: true;
-  /** Set if the drive can stage a change of several versions. A node of release 0.6 cannot. */
+  /** Set if the drive can stage `SeveralChanges`. A node that runs mts 0.6 cannot. */
   readonly takesSeveral?: true;
 }
 
-/** In the system volume. Another server creates it to find out whether the drive is in use; see local/claims.ts. */
+/**
+ * The path of a file in the system volume. Another server creates it to find out whether the drive is in use; see
+ * local/claims.ts.
+ */
 export const LIVENESS_PROBE_PATH = 'mts/knock';
 
 /**
@@ -71,8 +77,8 @@ export interface VolumeInfo {
 }
 
 /**
- * The change of one version of an object. `put` inserts the entry into the object's xl.meta, replacing the
- * version with the same id; `remove` takes a version out, and the object with its last one.
+ * The change of one version of an object. `put` inserts the entry into the object's xl.meta, replacing the version with
+ * the same id. `remove` deletes a version, and deletes the object too if that was its last version.
  */
 export type OneChange = (
   | {
@@ -95,8 +101,9 @@ export type OneChange = (
       readonly kind: 'remove';
       readonly versionId: string;
       /**
-       * A client or a lifecycle rule deletes the version, as opposed to a heal or a move. If the version is on the list
-       * of lost versions, the drive then notes that it was deleted on purpose.
+       * Set if a client or a lifecycle rule deletes the version, as opposed to a heal or a move. If the drive has
+       * recorded the version as lost, that is, as having too few shards to be read, it then records that the version
+       * was deleted on purpose (see lost-mark.ts).
        */
       readonly isDeletion?: true;
     }
@@ -142,8 +149,8 @@ export interface ReadMetaOptions {
   /** False leaves the inline data out; the rest of the bytes are unchanged. */
   readonly inline: boolean;
   /**
-   * Allows the drive to return only these versions of a file that has many. The result must be parsed with
-   * `parseExcerpt`. A node of release 0.6 always sends the whole file.
+   * Allows the drive to return only these versions of an xl.meta that has many. The result must be parsed with
+   * `parseExcerpt`. A node that runs mts 0.6 always sends the whole file.
    */
   readonly only?: VersionSelection | undefined;
 }
@@ -194,12 +201,15 @@ export interface ShardWriter {
   abort(): Promise<void>;
 }
 
-/** Open data directory of one version. While it is open, a settle on this drive leaves its files readable. */
+/**
+ * The open data dir of one version. While it is open, its files stay readable, even if `settle` cleans up after a
+ * transaction that has replaced or removed the version.
+ */
 export interface DataReader {
   /**
-   * Fills `target` from `offset` of `part.<partNumber>`. `target` should lie in shared memory (else it is copied).
-   * A file that ends earlier is `frame-corrupt`, a missing one `file-not-found`. The memory is the drive's until this
-   * settles, or after a `HungCallError` until that call has ended.
+   * Fills `target` from `offset` of `part.<partNumber>`. `target` should lie in a SharedArrayBuffer (else the data is
+   * copied). A file that ends earlier is `frame-corrupt`, a missing one `file-not-found`. Do not reuse `target` until
+   * the promise settles, or, if it rejects with a `HungCallError`, until that error's `ended` resolves.
    */
   read(partNumber: number, offset: number, target: Uint8Array): Promise<void>;
   /**
@@ -213,22 +223,35 @@ export interface DataReader {
 export interface WalkOptions {
   /** Only keys (with `/` separators) that begin with this. */
   readonly prefix: string;
-  /** Start at the first key >= this; pushed down, so a page costs O(depth), not O(keys before it). */
+  /**
+   * Start at the first key >= this. The drive skips earlier directories without reading them, so a page costs O(depth),
+   * not O(keys before it).
+   */
   readonly from: string;
   /** False: entries one level below the prefix's last `/`, directories as prefixes ending in `/`. */
   readonly recursive: boolean;
   /**
-   * What to send for each object: xl.meta unchanged (`whole`), without inline data (`records`), a summary if that
-   * covers everything a listing shows (`brief`), or only its version headers (`headers`). The last two may come from a
-   * cache if the object's directory is unchanged.
+   * What to send for each object:
+   * - `whole`: its xl.meta unchanged.
+   * - `records`: its xl.meta without inline data.
+   * - `brief`: a summary if that covers everything that a listing shows, and otherwise the same as `records`.
+   * - `headers`: only its version headers.
+   *
+   * `brief` and `headers` may come from a cache if the object's directory is unchanged.
    */
   readonly detail: 'whole' | 'records' | 'brief' | 'headers';
-  /** Allows the drive to leave out all but the newest versions of a long history. Not for the detail `whole`. */
+  /**
+   * Allows the drive to return only the newest versions of an object that has many. Do not combine it with the detail
+   * `whole`.
+   */
   readonly latestOnly?: boolean;
   /** How many entries the consumer is likely to take; prefetching stops there. */
   readonly expected?: number;
   readonly signal?: AbortSignal;
-  /** Also measures the files of the keys after this one. Only for a recursive walk of `records` without a prefix. */
+  /**
+   * If set, the walk also measures the disk space of the keys that sort after this one. It requires a recursive walk
+   * with the detail `records` and without a prefix.
+   */
   readonly measureAfter?: string;
   /** Called before each batch of a walk that measures, and at its end. */
   readonly onMeasured?: (measured: Measured) => void;
@@ -286,8 +309,7 @@ export interface UploadFolder {
 export interface UploadFolders {
   readonly folders: readonly UploadFolder[];
   /**
-   * Some uploads do not record their key. This is the start time of the newest such upload in any bucket, unless
-   * `folders` includes it.
+   * Some uploads do not record their key. This is the start time of the newest such upload on the drive, in any bucket.
    */
   readonly newestUnnamedMs?: number;
 }
@@ -304,8 +326,8 @@ export interface Drive {
   /** Call statistics; undefined if they are not collected. */
   readonly calls?: DriveCalls | undefined;
   /**
-   * The drive's error counts and its disk's model and serial number. Only the instance that serves a local drive has
-   * them, and it keeps them while the drive fails.
+   * `record` has the drive's error counts, and `hardware` its disk's model and serial number. Only the `Drive` object
+   * that serves a local drive has them, and they remain available while the drive is failing.
    */
   readonly record?: DriveRecord | undefined;
   readonly hardware?: DiskHardware | undefined;
@@ -335,8 +357,8 @@ export interface Drive {
   readFile(volume: string, path: string): Promise<Uint8Array>;
   /**
    * Replaces a small file atomically and durably: temporary file, fdatasync, rename, fsync of the directory. Creates
-   * parent directories. With `isFormatting`, throws drive-foreign if the drive has a format.json, because the disk may
-   * have been swapped.
+   * parent directories. `isFormatting` means that the caller has found the drive unformatted. The call then throws
+   * drive-foreign if the drive has a format.json, because another disk may have been put in its place since.
    */
   writeFile(
     volume: string,
@@ -357,7 +379,10 @@ export interface Drive {
 
   /** Creates a part file of a transaction: `.minio.sys/tmp/<transaction>.<dataDir>/part.<number>`. Does not wait for the drive. */
   createPart(transaction: string, dataDir: string, partNumber: number): ShardWriter;
-  /** Creates a transaction's data directory, for part files that a request worker writes and syncs. Local drives only. */
+  /**
+   * Creates a transaction's data dir, for part files that a worker process writes and syncs itself instead of calling
+   * `createPart`. Only local drives have this method.
+   */
   reserveData?(transaction: string, dataDir: string): Promise<void>;
   /**
    * Makes the change and the transaction's part files durable, but not yet visible. Staging the same transaction again
@@ -374,12 +399,15 @@ export interface Drive {
     change: VersionChange,
     inPlaceOf?: string,
   ): Promise<StageResult>;
-  /** Makes a staged change visible by durable renames. Idempotent. `drive-timeout` if a later change was staged. */
+  /**
+   * Makes a staged change visible by durable renames. Idempotent. Rejects with `drive-timeout` if a later change of the
+   * object was staged.
+   */
   commit(transaction: string, options?: CommitOptions): Promise<void>;
   /**
-   * After the quorum: removes what the change replaced (or, for an uncommitted transaction, all it wrote and staged).
-   * Call it even if the drive may be offline: it then rejects, and `listStaged` cleans up later. Never rejects for
-   * files that are already gone.
+   * Ends a transaction once the caller knows whether it has reached write quorum. If it was committed, this removes
+   * what the change replaced; otherwise it removes all that the transaction wrote and staged. Call it even if the drive
+   * may be offline: it then rejects, and `listStaged` cleans up later. Never rejects for files that are already gone.
    */
   settle(transaction: string): Promise<void>;
   /** Hands a staged transaction to the next `listStaged`, because its writer has disconnected. */
@@ -405,13 +433,15 @@ export interface Drive {
 
   /**
    * The folders that may hold multipart uploads of keys with this prefix, in any order. An upload that does not record
-   * its key is found only if the prefix is the whole key. Undefined while the drive is still reading records: call again.
+   * its key is found only if the prefix is the whole key. Undefined while the drive is still reading the uploads'
+   * metadata to build its index: call again.
    */
   findUploads(bucket: string, prefix: string): Promise<UploadFolders | undefined>;
 
   /**
-   * @param onlyPart number of the part, if the version has exactly one: an open file then keeps the data readable
-   * @param isDeferrable a remote drive may open it some milliseconds later, or with the first read
+   * @param onlyPart the part's number, if the version has exactly one part. The drive can then keep the data readable
+   * simply by holding that file open.
+   * @param isDeferrable true if a remote drive may open the data dir some milliseconds later, or with the first read
    */
   openData(volume: string, path: string, dataDir: string, onlyPart?: number, isDeferrable?: boolean): DataReader;
   /** Size of each part file, -1 if it is missing. */
@@ -440,7 +470,10 @@ export interface Drive {
    */
   walk(volume: string, options: WalkOptions): AsyncIterable<WalkEntry[]>;
 
-  /** Passes over files outside the buckets, in steps of a few milliseconds. It follows no symbolic link or mount. */
+  /**
+   * Measures or removes files outside the buckets, as `options` says, in steps of a few milliseconds. It follows no
+   * symbolic link or mount.
+   */
   sweep(options: SweepOptions): AsyncIterable<SweepStep>;
   /**
    * Checks or moves a data dir that no metadata names. The directory is not moved if this drive's metadata names it or

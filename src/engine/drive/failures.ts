@@ -1,6 +1,7 @@
 /**
- * What an operating system error means for a drive. Anything not known to be harmless counts as a faulty drive, never as
- * a missing file: a missing file makes the store forget data, a faulty drive only makes it try another.
+ * What an operating system error means for a drive. An errno that is not listed in CODES counts as a faulty drive,
+ * never as a missing file. The object store takes a missing file as evidence that the data does not exist, whereas a
+ * faulty drive only makes it try another drive.
  */
 import { StorageError, toError, type DriveErrorCode } from '../../shared/base/index.js';
 import { accessHint } from './access.js';

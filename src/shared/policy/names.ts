@@ -1,7 +1,7 @@
 /** Validates names and keys by the rules of MinIO, which can open the same drives. */
 import { StorageError } from '../base/index.js';
 
-/** Lengths are counted in UTF-8 bytes, so two non-ASCII characters are long enough. */
+/** Lengths are counted in UTF-8 bytes, so two non-ASCII characters already reach the minimum of 3. */
 const ACCESS_KEY = { min: 3, max: 20 };
 const SECRET_KEY = { min: 8, max: 40 };
 export const USER_SECRET_LENGTH_MAX = 1024;
@@ -56,7 +56,9 @@ export function checkSecretKey(secret: string, max = SECRET_KEY.max): void {
     throw new StorageError('secret-key-invalid', `A secret key must have ${SECRET_KEY.min} to ${max} characters`);
 }
 
-/** Names are parts of paths. Throws name-invalid. */
+/**
+ * Checks that a name can be part of the path under which its user, group, key or policy is stored. Throws name-invalid.
+ */
 export function checkName(kind: string, name: string): void {
   const parts = name.split('/');
   if (name.trim() !== name || parts.some((part) => part === '' || part === '.' || part === '..'))

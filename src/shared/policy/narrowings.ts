@@ -1,7 +1,9 @@
 /**
- * Finds the statements of a stored policy that grant less by AWS's rules than they do on MinIO.
+ * Finds the statements of a stored policy that grant less by AWS's rules, which this server applies by default, than
+ * they do on MinIO.
  *
- * A narrowing is one such statement. Where possible, it comes with corrected statements that restore its meaning.
+ * A narrowing is one such statement. Where possible, it comes with corrected statements that restore the meaning that
+ * it has on MinIO.
  */
 import { tryParseJson, type StepBudget } from '../base/index.js';
 import type { AccessRequest } from './access-request.js';
@@ -19,9 +21,12 @@ import type { Matching, Rules } from './variables.js';
 export interface Narrowing {
   /** The position in `Statement`, from 0. */
   readonly statement: number;
-  /** What changes. */
+  /** How the statement's effect differs from its effect on MinIO. */
   readonly reason: string;
-  /** The statements that replace it: none if it is to be removed; undefined if no statement has its former meaning. */
+  /**
+   * The statements to write instead. Empty if the statement is to be removed; undefined if no replacement is known that
+   * means what the statement means on MinIO.
+   */
   readonly corrected?: readonly object[] | undefined;
   /** The position, reason and correction as one text for a log line or a report, without a final period. */
   readonly text: string;
@@ -89,7 +94,10 @@ const ALWAYS_PRESENT = /^aws:(?:SourceIp|SecureTransport|CurrentTime|EpochTime|p
 const MULTIVALUED = /^(?:s3:RequestObjectTagKeys|\w+:groups|jwt:.*)$/;
 
 class Analysis {
-  /** By the actions of a statement: most statements of a large policy have the same ones. */
+  /**
+   * Caches the action pairs for which `#isChanged` is true. The key is a statement's effect and actions, which most
+   * statements of a large policy share.
+   */
   readonly #changedActions = new Map<string, readonly (readonly [string, string])[]>();
 
   constructor(
@@ -147,8 +155,8 @@ class Analysis {
   }
 
   /**
-   * Finds the admin and KMS actions that a Deny now applies to. MinIO exempted them if the Deny had a NotResource for
-   * all buckets.
+   * Finds the admin and KMS actions that a Deny applies to by AWS's rules but not by MinIO's. MinIO exempts them if the
+   * Deny has a NotResource for all buckets.
    */
   #serverDenial(statement: Statement, correction: Correction): readonly string[] {
     const denied = (statement.notResources.length === 0 ? [] : SERVER_ACTIONS).filter(
@@ -203,7 +211,7 @@ class Analysis {
     return checked.some(names) && !namesByAws(statement);
   }
 
-  /** True if another statement grants the action wherever this one did. */
+  /** True if another statement grants the action by AWS's rules wherever this statement grants it on MinIO. */
   #isGrantedBeside(statement: Statement, [standIn, action]: readonly [string, string]): boolean {
     const scopeOf = ({ resources, notResources, conditions }: Statement): string =>
       JSON.stringify([action.startsWith('s3:') && [resources, notResources], conditions.map(({ source }) => source)]);
@@ -228,7 +236,7 @@ class Analysis {
     const buckets = [
       ...new Set([...resources, ...notResources].filter(({ kind }) => kind === 's3').map(bucketOf)),
     ].filter((bucket) => {
-      // A statement that names a bucket by its name has the same meaning for it by both rules.
+      // If the statement lists the bucket's own ARN, without wildcards or variables, AWS's and MinIO's rules agree.
       if (patterns.has(bucket) && isLiteral(bucket)) return false;
       const name = bucket.replace(VARIABLES_AND_WILDCARDS, 'x');
       const differing = [true, false].flatMap((isChange) => {
@@ -252,8 +260,10 @@ class Analysis {
   }
 
   /**
-   * The actions that no statement of the policy grants on the request's bucket.
-   * @param isOneBucket false if that bucket stands for a pattern, of which a NotResource can exclude other buckets
+   * The actions that no unconditional statement of the policy grants on the request's bucket.
+   * @param isOneBucket false if the request's bucket is only a sample for a pattern such as `logs-*`. An Allow with a
+   * NotResource is then ignored, because it may cover the sample and still exclude other buckets that match the
+   * pattern.
    */
   #notGranted(actions: readonly string[], request: AccessRequest, isOneBucket: boolean): readonly string[] {
     const grants = this.statements.filter(
@@ -275,16 +285,19 @@ class Analysis {
       if (this.#grantsMoreWith(statement, condition, unqualified)) correction.giveUp();
       else correction.replaceCondition(condition.source, unqualified.source);
     }
-    // Dropping `ForAllValues:` or `ForAnyValue:` does not restore MinIO's meaning. Then either the condition of an
-    // Allow always held on MinIO, so it is removed, or that of a Deny failed for an absent key, so the Deny must
-    // require the key.
+    // The remaining branches handle a condition that is still stricter than on MinIO without its `ForAllValues:` or
+    // `ForAnyValue:`. In an Allow, such a condition always holds on MinIO, so it is removed. In a Deny, it fails on
+    // MinIO if the key is absent, so the corrected Deny requires the key. A Deny with a Null condition is removed
+    // instead.
     else if (!statement.isDeny) correction.replaceCondition(condition.source, undefined);
     else if (plain === 'Null') correction.remove();
     else correction.addCondition(['Null', key, ['false']]);
     return [`${operator} on ${key} follows AWS's rules for an absent key and for several values`];
   }
 
-  /** True if the statement allows a request with the replacement that MinIO refused with the condition. */
+  /**
+   * True if `replacement` would make the statement allow a request that it does not allow on MinIO with `condition`.
+   */
   #grantsMoreWith({ isDeny }: Statement, condition: Condition, replacement: Condition): boolean {
     const [, key, [first]] = condition.source;
     const samples = [[], ...(MULTIVALUED.test(condition.key) ? [[sampleOf(first), '\0']] : [])];
@@ -296,7 +309,10 @@ class Analysis {
     });
   }
 
-  /** Tries the condition with the key absent, and with values that it does and does not list. */
+  /**
+   * True if the condition makes the statement grant less by AWS's rules than by MinIO's. Two sample requests are tried,
+   * where the key permits them: one without the key, and one with two values, of which the condition lists only one.
+   */
   #isStricter(
     { isDeny, principals, conditions }: Statement,
     { source: [, key, [first]], key: plain, holds }: Condition,

@@ -1,4 +1,4 @@
-/** The addresses and CIDR ranges of conditions. */
+/** Normalizes the IP addresses and CIDR ranges in policy conditions. */
 import { isIP } from 'node:net';
 
 const MAPPED_IPV4 = /^::ffff:(\w+):(\w+)$/;

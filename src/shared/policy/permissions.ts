@@ -1,4 +1,7 @@
-/** Texts that are equal for policies with the same meaning, whichever server has formatted them. */
+/**
+ * Compares policies by meaning. A policy is converted to canonical strings, which do not depend on how a server has
+ * formatted it.
+ */
 import { networkOf } from './networks.js';
 import { S3 } from './resources.js';
 
@@ -11,7 +14,7 @@ function statementsOf(policy: unknown): Json[] {
   return listOf(document?.['Statement']) as Json[];
 }
 
-/** True if the first policy has an Allow that the second lacks, or lacks one of its Deny statements. */
+/** True if `policy` has an Allow that `other` lacks, or if `other` has a Deny that `policy` lacks. */
 export function grantsMore(policy: unknown, other: unknown): boolean {
   const exceeds = (one: unknown, limit: unknown, effect: string): boolean => {
     const known = new Set(policyPermissions(limit));
@@ -21,7 +24,10 @@ export function grantsMore(policy: unknown, other: unknown): boolean {
   return exceeds(policy, other, 'Allow') || exceeds(other, policy, 'Deny');
 }
 
-/** One text for each action and resource of each statement, because servers merge and reorder statements. */
+/**
+ * One canonical string for each pair of action and resource in each statement. Whole statements cannot be compared,
+ * because servers merge and reorder them.
+ */
 export function policyPermissions(policy: unknown): string[] {
   const permissions = statementsOf(policy).flatMap(({ Action, Resource, ...rest }) => {
     const others = canonicalJson({
@@ -39,15 +45,18 @@ export function policyPermissions(policy: unknown): string[] {
 }
 
 /**
- * Gives `*`, and the `**` that MinIO stores for it, the form that it equals for this action: no resource for KMS, and
- * the ARN of all buckets for S3 and admin actions. For any other action it stays `*`.
+ * Normalizes the resource `*`, which MinIO stores as `**`. It becomes the empty string for a KMS action, the ARN of all
+ * buckets for an S3 or admin action or the action `*`, and `*` for any other action. Other resources are unchanged.
  */
 function canonicalResource(action: string, resource: string): string {
   if (resource !== '*' && resource !== '**') return resource;
   return action.startsWith('kms:') ? '' : /^(?:s3:|admin:|\*$)/.test(action) ? `${S3}*` : '*';
 }
 
-/** A list of one equals its item, and an empty list or object equals none. */
+/**
+ * A canonical string for a value. A list with one item gives the same string as the item, and an empty list or object
+ * gives the same string as a missing value.
+ */
 function canonicalJson(value: unknown): string {
   if (value === undefined || value === null) return '';
   if (Array.isArray(value)) return [...new Set(value.map(canonicalJson))].sort().join('|');

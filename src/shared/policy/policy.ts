@@ -18,7 +18,7 @@ export interface Statement {
   readonly resources: readonly Resource[];
   readonly notResources: readonly Resource[];
   readonly conditions: readonly Condition[];
-  /** undefined in an identity policy, which applies to that identity. */
+  /** undefined in an identity policy, which applies to the identity that has the policy. */
   readonly principals: readonly string[] | undefined;
 }
 
@@ -26,7 +26,7 @@ export interface Policy {
   readonly statements: readonly Statement[];
   /** Where each statement is in the document, and how it is written there. */
   readonly sources?: ReadonlyMap<Statement, { readonly position: number; readonly document: unknown }>;
-  /** For explaining decisions. */
+  /** Identifies the policy when the server explains why it allowed or denied a request. */
   readonly origin?: { readonly kind: 'policy' | 'session' | 'bucket'; readonly name: string };
 }
 
@@ -62,9 +62,9 @@ const DENY_ALL: Statement = {
 };
 
 /**
- * Like `parsePolicy`, for a stored policy: older releases accepted policies that are now rejected, and MinIO still
- * applies them. An unparsable Allow grants nothing; an unparsable Deny denies everything, because its intended scope is
- * unknown. Throws policy-invalid.
+ * Like `parsePolicy`, but lenient. A stored policy may fail the checks of `parsePolicy`, because an older release
+ * accepted it, and MinIO still applies such a policy. An unparsable Allow grants nothing; an unparsable Deny denies
+ * everything, because its intended scope is unknown. Throws policy-invalid.
  */
 export function parseStoredPolicy(document: unknown): Policy {
   return parse(document, (fields) => {
@@ -99,7 +99,10 @@ export function parseBucketDenials(document: unknown): Policy {
   });
 }
 
-/** The statements of a stored policy by their positions; undefined for one that has no effect. */
+/**
+ * The statements of a stored policy, in the order of the document. An unparsable Allow, which has no effect, is
+ * undefined.
+ */
 export function parseEachStatement(document: unknown, isOfBucket: boolean): readonly (Statement | undefined)[] {
   const statements = isRecord(document) ? fieldsOf(document)('Statement') : undefined;
   return (Array.isArray(statements) ? statements : []).map((value: unknown) => {
@@ -116,7 +119,10 @@ export function parseEachStatement(document: unknown, isOfBucket: boolean): read
   });
 }
 
-/** The statements of a bucket policy whose principal is a service, such as access logging. Throws policy-invalid. */
+/**
+ * Parses the part of a bucket policy that has the statements for services, such as access logging. That part is stored
+ * as a separate document. Throws policy-invalid.
+ */
 export function parseServicePolicy(document: unknown, bucket: string): Policy {
   return parse(document, (fields) => bucketStatementOf(fields, bucket, true));
 }
@@ -134,8 +140,8 @@ function bucketStatementOf(fields: Fields, bucket: string, isForServices: boolea
 }
 
 /**
- * True for what consoles send for an access key without its own policy, and for what MinIO turns that into: `null`,
- * `{}`, `{"Version":"","Statement":null}`.
+ * True for a document that means "this access key has no policy of its own": `null`, `{}` or
+ * `{"Version":"","Statement":null}`. Consoles send such a document, or MinIO converts theirs into one.
  */
 export function isNoPolicy(document: unknown): boolean {
   if (document === null) return true;

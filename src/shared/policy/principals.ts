@@ -20,7 +20,10 @@ interface Signer {
 
 export interface PrincipalNames {
   readonly exact: readonly string[];
-  /** The names from LDAP, in lower case, because an LDAP server accepts a login name in any case. */
+  /**
+   * The names from LDAP, which are the login names and DNs of the user and the DNs of their groups. They are in lower
+   * case, because an LDAP server accepts a login name in any case.
+   */
   readonly ofDirectory: readonly string[];
 }
 
@@ -43,7 +46,10 @@ export function principalNames({ accessKey, user, groups, claims }: Signer): Pri
   return { exact, ofDirectory: [...names, ...groups.filter((group) => group.includes('='))].map(folded) };
 }
 
-/** The names that a principal stands for. Users have no paths here, so the path in an ARN is optional. */
+/**
+ * The name patterns that a principal stands for. This server's users have no IAM paths, so `user/team/ada` in an ARN
+ * matches the user `ada` as well as the user `team/ada`.
+ */
 function patternsOf(principal: string): readonly string[] {
   if (ACCOUNT_ARN.test(principal)) return ['*'];
   const [, name] = USER_ARN.exec(principal) ?? [];

@@ -3,7 +3,7 @@ import { matchesWildcard } from '../base/index.js';
 import { ACTION_NAMES } from './actions.js';
 import { isPublic, type Policy } from './policy.js';
 
-/** Conditions and denials are ignored, as in `isPublic`. */
+/** Classifies the Allow statements for anonymous users. Conditions and Deny statements are ignored. */
 export function publicAccess({ statements }: Policy): 'none' | 'read' | 'write' | 'read-write' {
   const open = statements.filter((statement) => isPublic({ statements: [statement] }));
   const allowed = [...ACTION_NAMES]

@@ -14,7 +14,7 @@ export function refuse(problem: string, ...path: Path): never {
   throw new PolicyError(new SchemaError(problem, path));
 }
 
-/** Reads one part of a document; errors then have its path as a prefix. */
+/** Calls `read`, which parses the part of a document at `path`, and prepends `path` to the path of its PolicyError. */
 export function within<T>(path: Path, read: () => T): T {
   try {
     return read();

@@ -1,6 +1,8 @@
 /**
- * Strict validation of new policies. Stored policies are read by the lenient parser in policy.ts alone, so whatever a server
- * once accepted keeps loading. The result is the form that MinIO stores: lists for single values, no empty fields.
+ * Strict validation of new policies. The validated document has the form that MinIO stores: lists for single values, no
+ * empty fields.
+ *
+ * Stored policies are read only by the lenient parser in policy.ts, so whatever a server once accepted keeps loading.
  */
 import { isRecord, shortened, suggestion } from '../base/index.js';
 import { defineSchema, readJson, SchemaError, validate, type SchemaOutput } from '../encoding/index.js';
@@ -26,11 +28,11 @@ const POLICY_LENGTH_MAX = 256 * 1024;
 export const BUCKET_POLICY_BYTES_MAX = 20 * 1024;
 /** MinIO's limit for the policy of an access key. */
 export const KEY_POLICY_LENGTH_MAX = 4096;
-/** The limit for statements, actions, resources, condition keys and values together. */
+/** The limit for a policy's total number of statements, actions, resources, condition keys and values. */
 const ELEMENTS_MAX = 20_000;
 /** Actions with wildcards are limited, because validation compares each with every known action. */
 const WILDCARD_ACTIONS_MAX = 1000;
-/** The values of a condition are the deepest elements. */
+/** The nesting depth of a condition's values, which are the deepest elements of a valid policy. */
 const DEPTH_MAX = 6;
 /** The limit for the JSON as it was sent, with its white space. */
 const INPUT_BYTES_MAX = 4 * POLICY_LENGTH_MAX;
@@ -47,7 +49,8 @@ function isBounded(document: unknown): boolean {
     if (typeof value !== 'object' || value === null) return true;
     return (Array.isArray(value) ? value : Object.values(value)).every((member) => fits(member, depth + 1));
   };
-  // Allow one level too many here, so that the schema reports it with its path.
+  // Starting at -1 lets a document pass that is one level too deep. The schema then refuses it with a better error,
+  // which names the path of the value.
   return fits(document, -1);
 }
 
@@ -95,7 +98,10 @@ const documentSchema = defineSchema((v) =>
 type SentStatement = SchemaOutput<typeof statementSchema>;
 type SentDocument = SchemaOutput<typeof documentSchema>;
 
-/** For documents that contain policies. `bucket` is undefined for the policy of an identity. */
+/**
+ * The schema of a policy, which can also be embedded in the schema of a larger document. `bucket` is undefined for the
+ * policy of an identity.
+ */
 export const policySchema = (bucket?: string): ReturnType<typeof defineSchema<PolicyDocument>> =>
   defineSchema((v) =>
     v.pipe(
@@ -135,8 +141,9 @@ export function validatePolicy(input: unknown, bucket?: string): PolicyDocument 
 }
 
 /**
- * Accepts a policy that site replication has received from another site. One that would be refused as a new policy
- * stays as it is, because it is already in effect there. Throws policy-invalid for a document that is no policy at all.
+ * Accepts a policy that site replication has received from another site. A policy that `validatePolicy` refuses is
+ * returned unchanged, because it is already in effect on the other site. Throws policy-invalid for a document that is
+ * no policy at all.
  */
 export function heldPolicy(input: unknown, bucket?: string): PolicyDocument {
   try {
@@ -188,7 +195,10 @@ function storedForm(statement: SentStatement): Members {
   };
 }
 
-/** A misspelt name never matches, which widens a Deny or a negated Allow without any error. */
+/**
+ * Refuses unknown actions and policy variables, and malformed tag keys. A misspelt name never matches, so without any
+ * error a Deny would deny too little, and an Allow with NotAction or NotResource would grant too much.
+ */
 function checkNames(statement: SentStatement): void {
   for (const field of ['Action', 'NotAction'] as const)
     for (const [index, action] of statement[field].entries())

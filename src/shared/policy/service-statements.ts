@@ -7,9 +7,9 @@ import { isServiceKey } from './action-keys.js';
 type Members = Readonly<Record<string, unknown>>;
 
 interface Parts {
-  /** undefined where nothing is left of the document. */
+  /** The policy without its statements for services; undefined if it has only such statements. */
   readonly ofUsers: unknown;
-  /** undefined where it has no statement for services. */
+  /** The policy with only its statements for services; undefined if it has none. */
   readonly ofServices: unknown;
 }
 

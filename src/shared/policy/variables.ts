@@ -13,14 +13,17 @@ export interface Matching {
   readonly budget: StepBudget;
 }
 
-/** A name ends at the next `$`, so that many unclosed variables do not take quadratic time. */
+/**
+ * A variable's name cannot extend past the next `$`, so that a text with many unclosed `${` does not take quadratic
+ * time.
+ */
 const VARIABLE = /\$\{(\$|[^$}]*)\}/g;
 const WITH_DEFAULT = /^([^,]+), ?'(.*)'$/s;
 /**
  * What the lookup of a condition key costs, in steps of the evaluation budget. A step is about one compared character.
  */
 export const LOOKUP_STEPS = 100;
-/** What `literal` can cost for each character. */
+/** The most steps that `literal` costs for each character. */
 const ESCAPE_STEPS = 3;
 
 /**
@@ -40,7 +43,10 @@ function valueOf(name: string, { rules, conditionValues }: Matching): string | u
   return isConditionKey(key.split('/', 1)[0] ?? '') ? conditionValueOf(conditionValues, key)[0] || fallback : undefined;
 }
 
-/** undefined if the text can match nothing: by AWS's rules, when a variable has no value. MinIO leaves it in place. */
+/**
+ * Replaces the variables in the text by their values. If a variable has no value, MinIO's rules leave it in the text.
+ * By AWS's rules the text then matches nothing, and the result is undefined.
+ */
 export function substituted(
   text: string,
   matching: Matching,

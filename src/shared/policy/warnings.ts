@@ -8,9 +8,12 @@ import type { Rules } from './variables.js';
 /** Called for each policy that is loaded or stored. `subject` names it: `policy "readers"`. */
 export type PolicyListener = (subject: string, document: unknown, kind?: 'bucket' | 'session') => void;
 
-/** The most warnings of one kind: about source addresses, named principals, or short-lived session policies. */
+/**
+ * The limit for each of three kinds of warnings: about `aws:SourceIp`, about an Allow for a named principal, and about
+ * session policies that grant less than on MinIO.
+ */
 const WARNINGS_MAX = 20;
-/** Beyond this many subjects, a warning may be repeated. */
+/** After warning about this many policy versions, `narrowingWarning` forgets them all and may repeat a warning. */
 const REMEMBERED_MAX = 10_000;
 
 interface WarningSettings {
@@ -72,7 +75,10 @@ function namedAllowWarning(log: Log): PolicyListener {
   };
 }
 
-/** Without trusted proxies the server cannot tell a client's address from a proxy's. Warns once for each policy. */
+/**
+ * Warns once for each policy that uses `aws:SourceIp`, because without trusted proxies the server cannot tell a
+ * client's address from a proxy's.
+ */
 function sourceIpWarning(log: Log): PolicyListener {
   const warned = new Set<string>();
   return (subject, document) => {

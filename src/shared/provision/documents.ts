@@ -37,13 +37,19 @@ export const statementsOf = (policy: Json = {}): Json[] => [policy['Statement'] 
 
 export const denialsOf = (policy?: Json): Json[] => statementsOf(policy).filter(({ Effect }) => Effect !== 'Allow');
 
-/** A policy without statements differs from no policy, because it allows an access key nothing. */
+/**
+ * True if two policies have the same meaning. `{}` stands for no policy, which differs from a policy without
+ * statements: an access key with no policy has all permissions of its user, and one with an empty policy has none.
+ */
 export const isSamePolicy = (a: Json = {}, b: Json = {}): boolean =>
   a === b ||
   unordered(a) === unordered(b) ||
   (statementsOf(a).length > 0 && policyPermissions(a).join('\n') === policyPermissions(b).join('\n'));
 
-/** The statements that say something which the others do not. */
+/**
+ * The items of `statements` that have a combination of effect, action, resource, principal and conditions that no item
+ * of `others` has.
+ */
 export function notAmong(statements: readonly Json[], others: readonly Json[]): Json[] {
   const known = new Set(policyPermissions({ Statement: others }));
   return statements.filter((Statement) => policyPermissions({ Statement }).some((text) => !known.has(text)));
@@ -52,7 +58,7 @@ export function notAmong(statements: readonly Json[], others: readonly Json[]): 
 export interface PolicyUpdate {
   readonly subject: string;
   readonly entry: readonly [section: 'buckets' | 'policies', name: string];
-  /** Undefined for a named policy. */
+  /** The bucket of a bucket policy. Undefined for an IAM policy. */
   readonly bucket?: string;
   readonly before: Json;
   readonly after: Json;

@@ -1,4 +1,4 @@
-/** Writes the provisioning file of an existing server. */
+/** Generates a provisioning file that declares the buckets and identities of an existing server. */
 import { isRecord, mapParallel, UsageError } from '../base/index.js';
 import { BUILT_IN_DOCUMENTS } from '../policy/index.js';
 import { writeYaml } from '../yaml/index.js';
@@ -39,7 +39,8 @@ export async function exportServer(target: Target): Promise<Export> {
   const document: Record<string, Json[]> = {};
   for (const section of SECTION_NAMES)
     for (const [name, entry] of (sections[section] ?? []).toSorted(([a], [b]) => (a < b ? -1 : 1))) {
-      // An empty list stays, so that a later attachment or member shows as a difference.
+      // Export empty lists too. An omitted `policies` or `members` is not compared, so a policy or member that is added
+      // on the server later would not show as a difference from the file.
       const fields = Object.entries(entry).filter(
         ([field, value]) => Array.isArray(value) || ifSet(field, value) !== undefined,
       );
@@ -65,7 +66,10 @@ function escaped(value: unknown): unknown {
   return Object.fromEntries(members.map(([name, member]) => [escapeReferences(name), escaped(member)]));
 }
 
-/** The root user can be recognized only if it is the caller. To others, its keys look like those of a removed user. */
+/**
+ * The root user can be recognized only if the export runs with root credentials. With other credentials, the root
+ * user's access keys look like those of a removed user.
+ */
 const isRoot = ({ caller }: ServerIdentities, user: string): boolean => caller.kind === 'root' && caller.user === user;
 
 /** Leaves out unchanged built-in policies, expired keys, and references to entries that no longer exist. */

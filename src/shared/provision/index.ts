@@ -1,6 +1,7 @@
 /**
- * provision: makes a server match a file of buckets, policies, users, groups and access keys, and writes that file for
- * an existing server. It uses only the S3 and admin APIs, and keeps no state. Import it on first use.
+ * provision: makes a server match a file of buckets, policies, users, groups and access keys, and writes such a file
+ * for an existing server. It uses only the S3 and admin APIs, and keeps no state. Load this module with a dynamic
+ * `import()` when it is first needed.
  */
 export { exportServer } from './export.js';
 export { readProvisioningFile, type ProvisioningFile } from './file/read.js';

@@ -1,5 +1,6 @@
 /**
- * Finds a step that the server would refuse to the caller, because a run that stops halfway can leave users denied.
+ * Checks before a run that the caller has the permissions for all of its steps. A run that stops halfway can leave
+ * users with a temporary policy that denies them everything.
  *
  * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
  * The caller is the account whose credentials apply the file. A run makes its requests (steps) in stages, one stage
@@ -19,13 +20,19 @@ const ATTACHING: readonly Need[] = [
   { action: 'admin:AttachUserOrGroupPolicy' },
   { action: 'admin:UpdatePolicyAssociation' },
 ];
-/** Actions with a condition key whose value is known only in the real request, so that they cannot be predicted. */
+/**
+ * Actions that have a condition key of their own (OWN_KEYS), whose value is known only in the real request. If the
+ * caller's policies use such a key, the server cannot tell in advance whether it will allow the action.
+ */
 const WITH_OWN_KEYS = /:(?:CreateBucket|CreateServiceAccount|UpdateServiceAccount)$/;
 const OWN_KEYS = /:(?:LocationConstraint|DurationSeconds)"/i;
 
 const keyOf = ({ action, bucket = '' }: Need): string => `${action} ${bucket}`;
 
-/** The answers of an mts server, by `keyOf`. Undefined if the server cannot be asked. */
+/**
+ * Asks an mts server whether the caller has each permission. The result is by `keyOf`, or undefined if the server
+ * refuses or does not implement the request.
+ */
 async function askServer({ admin }: Target, needs: readonly Need[]): Promise<Map<string, boolean> | undefined> {
   const distinct = [...new Map(needs.map((need) => [keyOf(need), need])).values()];
   const parts = await mapParallel(inGroupsOf(QUESTIONS_MAX, distinct), CONCURRENCY, (part) =>
@@ -36,7 +43,10 @@ async function askServer({ admin }: Target, needs: readonly Need[]): Promise<Map
   return new Map(distinct.map((need, index) => [keyOf(need), allowed[index] === true]));
 }
 
-/** The statement as favorable to the caller as possible, because a client cannot evaluate conditions and variables. */
+/**
+ * Rewrites a statement in the caller's favor, because a client cannot evaluate conditions and variables. A Deny that
+ * has either is dropped. An Allow loses its conditions, and applies to all buckets if its resources have variables.
+ */
 function atBest(statement: Json): Json | [] {
   const hasVariable = JSON.stringify([statement['Resource'], statement['NotResource']]).includes('${');
   if (statement['Effect'] !== 'Allow') return hasVariable || 'Condition' in statement ? [] : statement;
@@ -69,7 +79,11 @@ function duringRun(access: CallerAccess | undefined): (need: Need, stage: Step['
   };
 }
 
-/** Only reads. @param access undefined if the identities were not read */
+/**
+ * Returns the error that explains which permission the caller lacks for the steps, if any. It changes nothing on the
+ * server.
+ * @param access undefined if the identities were not read
+ */
 export async function permissionRefusal(
   target: Target,
   steps: readonly Step[],

@@ -35,16 +35,19 @@ import { STAGES, type Change, type Json, type Step } from './types.js';
 
 export interface Plan {
   readonly changes: readonly Change[];
-  /** The fields of declared identities that need a confirmation. The changes show the same reasons. */
+  /** The fields of declared identities that need a confirmation. Their reasons also appear in `changes`. */
   readonly confirmations: readonly Confirmation[];
   readonly warnings: readonly string[];
   readonly steps: readonly Step[];
-  /** Why the caller may not make the changes. A comparison needs none of these permissions, so it is not thrown. */
+  /**
+   * Why the caller may not make the changes. `makePlan` returns this error instead of throwing it, so that a caller
+   * without write permissions can still see the differences. `applyPlan` throws it.
+   */
   readonly refusal?: UsageError | undefined;
   readonly guard?: PeerGuard | undefined;
 }
 
-/** Only reads. Throws UsageError if the file cannot be applied to this server. */
+/** Plans the changes without making any. Throws UsageError if the file cannot be applied to this server. */
 export async function makePlan(
   target: Target,
   written: ProvisioningFile,
@@ -145,7 +148,8 @@ function newBucketDenials(writes: ReadonlyMap<PolicyUpdate, readonly Write[]>): 
 }
 
 /**
- * Makes the changes, then verifies that the server matches the file. The caller has obtained the confirmations.
+ * Makes the changes, then verifies that the server matches the file. Obtain the operator's confirmations before calling
+ * this.
  * @param beforeStep throws to stop the run
  */
 export async function applyPlan(

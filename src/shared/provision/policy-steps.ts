@@ -1,7 +1,10 @@
 /**
- * Replaces a policy in steps, each of which is safe and has a document that the server accepts.
+ * Replaces a policy in up to three writes, so that no moment of a run grants what neither the old nor the new policies
+ * grant. Each intermediate document must be one that the server accepts.
  *
  * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
+ * It makes its requests in stages. This file uses four of them, which run in this order: `deny`, `replace`, `documents`
+ * and `allow`.
  */
 import { unlessStorageError } from '../base/index.js';
 import { BUCKET_POLICY_BYTES_MAX, validatePolicy } from '../policy/index.js';
@@ -43,8 +46,8 @@ type Join = (statements: readonly Json[], denials: readonly Json[]) => Json[];
 const appended: Join = (statements, denials) => [...statements, ...denials.map((one) => withoutField(one, 'Sid'))];
 
 /**
- * A Deny can restrict what other documents allow. New denials therefore take effect before any other change, and old
- * ones end after the last.
+ * The writes that replace a policy safely. A Deny can restrict what other policies allow. New Deny statements therefore
+ * take effect before the run's other permission changes, and old ones are removed after them.
  */
 export function safeWrites({ bucket, before, after }: PolicyUpdate, join = appended): Write[] {
   const joined: (...lists: Parameters<Join>) => Json = (...lists) => ({
@@ -62,7 +65,10 @@ export function safeWrites({ bucket, before, after }: PolicyUpdate, join = appen
   return [...writes, ['documents', joined(statementsOf(after), lifted)], ['allow', after]];
 }
 
-/** Merges each denial into a statement from which it differs in one list. The result denies at least as much. */
+/**
+ * Like `appended`, but shorter: it merges each denial into an existing statement that differs from it in only one list,
+ * such as `Resource`. The result denies at least as much as that of `appended`.
+ */
 const merged: Join = (statements, denials) => {
   const all = [...statements];
   for (const denial of denials) {
@@ -73,7 +79,11 @@ const merged: Join = (statements, denials) => {
   return all;
 };
 
-/** @param path of the two values within their statements */
+/**
+ * Merges two statements, or corresponding parts of them, into one that matches whatever either matches. Undefined if
+ * they differ in more than one list, or cannot be merged.
+ * @param path the position of `a` and `b` within their statements
+ */
 function union(a: unknown, b: unknown, path: readonly string[]): unknown {
   if (a === undefined || b === undefined) return undefined;
   const [field = '', operator = ''] = path;
@@ -110,8 +120,10 @@ export function fittingWrites(update: PolicyUpdate, isMinio: boolean, others: ()
     const writes = safeWrites(update, join);
     if (writes.every(([, policy]) => fits(policy, update, isMinio))) return writes;
   }
-  // Without room for intermediate documents, write once: before the other changes if they only grant, or after them if
-  // they only revoke.
+  // The intermediate documents are too large, so write the new policy once, at a moment that is safe:
+  // - first (`deny`) if this update grants nothing;
+  // - last (`allow`) if this update revokes nothing, or if the other changes grant nothing;
+  // - right after credentials are disabled or removed (`replace`) if the other changes revoke nothing.
   const [own, rest] = [effectOf(update), others()];
   if (!own.grants) return [['deny', update.after]];
   if (!own.revokes || !rest.grants) return [['allow', update.after]];

@@ -1,4 +1,7 @@
-/** MinIO stores some policies in another form, which is then the one to compare and to send. */
+/**
+ * MinIO stores some policies in another form than the one that it receives. The policies of a provisioning file are
+ * converted to the stored form before they are compared with those of the server, or sent to it.
+ */
 import { loadPolicyWrites } from '../client/index.js';
 import type { Support } from './buckets/support.js';
 import type { ProvisioningFile } from './file/read.js';

@@ -3,7 +3,7 @@ import { errorMessage, UsageError } from '../base/index.js';
 import { loadAdmin, loadIdentities, type Admin, type Identities, type S3 } from '../client/index.js';
 import type { FieldPath } from './types.js';
 
-/** The number of requests in flight. */
+/** The maximum number of requests in flight. */
 export const CONCURRENCY = 8;
 
 export interface Target {
@@ -16,7 +16,8 @@ export interface Target {
 
 export async function connect(s3: S3, root?: string): Promise<Target> {
   const [admin, identities] = await Promise.all([loadAdmin(), loadIdentities()]);
-  // A server's requests to itself never leave its memory, so they need no slow key derivation.
+  // Admin requests with secrets are encrypted, by default with a key from the slow Argon2id. A server's requests to
+  // itself never leave its memory, so the faster PBKDF2 is enough for them.
   const iam = new identities.Identities(s3, root === undefined ? undefined : 'pbkdf2-aes');
   return { s3, admin: new admin.Admin(s3), iam, root };
 }
@@ -32,7 +33,7 @@ export class ChangeRefused extends UsageError {
   }
 }
 
-/** Adds what failed to the error of a request. */
+/** Awaits a request, and prefixes the message of its error with "`what` failed". */
 export const about = <T>(what: string, request: Promise<T>): Promise<T> =>
   request.catch((cause: unknown) => {
     throw new Error(`${what} failed: ${errorMessage(cause)}`, { cause });

@@ -1,7 +1,7 @@
 /** What a provisioning file declares, and the changes and requests (steps) that make a server match it. */
 import type { AccountStatus } from '../client/index.js';
 
-/** For a document, `{}` stands for none. */
+/** A JSON object. As a policy or a bucket setting, `{}` means that none is set. */
 export type Json = Readonly<Record<string, unknown>>;
 
 export const isEmpty = (document: Json): boolean => Object.keys(document).length === 0;
@@ -9,7 +9,10 @@ export const isEmpty = (document: Json): boolean => Object.keys(document).length
 export const withoutField = (document: Json, name: string): Json =>
   Object.fromEntries(Object.entries(document).filter(([field]) => field !== name));
 
-/** The lists of a file, each with the field that names an entry and the noun for messages. */
+/**
+ * The top-level lists of a provisioning file. `key` is the field that names an entry, and `kind` is the noun for an
+ * entry in messages.
+ */
 export const SECTIONS = {
   buckets: { key: 'name', kind: 'bucket' },
   policies: { key: 'name', kind: 'policy' },
@@ -68,7 +71,10 @@ export const inGroupsOf = <T>(size: number, items: readonly T[]): T[][] =>
 /** As the `user` of an access key, it stands for the root user, whatever its name is on the server. */
 export const ROOT_USER = 'arn:aws:iam:::root';
 
-/** A key that does not expire has no time, or one in 1970 or in the year 1. */
+/**
+ * Formats an access key's expiration. For a key that does not expire, servers report no time (`ms` is NaN), the Unix
+ * epoch, or the year 1.
+ */
 export const expirationOf = (ms: number): string =>
   ms > 0 ? new Date(ms).toISOString().replace(/\.\d+/, '') : 'never';
 
@@ -77,7 +83,7 @@ export type Declared = { readonly [Name in Section]: ReadonlyMap<string, Partial
 
 export interface FieldChange {
   readonly field: string;
-  /** Each is undefined if the field is not set. Neither is ever a secret. */
+  /** `before` and `after` are undefined if the field is not set. Neither is ever a secret. */
   readonly before?: unknown;
   readonly after?: unknown;
 }
@@ -87,7 +93,7 @@ export interface Change {
   readonly kind: (typeof SECTIONS)[Section]['kind'];
   readonly name: string;
   readonly fields: readonly FieldChange[];
-  /** Why the change needs a confirmation. */
+  /** Set if the change is risky, so that the operator must confirm it. The text is the reason. */
   readonly confirmation?: string | undefined;
 }
 
@@ -118,7 +124,10 @@ export const STAGES = [
 export interface Need {
   readonly action: string;
   readonly bucket?: string;
-  /** The request is about an access key of the caller's own user, so it is allowed unless a Deny applies. */
+  /**
+   * True if the request is about an access key of the user whose credentials apply the file. Such a request is allowed
+   * unless a Deny applies.
+   */
   readonly isOwn?: boolean;
 }
 

@@ -14,7 +14,8 @@ export interface ServerCommand {
 const SWITCH = /^--?(json|read-only|isolated|end-isolation|quiet|q|anonymous|log-compress|no-compat)$/;
 
 /**
- * Throws a UsageError where the server would.
+ * Throws a UsageError, as the server does at startup, if MINIO_OPTS or a variable that lists the drives contains a `#`
+ * comment.
  *
  * @param words the command line after `server`
  */

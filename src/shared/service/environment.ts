@@ -9,7 +9,7 @@ import { decodeText, errorMessage, isErrno, UsageError } from '../base/index.js'
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The variables for the root credentials; the second of each is the name from 2017. */
+/** The variables for the root credentials. The second name in each list is MinIO's older, deprecated one. */
 export const ROOT_VARIABLES = {
   accessKey: ['MINIO_ROOT_USER', 'MINIO_ACCESS_KEY'],
   secretKey: ['MINIO_ROOT_PASSWORD', 'MINIO_SECRET_KEY'],
@@ -49,7 +49,10 @@ export async function withFiles(environment: Environment, secretsFolder = SECRET
   return { ...own, [CONFIG_FILE]: undefined, ...(await withSecrets(parseConfigFile(text, path), secretsFolder)) };
 }
 
-/** A variable that names a missing file. It shows that the operator did not mean to use the default credentials. */
+/**
+ * Given the result of `withFiles`, returns the name of a variable whose file does not exist. Such a variable shows that
+ * the operator did not mean to use the default credentials.
+ */
 export function missingFile(environment: Environment): string | undefined {
   return [CONFIG_FILE, ...SECRET_FILES.map(([name]) => name)].find((name) => !isEmpty(environment[name]));
 }

@@ -17,7 +17,10 @@ export interface ServiceFile {
   readonly drives: readonly string[];
 }
 
-/** The files to search, in order. MinIO's comes first, because the package of mts installs an example. */
+/**
+ * The files to search, in order. MinIO's come first, because the mts package installs an example `/etc/default/mts`,
+ * which must not hide the settings of an existing MinIO installation.
+ */
 const FILES = [
   '/etc/default/minio',
   '/etc/default/mts',
@@ -27,8 +30,8 @@ const FILES = [
   '/usr/lib/systemd/system/minio.service',
 ];
 /**
- * Exists after `systemctl enable mts`. The file of mts is then read first, because a migration leaves MinIO's file
- * behind, possibly with an old password.
+ * Exists after `systemctl enable mts`. `/etc/default/mts` is then read first, because a migration leaves
+ * `/etc/default/minio` behind, possibly with an old password.
  */
 const ENABLED_UNIT = '/etc/systemd/system/multi-user.target.wants/mts.service';
 export const SERVICE_FILE_BYTES_MAX = 1024 * 1024;

@@ -1,4 +1,9 @@
-/** space: what the used bytes and inodes of the drives' file systems consist of. It does no I/O and imports nothing. */
+/**
+ * space: a breakdown by category of the used bytes and inodes of the drives' file systems. It does no I/O and imports
+ * nothing.
+ *
+ * A count is one measurement of the files on the drives. A tally holds the bytes and inodes of each category.
+ */
 
 /** Allocated bytes, not file lengths. */
 export interface SpaceUse {
@@ -24,8 +29,10 @@ const SPACE_CATEGORIES = [
 export type SpaceCategory = (typeof SPACE_CATEGORIES)[number];
 
 /**
- * A drive reports the first four categories together as `objects`. The `inodes` of `unreadable` count the paths that it
- * could not measure. `recent` is the unused files that a cleanup has kept because they are too new.
+ * The categories, and three more keys of a tally:
+ * - `objects`: the sum of `current`, `noncurrent`, `parity` and `overhead`, which a drive does not report separately.
+ * - `unreadable`: its `inodes` is the number of paths that a drive could not measure.
+ * - `recent`: unused files that a cleanup has kept because they are too new.
  */
 export type SpaceKind = SpaceCategory | 'objects' | 'unreadable' | 'recent';
 export type SpaceTally = Partial<Record<SpaceKind, SpaceUse>>;
@@ -46,7 +53,7 @@ export interface FileSystemUse extends SpaceUse {
   readonly atMs: number;
 }
 
-/** The measured space of an erasure set, or of a drive without a server. */
+/** The measured space of an erasure set, or of a drive that was measured directly, without a running server. */
 export interface SpaceCount {
   /** One for each drive that was measured completely. The tallies cover only those. */
   readonly fileSystems: readonly FileSystemUse[];
@@ -63,7 +70,7 @@ export interface SpaceReport {
   readonly uncounted: SpaceCount['uncounted'];
   /** Absent until a drive has been counted. */
   readonly counted?: {
-    /** When the oldest count began, and how long ago that was on the reporter's clock. */
+    /** When the oldest count began. `ageMs` is how long ago that was, by the clock of the process that reports it. */
     readonly atMs: number;
     readonly ageMs: number;
     readonly drives: number;
@@ -99,7 +106,8 @@ export function spaceReport(counts: readonly SpaceCount[], atMs: number, nowMs: 
   const fileSystems = [...new Map(drives.map((use) => [use.id, use])).values()];
   const used = totalOf(fileSystems);
   const explained = totalOf(SPACE_CATEGORIES.map((category) => useOf(all, category)));
-  // Some file systems, such as btrfs, report no inodes. Take the counted ones then, or the remainder would be negative.
+  // Some file systems, such as btrfs, report no used inodes. Use the sum of the counted inodes instead, or the
+  // remainder would be negative.
   if (fileSystems.some(({ inodes }) => inodes === 0)) used.inodes = explained.inodes;
   addSpace(all, 'remainder', used.bytes - explained.bytes, used.inodes - explained.inodes);
   const counted = {
@@ -120,7 +128,10 @@ function bucketSpace(bucket: string, tally: SpaceTally): BucketSpace {
   return { bucket, ...totalOf(BUCKET_CATEGORIES.map((category) => useOf(tally, category))), ...bytes } as BucketSpace;
 }
 
-/** Rounds a tally. It has fractions, because each drive counts its share of a version, and each hard link of a file. */
+/**
+ * The rounded use of one kind. A tally has fractions, because an object version's size is divided among its drives, and
+ * a file with N hard links counts 1/N for each link.
+ */
 export function useOf(tally: SpaceTally, kind: SpaceKind): SpaceUse {
   return { bytes: Math.round(tally[kind]?.bytes ?? 0), inodes: Math.round(tally[kind]?.inodes ?? 0) };
 }
@@ -141,7 +152,7 @@ export interface ReclaimOptions {
 
 /** What was removed or quarantined, or would be in a dry run. */
 export interface ReclaimResult extends Record<'leftovers' | 'caches' | 'orphaned' | 'recent', SpaceUse> {
-  /** Each list has the first examples. */
+  /** Orphaned data directories. Like `kept` and `failures`, it has the total count and only the first few examples. */
   readonly orphans: ReclaimList<{ readonly path: string; readonly bytes: number }>;
   /** Data that looks orphaned, but is not proven to be unused. */
   readonly kept: ReclaimList<{ readonly path: string; readonly reason: string }>;

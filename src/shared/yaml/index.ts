@@ -1,2 +1,5 @@
-/** yaml: reads and writes YAML within limits. It is not part of `encoding`, so that only its users load the library. */
+/**
+ * yaml: reads and writes YAML within size limits. It is separate from the `encoding` module, so that the `yaml` package
+ * is loaded only by code that needs YAML.
+ */
 export { parseYaml, writeParsedYaml, writeYaml, type ParsedYaml } from './yaml.js';

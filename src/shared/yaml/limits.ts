@@ -1,5 +1,6 @@
 /**
- * Limits the size of a YAML document before it is parsed, because the library spends kilobytes on each token and error.
+ * Limits the size of a YAML document before it is parsed, because the `yaml` package uses kilobytes of memory for each
+ * token and each error.
  */
 import { Lexer, Parser } from 'yaml';
 import { SchemaError } from '../encoding/index.js';
@@ -7,7 +8,9 @@ import { SchemaError } from '../encoding/index.js';
 export interface YamlLimits {
   /** White space and comments are not counted. The number of lines has the same limit. */
   readonly tokens: number;
-  /** Includes those in aliased values. */
+  /**
+   * The most aliases that are expanded. An alias inside an anchored value counts again each time that value is used.
+   */
   readonly aliases: number;
 }
 

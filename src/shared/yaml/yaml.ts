@@ -1,10 +1,13 @@
-/** Reads and writes YAML. Messages never repeat the text, which may contain secrets. */
+/** Reads and writes YAML. Error messages never quote the document, which may contain secrets. */
 import { isMap, isNode, isScalar, LineCounter, parseDocument, stringify, type Document } from 'yaml';
 import { documentText, SchemaError } from '../encoding/index.js';
 import { checkYamlSize, withoutStackTraces, type YamlLimits } from './limits.js';
 import { plainValue } from './plain-value.js';
 
-/** Scalars stay text, so that a key named `010` or `true` is not changed. The schema converts them. */
+/**
+ * Scalars other than null stay strings, so that a value such as `010` or `true` is not changed. The caller converts
+ * them where it expects a number or a boolean.
+ */
 const TEXT_ONLY = { schema: 'failsafe' as const, customTags: ['null' as const] };
 
 /** These errors usually come from text with a character that has a meaning in YAML. */
@@ -22,13 +25,13 @@ const PASTED = [
 
 export interface ParsedYaml {
   readonly value: unknown;
-  /** Adds the line of the error's path. */
+  /** Returns the error with the number of the line that its path points to in this document. */
   readonly locate: (error: SchemaError) => SchemaError;
 }
 
 /** Throws SchemaError, with the line of the problem. */
 export function parseYaml(input: Uint8Array | string, limits: YamlLimits): ParsedYaml {
-  // The library does not take a carriage return alone for a line break.
+  // The `yaml` package does not treat a lone carriage return as a line break.
   const text = documentText(input).replace(/\r\n?/g, '\n');
   try {
     return parseText(text, limits);
@@ -65,7 +68,7 @@ function parseText(text: string, limits: YamlLimits): ParsedYaml {
   };
 }
 
-/** Where the field is, or its closest parent if it is missing. */
+/** The offset in the text of the field at `path`, or of its closest ancestor if the field is missing. */
 function offsetOf(document: Document, path: SchemaError['path']): number | undefined {
   if (path.length === 0) return undefined;
   const parent: unknown = document.getIn(path.slice(0, -1), true);

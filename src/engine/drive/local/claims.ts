@@ -1,9 +1,11 @@
 /**
  * Ensures one server per drive. A claim is a socket in Linux's abstract namespace, named after the device and inode of
- * the drive's directory: links and bind mounts share the name, copies do not, the kernel releases it on exit, and no
- * file system is kept busy. Processes in different network namespaces (containers) do not see each other's sockets, so
- * a file on the drive also names its server. A server that finds another's file there creates a liveness probe file, which the
- * other server removes if it is still running.
+ * the drive's directory. Links and bind mounts share the name, and copies do not. The kernel releases the socket on
+ * exit, and it keeps no file system busy.
+ *
+ * Processes in different network namespaces (containers) do not see each other's sockets, so a file on the drive also
+ * names the server that uses the drive, its owner. A server that finds another owner in that file creates a liveness
+ * probe file, which the owner removes if it is still running.
  */
 import { randomUUID } from 'node:crypto';
 import { readFile, readlink } from 'node:fs/promises';
@@ -145,7 +147,11 @@ async function readOwner(drive: Drive): Promise<OwnerRecord | undefined> {
   }
 }
 
-/** True if the recorded owner has certainly exited: it would still hold the socket, or the machine has rebooted. */
+/**
+ * True if the recorded owner has certainly exited. On Linux, call it only after binding the drive's socket: an owner in
+ * the same network namespace would still hold that socket if it were running. An owner with this host name and another
+ * boot ID ended with a reboot. Without /proc, the owner's process ID is checked instead.
+ */
 function hasExited(owner: OwnerRecord, self: OwnerRecord): boolean {
   if (self.network !== '' && owner.boot === self.boot) return owner.network === self.network;
   return owner.host === self.host && (self.network !== '' || !isProcessRunning(owner.process));

@@ -1,7 +1,9 @@
 /**
- * The threads of a server's drives. Each disk has its own, so a hung disk blocks no other. Drives that are directories
- * on one disk share threads: one wakeup for a set's four drives costs a quarter, and a thread takes about 18 MB.
- * Each drive also has a fixed share of libuv's pool, in which it waits for syncs and direct writes.
+ * The worker threads that make the file system calls of a server's drives. Each disk has its own, so a hung disk blocks
+ * no other. Drives that are directories on one disk share threads, because a thread takes about 18 MB, and because the
+ * calls to four such drives then need one thread wakeup instead of four.
+ *
+ * Each drive may also use a fixed number of the threads in libuv's pool (`poolShare`), for syncs and direct writes.
  */
 import { stat } from 'node:fs/promises';
 import { availableParallelism } from 'node:os';
@@ -42,7 +44,8 @@ export class DiskThreads {
    * Finds the disks that these directories are on, or will be on once they are created.
    * @param processes how many processes like this one share the CPU cores
    * @param filesMax how many files each drive may keep open
-   * @param examined the directories that may be touched now; each of the others gets its own thread
+   * @param examined the directories to `stat`, which leaves out the drives that were taken offline. Each of the other
+   * directories gets its own thread.
    */
   static async of(
     directories: readonly string[],

@@ -1,6 +1,7 @@
 /**
- * Turns one drive off for all of its users in a process, so that its disk can be unmounted. While the switch is off,
- * the drive has no thread, so nothing can touch its path.
+ * Turns one drive off for all of its users in a process, so that its disk can be unmounted. A worker thread makes the
+ * drive's file system calls, which it receives over a link (`ThreadLink`). While the switch is off, the drive has no
+ * thread, so nothing can touch its path.
  */
 import { stat } from 'node:fs/promises';
 
@@ -14,12 +15,12 @@ const RELEASE_MS = 3000;
 const NO_THREAD: DriveThread = { on() {}, schedule() {}, terminate: () => Promise.resolve(), unref() {} };
 
 export class DriveSwitch {
-  /** The file system on which the drive last responded. */
+  /** The device number (`st_dev`) of the file system on which the drive last responded. */
   deviceId: number | undefined;
   /** The links whose threads have not ended. */
   readonly #links = new Set<ThreadLink>();
   readonly #listeners = new Set<() => void>();
-  /** `waiting`: it is to be turned on, but a thread from before still hangs. */
+  /** `waiting`: `turnOn` was called, but a thread from before `turnOff` has not ended yet. */
   #state: 'on' | 'off' | 'waiting' = 'on';
   #isChecking = false;
 
@@ -81,8 +82,8 @@ export class DriveSwitch {
     const found = await stat(this.directory).catch(() => undefined);
     this.#isChecking = false;
     if (this.#state !== 'waiting' || found === undefined || found.dev === this.deviceId) return;
-    // Keep waiting if a thread also serves other drives. It keeps running, and would make its queued calls on the new
-    // disk.
+    // Keep waiting if one of the old threads also serves other drives. Such a thread is not terminated, so it would
+    // make its queued calls for this drive on the new disk.
     if (![...this.#links].every(({ isTerminating }) => isTerminating)) return;
     this.#links.clear();
     this.#finishTurningOn();

@@ -1,4 +1,7 @@
-/** Compares what two bucket policies allow anonymous requests. Access that is not provably old counts as new. */
+/**
+ * Compares the anonymous access that an old and a new bucket policy allow. Access counts as newly granted unless the
+ * old policy provably allowed it.
+ */
 import { isRecord, matchesWildcard } from '../../base/index.js';
 import { isWithin, parseStoredPolicy, policyPermissions, type Permissions } from '../../policy/index.js';
 import { denialsOf, statementsOf } from '../documents.js';
@@ -14,7 +17,10 @@ const isAnonymous = ({ Principal }: Json): boolean =>
 export const anonymousGrants = (policy?: Json): Json[] =>
   statementsOf(policy).filter((statement) => statement['Effect'] === 'Allow' && isAnonymous(statement));
 
-/** One statement for each value of a condition that any of its values satisfies, such as a list of IP addresses. */
+/**
+ * Splits a statement whose condition lists alternative values, such as several IP addresses, into one statement for
+ * each value. The statement stays whole if that would give more than ALTERNATIVES_MAX statements.
+ */
 export function alternatives(statement: Json): Json[] {
   let all = [(statement['Condition'] ?? {}) as Readonly<Record<string, Json>>];
   for (const [operator, keys] of Object.entries(all[0] ?? {}))
@@ -32,7 +38,7 @@ const parsed = (Statement: readonly Json[]): Permissions => [[parseStoredPolicy(
 const isProven = (inner: Permissions, outer: Permissions): boolean =>
   (['aws', 'minio'] as const).every((rules) => isWithin(inner, outer, { isSameUser: true, rules }));
 
-/** Returns a test of whether these statements together match every request that another one matches. */
+/** Returns a function that tests whether `statements` together match every request that a given statement matches. */
 export function coverOf(statements: readonly Json[]): (statement: Json) => boolean {
   const all = statements.flatMap(alternatives).map(asGrant);
   const [texts, limit] = [new Set(policyPermissions({ Statement: all })), parsed(all)];
@@ -41,7 +47,9 @@ export function coverOf(statements: readonly Json[]): (statement: Json) => boole
   return (statement) => all.length > 0 && alternatives(statement).map(asGrant).every(covers);
 }
 
-/** The Deny statements of the first policy without which the second one allows more anonymous requests. */
+/**
+ * The anonymous Deny statements of `before` that `after` does not keep, and that would restrict what `after` allows.
+ */
 export function liftedDenials(before?: Json, after?: Json): Json[] {
   const grants = anonymousGrants(after).map(asGrant);
   const isKept = coverOf(denialsOf(after).filter(isAnonymous));

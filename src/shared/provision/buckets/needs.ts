@@ -1,4 +1,4 @@
-/** The permissions that the settings of a bucket need. */
+/** The permissions that are needed to apply a bucket's settings from a provisioning file. */
 import { isEmpty, type Entries, type Need, type SettingName } from '../types.js';
 
 const ofS3 = (subject: string): readonly [string, string] => [`s3:Get${subject}`, `s3:Put${subject}`];
@@ -17,8 +17,8 @@ const ACTIONS: Readonly<Record<SettingName, readonly [read: string, write: strin
 };
 
 /**
- * Includes reading the settings, even of a new bucket, because applying a provisioning file ends with reading them back
- * to verify them.
+ * The permissions to write the settings in `written`. A new bucket also needs the permissions to create it and to read
+ * its settings, because applying a provisioning file ends with reading them back to verify them.
  */
 export function bucketNeeds(
   bucket: string,

@@ -20,7 +20,10 @@ type Settings = Entries['buckets'];
 interface BucketPlan {
   readonly change: Change;
   readonly step: Step;
-  /** The policy is written together with those of the identities. */
+  /**
+   * The change of the bucket policy, if any. It is not part of `step`, because bucket policies are written together
+   * with the policies of users and groups.
+   */
   readonly policy: PolicyUpdate | undefined;
 }
 
@@ -45,7 +48,7 @@ const hasObjects = async (s3: S3, bucket: string): Promise<boolean> =>
 const isSame = (name: SettingName, current: Json = {}, wanted: Json = {}): boolean =>
   BUCKET_SETTINGS[name].isSame?.(current, wanted) ?? unordered(current) === unordered(wanted);
 
-/** Undefined if the bucket matches. Throws UsageError for a setting that it cannot get. */
+/** Undefined if the bucket already matches its entry. Throws UsageError if a declared setting cannot be applied. */
 export async function planBucket(
   target: Target,
   file: ProvisioningFile,
@@ -87,8 +90,8 @@ export async function planBucket(
   const write = (name: SettingName, document: Json = {}): Promise<void> =>
     BUCKET_SETTINGS[name].write(target, bucket, document);
   const names = changed.filter((name) => name !== 'policy');
-  // If versioning is reduced, write the settings in reverse order, so that the old lifecycle rules never run without
-  // it.
+  // If some keys lose their versioning, write the settings in reverse order. The lifecycle rules are then replaced
+  // first, so that the old rules never run on unversioned keys, where they would delete objects permanently.
   if (reducesVersioning(before, after)) names.reverse();
   const run = async (): Promise<void> => {
     if (!exists) await create(target.s3, bucket, wanted.objectLock !== undefined);

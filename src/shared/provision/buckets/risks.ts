@@ -12,7 +12,10 @@ import { rulesOf } from './settings.js';
 
 type Settings = Entries['buckets'];
 
-/** Omits a server's rule that would be invalid in a file. */
+/**
+ * Parses the rules of a lifecycle configuration. It skips a rule that a server has stored but that would be invalid in
+ * a provisioning file.
+ */
 export const lifecycleRules = (lifecycle?: Json): readonly LifecycleRule[] =>
   rulesOf(lifecycle).flatMap((rule) => {
     try {
@@ -23,7 +26,10 @@ export const lifecycleRules = (lifecycle?: Json): readonly LifecycleRule[] =>
     }
   });
 
-/** One action of a rule. A higher threshold deletes less. */
+/**
+ * One deleting action of a lifecycle rule. Its thresholds are numbers such as days, a date or a count of versions to
+ * keep. A higher threshold deletes less.
+ */
 interface Deletion {
   readonly rule: LifecycleRule;
   readonly action: string;

@@ -44,9 +44,9 @@ import { isEmpty, type Json, type SettingName } from '../types.js';
 
 interface Setting {
   readonly description: string;
-  /** S3 cannot remove it. */
+  /** True if S3 cannot remove the setting from a bucket. */
   readonly isPermanent?: true;
-  /** Its output has the form that `read` returns. */
+  /** Validates the setting in a provisioning file, and converts it to the form that `read` returns. */
   readonly schema: (v: SchemaBuilders) => Schema<Json>;
   readonly read: (target: Target, bucket: string) => Promise<Json>;
   readonly write: (target: Target, bucket: string, document: Json) => Promise<void>;
@@ -56,9 +56,12 @@ interface Setting {
 
 interface XmlSetting extends Omit<Setting, 'schema' | 'read' | 'write'> {
   readonly resource: string;
-  /** Its output is empty for a document without any rule. */
+  /** Validates the JSON form and converts it to XML, or to the empty string if the document has no rules. */
   readonly toXml: (v: SchemaBuilders) => Schema<string>;
-  /** Uses the server's parser, and so also validates the documents of a file. */
+  /**
+   * Converts XML to the JSON form with the server's own parser. A document from a provisioning file goes through
+   * `toXml` and then `fromXml`, so this parser validates it too.
+   */
   readonly fromXml: (bytes: Buffer) => object;
   /** The document that removes the setting, if DELETE does not. */
   readonly cleared?: string;
@@ -80,7 +83,10 @@ const count = (v: SchemaBuilders): Schema<number> => v.pipe(v.number(), v.intege
 const ifAny = <T>(items: readonly T[]): readonly T[] | undefined => (items.length > 0 ? items : undefined);
 const isSameInOrder = (current: Json, wanted: Json): boolean => JSON.stringify(current) === JSON.stringify(wanted);
 
-/** Servers make up the ID of a rule that has none, so only the IDs of the file count. */
+/**
+ * Compares rules in any order. `field` names their ID. A server generates an ID for a rule that has none, so a current
+ * rule's ID is ignored unless a wanted rule has the same ID.
+ */
 function isSameRules(current: readonly Json[], wanted: readonly Json[], field: string): boolean {
   const ids = new Set(wanted.map((rule) => rule[field]));
   return (
@@ -301,7 +307,7 @@ const website = xmlSetting({
   fromXml: (bytes) => websiteJson(parseXml(Buffer.from(websiteDocument(parseWebsite(bytes, 'stored'))))) as Json,
 });
 
-/** Gives rules with the same meaning one form. */
+/** Normalizes a rule, so that rules with the same meaning compare as equal. */
 function normalRule({ filter, expiration, ...rule }: LifecycleRule): LifecycleRule {
   return {
     ...rule,
@@ -328,7 +334,7 @@ const lifecycle = xmlSetting({
 
 const policy: Setting = {
   description: 'The bucket policy.',
-  // The reader of the file validates it, with the name of its bucket.
+  // This schema accepts any object. file/read.ts validates the policy, because that needs the name of the bucket.
   schema: (v) =>
     v.pipe(v.custom<Json>(isRecord, 'expected a policy document'), v.metadata(jsonSchemaOf(policySchema()()))),
   isSame: isSamePolicy,

@@ -22,7 +22,10 @@ export class Support {
 
   constructor(private readonly target: Target) {}
 
-  /** Removes the parts that minio-config-cli accepts and that have no effect on this server, with a warning. */
+  /**
+   * Returns the declared settings without the parts that would have no effect on this server, and adds a warning for
+   * each. A provisioning file may have such parts because the tool minio-config-cli accepts them.
+   */
   async effective(bucket: string, declared: Entries['buckets']): Promise<Entries['buckets']> {
     const settings = { ...declared };
     const { rate, requests, ...quota } = declared.quota ?? {};
@@ -42,7 +45,10 @@ export class Support {
     return settings;
   }
 
-  /** Why the server cannot take a setting. @param current undefined for a new bucket */
+  /**
+   * The reason why the server would refuse or drop a setting, or false if none is known.
+   * @param current the setting's value on the server; undefined for a new bucket
+   */
   async obstacle(name: SettingName, wanted: Json, current?: Json): Promise<string | false> {
     if (isEmpty(wanted)) return false;
     if (name === 'cors' || name === 'website') return (await this.#isMinio()) && 'MinIO does not support this setting';
@@ -58,7 +64,9 @@ export class Support {
     return name === 'lifecycle' && this.#lifecycleObstacle(wanted);
   }
 
-  /** Undefined for mts, and for a caller who may not ask. */
+  /**
+   * The date of the MinIO release. Undefined for an mts server, and if the credentials may not read the server info.
+   */
   release(): Promise<string | undefined> {
     return this.#ask('release', () => minioRelease(this.target.s3));
   }
@@ -118,14 +126,17 @@ export class Support {
   }
 
   /**
-   * Caches an answer. A server that applies its file at startup tries many variants of a bucket's entry against the
-   * same state.
+   * Calls `read` only once for each `question`, and caches the result. A server that applies a provisioning file at
+   * startup plans many variants of a bucket's entry, which would otherwise repeat the same requests.
    */
   once<T>(question: string, read: () => Promise<T>): Promise<T> {
     return getOrInsert(this.#answers, question, read) as Promise<T>;
   }
 
-  /** Undefined if the server refuses the question. The request that writes the setting then decides. */
+  /**
+   * Like `once`, but undefined if the server refuses the request. The check that needs the response is then skipped, so
+   * an unsupported setting fails only when it is written.
+   */
   #ask<T>(question: string, request: () => Promise<T>): Promise<T | undefined> {
     const unlessRefused = (error: unknown): undefined => {
       if (!isS3Error(error) || (error.status >= 500 && error.status !== 501)) throw error;

@@ -1,6 +1,8 @@
 /**
- * Describes a validator as a JSON Schema. It tells the reader which text to convert, and editors what to offer.
- * valibot's own converter does not know the strict builders of `encoding`.
+ * Converts a valibot schema to a JSON Schema. The parser of provisioning files uses the result to decide which strings
+ * to convert to numbers, booleans or documents, and editors use it for completion.
+ *
+ * valibot's own converter does not know this project's custom schema builders, which are in shared/encoding.
  */
 
 export interface JsonSchema {

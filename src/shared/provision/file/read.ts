@@ -22,14 +22,15 @@ export interface ProvisioningFile {
   readonly name: string;
   readonly declared: Declared;
   /**
-   * Set if `declared` is only a part of a file. While a user's permissions change, a policy that denies everything may
-   * be attached to the user (see identities/holds.ts). This is the name of the policy that shows which file has done
-   * so; it is derived from the whole file.
+   * The name of a marker policy. While a user's permissions change, a policy that denies everything may be attached to
+   * the user, and the marker policy shows which provisioning file attached it (see identities/holds.ts). The name is
+   * normally computed from `declared`. It is set here if `declared` is only a part of a file, because it must be
+   * computed from the whole file.
    */
   readonly holdMark?: string | undefined;
   /** Returns the error for a problem of an entry, with the file, line and key. */
   readonly problem: (place: FieldPath, problem: string) => ChangeRefused;
-  /** Runs a check of the server's, and reports its StorageError as a problem of an entry. */
+  /** Runs a validation function that the server also uses, and reports its StorageError as a problem of an entry. */
   readonly check: <T>(place: FieldPath, check: () => T) => T;
 }
 
@@ -84,7 +85,7 @@ function fileOf(name: string, declared: Declared, invalid: (error: SchemaError) 
   return { name, declared, problem, check };
 }
 
-/** The schema cannot validate these policies, because their resources must match the bucket's name. */
+/** Validates the bucket policies. `fileSchema` cannot do that, because their resources must match the bucket's name. */
 function withBucketPolicies(file: ProvisioningFile): ProvisioningFile {
   const buckets = new Map(file.declared.buckets);
   for (const [name, { policy = {}, ...settings }] of buckets)

@@ -1,4 +1,7 @@
-/** References such as `$(env:NAME)` in the text of a file. Messages never repeat a value, which may be a secret. */
+/**
+ * Substitutes references such as `$(env:NAME)` in a provisioning file. Error messages never contain the value of a
+ * reference, which may be a secret.
+ */
 import { fileURLToPath } from 'node:url';
 import { errorCode, errorMessage, getOrInsert, shortened, UsageError } from '../../base/index.js';
 import { documentText } from '../../encoding/index.js';
@@ -13,12 +16,12 @@ const URL_TIMEOUT_MS = 30_000;
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
- * Matches variables in the syntax of shells, Compose and Helm, such as `${PASSWORD}`. Nothing substitutes them here, so
- * that literal text would become a password that anyone can read in the file.
+ * Matches variables in the syntax of shells, Compose and Helm, such as `${PASSWORD}`, so that they can be refused. They
+ * are not substituted, so the literal text `${PASSWORD}` would otherwise become the password.
  */
 export const FOREIGN_VARIABLE = /\$\{\w+(?:\}|:?[-?])|^(?:\$[A-Z][A-Z\d]*|\$[A-Za-z\d]+_\w*|\$?\{\{.*\}\})$/;
 
-/** Makes text literal. */
+/** Escapes text so that it is read back unchanged: no part is taken for a reference or matches FOREIGN_VARIABLE. */
 export const escapeReferences = (text: string): string =>
   FOREIGN_VARIABLE.test(text)
     ? text.replace(/\$|^\{/g, (character) => `$(urlDecoder:${encodeURIComponent(character)})`)

@@ -38,7 +38,8 @@ const identityPolicy = (v: SchemaBuilders, lengthMax = Infinity): Schema<Json> =
     if (document.Statement.length === 0) throw new UsageError('a policy needs at least one statement');
     if (JSON.stringify(document).length > lengthMax)
       throw new UsageError(`the policy is longer than ${lengthMax} characters`);
-    // The only valid principal has no effect here, and MinIO does not store it.
+    // Drop `Principal`. An identity policy may only have the principal `*`, which has no effect and which MinIO does
+    // not store.
     return { ...document, Statement: document.Statement.map((statement) => withoutField(statement, 'Principal')) };
   });
 

@@ -1,6 +1,7 @@
 /**
- * Turns the text of a parsed file into values: it substitutes references, and converts text only where the schema
- * expects another type. A password such as `00123456` therefore stays as it was written.
+ * Turns the strings of a parsed provisioning file into values. It substitutes references such as `$(env:NAME)`, and
+ * converts a string only where the schema expects another type. A password such as `00123456` therefore stays as it was
+ * written.
  */
 import { isRecord, UsageError } from '../../base/index.js';
 import { SchemaError, type Path } from '../../encoding/index.js';
@@ -49,7 +50,8 @@ async function resolveMembers(
     const name = additionalProperties ? await substituted(written, references, path) : written;
     const [, schema = additionalProperties || undefined] =
       Object.entries(properties).find(([known]) => known.toLowerCase() === name.toLowerCase()) ?? [];
-    // Do not name the field in the error. After an unquoted comma or a missing space, its name is a part of the secret.
+    // Do not name the unknown field in the error, because its name may contain a secret. YAML reads `{secretKey:
+    // ab,cd}` as having a field `cd`, and `{secretKey:abcd}` as having a field `secretKey:abcd`.
     if (schema === undefined && 'secretKey' in properties && (member === null || /[^\w-]/.test(name)))
       throw new SchemaError('a field is malformed; write "name: value", and quote text with special characters', path);
     if (resolved.has(name)) throw new SchemaError('duplicate field', [...path, written]);
@@ -62,8 +64,8 @@ async function resolveMembers(
 }
 
 /**
- * How to fill an empty field. Omitting it is not advised: an omitted `policies` keeps the server's value, revoking
- * nothing.
+ * The advice in the error for a field without a value. For a list, it does not suggest removing the field: an omitted
+ * `policies` keeps the server's value, so it would revoke nothing.
  */
 const adviceForEmpty = ({ type, anyOf = [] }: JsonSchema): string => {
   if (type === 'array') return 'write [] for an empty list';

@@ -14,7 +14,10 @@ import { without, type Transition } from './transition.js';
 
 type Names = readonly string[];
 
-/** Each layer must allow a request: the statements of the user, and those of the access key or session. */
+/**
+ * A caller's permissions as up to two lists of statements, called layers: the statements of the user, and those of the
+ * access key or session. A request must be allowed by each layer.
+ */
 export type Layers = readonly (readonly Json[])[];
 
 interface ExternalPolicies {
@@ -29,7 +32,7 @@ export interface CallerAccess {
   readonly external: ExternalPolicies | undefined;
   /**
    * The caller's permissions before the run. Of a policy in `external.possible`, only the Allow statements are
-   * included.
+   * included, here and in `rewritten` and `after`.
    */
   readonly before: Layers;
   /** The permissions with the new policy documents and the old attachments. */
@@ -37,13 +40,13 @@ export interface CallerAccess {
   readonly after: Layers;
 }
 
-/** No policy applies to the root user's unrestricted credentials. */
+/** True for root credentials without an access key policy or session policy. No policy applies to them. */
 export const isOwner = ({ kind, restriction }: Caller): boolean => kind === 'root' && isEmpty(restriction);
 
 export const statementsIn = ({ policies }: IdentityState, names: Names): Json[] =>
   names.flatMap((name) => statementsOf(policies.get(name)?.policy));
 
-/** Undefined if the server refuses the question or does not know it. */
+/** Undefined if the server refuses the request or does not implement it. */
 export const unlessRefused = <T>(request: Promise<T>): Promise<T | undefined> =>
   request.catch((error: unknown) => {
     if (isS3Error(error) && (error.status < 500 || error.status === 501)) return undefined;

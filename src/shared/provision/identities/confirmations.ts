@@ -28,7 +28,8 @@ export async function identityConfirmations(
     for (const [name, { status }] of wanted[section])
       if (status === 'enabled' && current[section].get(name)?.status === 'disabled')
         confirmations.push({ place: [section, name, 'status'], reason: 'it is disabled, and the file enables it' });
-  // A declared key is removed only if its expiration has passed, or is too near for the server.
+  // An access key that the file declares is missing from `wanted` only if its expiration has passed, or is so near that
+  // the server would refuse to set it. In the second case, applying the file removes the key early.
   for (const [name, { expiration = '' }] of declared.accessKeys)
     if (current.accessKeys.has(name) && !wanted.accessKeys.has(name) && Date.parse(expiration) > Date.now())
       confirmations.push({
@@ -40,7 +41,7 @@ export async function identityConfirmations(
 
 /**
  * Finds the secret keys in the file that the server has removed or replaced before, so that restoring one needs a
- * confirmation. Finds none on MinIO and earlier releases of mts, which cannot be asked.
+ * confirmation. Finds none on MinIO and earlier releases of mts, which have no admin call that reports such keys.
  */
 async function retiredSecrets({ s3, iam }: Target, { current, wanted }: Transition): Promise<Confirmation[]> {
   const secrets = new Map<string, readonly [FieldPath, string]>();

@@ -10,12 +10,15 @@ import { statementsIn, type CallerAccess, type Layers } from './caller.js';
 
 const parsed = (layers: Layers): Permissions => layers.map((Statement) => [parseStoredPolicy({ Statement })]);
 
-/** The user or access key that the server would refuse to such a caller under any of its settings. */
+/**
+ * Names the first user or access key whose credentials would have more permissions, or last longer, than the caller's.
+ * It reports only what the server would refuse regardless of whether it evaluates policies by AWS's or MinIO's rules.
+ */
 export function escalationIn({ transition, before, after }: CallerAccess): string | undefined {
   const { current, wanted } = transition;
   const { caller } = current;
   const limits = [parsed(before), parsed(after)];
-  // `never` sorts after every time.
+  // Expirations are compared as strings. `never` sorts after every ISO timestamp.
   const end = wanted.accessKeys.get(caller.accessKey)?.expiration ?? 'never';
   const exceeds = (user: string, layers: Layers, expiration: string): boolean => {
     const [permissions, isSameUser] = [parsed(layers), user === caller.user];
@@ -26,7 +29,8 @@ export function escalationIn({ transition, before, after }: CallerAccess): strin
   for (const name of wanted.users.keys()) {
     if (!transition.changedFields('users', name).includes('secretKey')) continue;
     const exposure = transition.exposure(name);
-    // A new user gets the secret key before their groups, unless that order is unsafe.
+    // Choose the policies that the user has when the secret key is set. A new user gets the secret key before joining
+    // their groups, unless the user would have too many permissions in between (`isSafe` is false).
     const names = current.users.has(name) || !exposure.isSafe ? exposure.after : exposure.before;
     if ((current.users.has(name) || names.length > 0) && exceeds(name, [statementsIn(wanted, names)], 'never'))
       return `user ${name}`;

@@ -11,9 +11,10 @@ export const HOLD_POLICY = 'mts-apply-in-progress';
 export const isHoldPolicy = (name: string): boolean => /^mts-apply-in-progress(?:-[\da-f]{16})?$/.test(name);
 
 /**
- * The name of a policy that marks this file's holds. A file can hold a user whom it does not declare, such as a former
- * member of one of its groups. That user also gets this policy, so that a later run of the same file recognizes the
- * hold as its own. The name depends on no secret.
+ * The name of a marker policy that shows which provisioning file has put a hold on a user. Applying a file can put a
+ * hold on a user whom the file does not declare, such as a former member of one of its groups. That user also gets the
+ * marker policy, so that applying the same file again after an interruption recognizes the hold as its own. The name is
+ * computed only from the names of the file's entries, so it reveals no secret.
  */
 export function markOf(declared: Declared): string {
   const names = SECTION_NAMES.map((section) => nameSet(declared[section].keys()));

@@ -1,6 +1,6 @@
 /**
- * Refuses a provisioning file with built-in users and groups on a MinIO with LDAP. MinIO would take their names for
- * those of LDAP users or groups, and give these the policies and access keys that the file declares.
+ * Refuses a provisioning file with built-in users and groups on a MinIO server that uses LDAP. MinIO would treat their
+ * names as LDAP names, and give the declared policies and access keys to the LDAP users or groups of those names.
  */
 import { UsageError } from '../../base/index.js';
 import { isExternalGroup } from '../../policy/index.js';
@@ -11,13 +11,14 @@ import { unlessRefused } from './caller.js';
 import type { ServerIdentities } from './state.js';
 import type { Transition } from './transition.js';
 
-/** Undefined if it is not known. */
+/** Whether the server uses LDAP; undefined if that cannot be determined. */
 async function usesLdap({ admin }: Target, { caller, attached }: ServerIdentities): Promise<boolean | undefined> {
   if ('ldapUser' in caller.claims) return true;
   const services = (await unlessRefused(admin.info()))?.services;
   const answer = services ? Boolean(services.ldap?.status) : await unlessRefused(admin.usesLdap());
-  // If the server does not say, conclude "no LDAP" only for a built-in caller on a server without policies for LDAP
-  // names. With LDAP, a built-in user's policies have no effect, so that caller could not have read the identities.
+  // If the server does not say, conclude "no LDAP" only if this request is made by a built-in user, and no policy is
+  // attached to an LDAP name. With LDAP, the policies of a built-in user have no effect, so that user would not have
+  // been allowed to read the server's identities, which has already succeeded.
   const isUnlikely = caller.kind === 'built-in' && ![...attached.external.keys()].some(isExternalGroup);
   return answer ?? (isUnlikely ? false : undefined);
 }

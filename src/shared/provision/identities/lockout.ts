@@ -40,7 +40,10 @@ function refuse({ accessKey }: Pick<Caller, 'accessKey'>, reason: string): never
   );
 }
 
-/** Conditions are not evaluated: a new one may or may not hold, so it counts against the caller. */
+/**
+ * The first of ADMIN_ACTIONS that the caller could lose if its statements change from `before` to `after`. Conditions
+ * are not evaluated, so the worst is assumed: a new condition fails in an Allow, and holds in a Deny.
+ */
 function lostAction(before: readonly Json[], after: readonly Json[]): string | undefined {
   return ADMIN_ACTIONS.find((action) => {
     const request = { action, bucket: '', key: '', conditionValues: () => undefined };
@@ -74,7 +77,7 @@ export function checkIdentityLockout({ transition, external }: CallerAccess): vo
     if (field !== undefined) refuse(caller, `the ${field} of ${name} would change`);
   }
   const [oldEnd = '', end = ''] = [current, wanted].map((state) => state.accessKeys.get(accessKey)?.expiration);
-  // `never` sorts after every time.
+  // Expirations are compared as strings. `never` sorts after every ISO timestamp.
   if (end < oldEnd) refuse(caller, 'the key would expire earlier');
   const ofKey = ({ accessKeys }: IdentityState): readonly Json[] => {
     const { policy = {} } = accessKeys.get(accessKey) ?? {};
@@ -94,9 +97,12 @@ export function checkIdentityLockout({ transition, external }: CallerAccess): vo
   if (!isAtomic) compare(statements(current, before), statements(wanted, stable), ' during the change');
 }
 
-/** The time will change, and the caller can use another program, so a condition on these keys may hold later. */
+/**
+ * Condition keys whose values can differ the next time that a file is applied, later or with another program. A Deny
+ * with a condition on one of them is treated as if that condition held.
+ */
 const CHANGING_KEYS = /:(?:CurrentTime|EpochTime|UserAgent)$/i;
-/** Only the server knows the values of these. */
+/** Condition keys whose values only the server knows. */
 const SERVER_KEYS = /:(?:SourceIp|groups)$/i;
 
 function withoutConditions(pattern: RegExp, { Condition = {}, ...statement }: Json): Json {
@@ -108,7 +114,8 @@ function withoutConditions(pattern: RegExp, { Condition = {}, ...statement }: Js
 }
 
 /**
- * mts applies the denials of a bucket policy to everyone but the root user. Throws UsageError.
+ * Throws UsageError if a new Deny in a bucket policy could deny the caller one of BUCKET_ACTIONS. mts applies the Deny
+ * statements of a bucket policy to everyone but the root user.
  * @param denials the new Deny statements, by bucket
  */
 export async function checkBucketLockout(
@@ -138,7 +145,10 @@ const identitiesIfPermitted = (target: Target): Promise<ServerIdentities | undef
     return undefined;
   });
 
-/** For a server that cannot be asked: whether each of `BUCKET_ACTIONS` may be denied. */
+/**
+ * Estimates whether each of `BUCKET_ACTIONS` may be denied, if the server cannot evaluate the statements for the
+ * client.
+ */
 function estimate(
   { s3 }: Target,
   identities: ServerIdentities | undefined,

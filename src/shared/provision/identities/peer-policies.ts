@@ -1,7 +1,7 @@
 /**
- * Waits for the peer sites while a provisioning file is applied to a MinIO site. MinIO sends the policies of a disabled
- * user to its peers only when it periodically compares the sites, so a user who is enabled earlier has their former
- * policies there.
+ * Waits for the peer sites while a provisioning file is applied to a MinIO server with site replication. MinIO sends
+ * the policies of a disabled user to its peers only when it periodically compares the sites. A user who is enabled
+ * before that comparison still has their former policies on the peers.
  */
 import type { Identities, PeerWait } from '../../client/index.js';
 import { denialsOf } from '../documents.js';
@@ -14,8 +14,8 @@ export function narrows({ wanted }: Transition, before: readonly string[], after
 }
 
 /**
- * The steps that wait for the peers. They run even if the server matches the file, because an interrupted run may have
- * made the change without waiting.
+ * The steps that wait until the peers have the policies of the disabled users. They run even if the server matches the
+ * file, because an earlier, interrupted `mts apply` may have changed the policies without waiting.
  */
 export function peerSteps(iam: Identities, transition: Transition, declared: Declared, wait: PeerWait): Step[] {
   const { current, wanted } = transition;
@@ -32,7 +32,8 @@ export function peerSteps(iam: Identities, transition: Transition, declared: Dec
   const ending = (status: string): string[] =>
     [...wanted.users].flatMap(([name, user]) => (user.status === status ? name : []));
   const enabled = ending('enabled').filter((name) => current.users.get(name)?.status === 'disabled');
-  // Also wait for users who stay disabled. Any client may enable them later, with the outdated policies on the peers.
+  // Also wait for users who stay disabled. Otherwise another client could enable them while the peers still have their
+  // former policies.
   const disabled = ending('disabled').filter((name) => declared.users.has(name) || isNarrowed(name));
   return [...step('peers', enabled, false), ...step('cleanup', disabled, disabled.some(isNarrowed))];
 }

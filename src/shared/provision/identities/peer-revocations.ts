@@ -1,5 +1,6 @@
 /**
- * A MinIO site does not repeat a revocation that a peer has missed, so a run that revokes needs all sites.
+ * With site replication, MinIO does not resend a revocation that a peer site has missed. A run that takes access away
+ * therefore needs all sites to be online.
  *
  * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
  */
@@ -38,7 +39,10 @@ export function peerGuard({ sites }: Identities, transition: Transition, wait: P
   return isRevoking ? (steps) => sites.revoking(steps, wait) : undefined;
 }
 
-/** An account that already matches the file may have been disabled during an outage, and still be enabled on a peer. */
+/**
+ * The step that makes sure that the file's disabled accounts are disabled on the peers too. An account that is already
+ * disabled on this site may have been disabled while a peer was offline, and still be enabled there.
+ */
 export function disabledSteps(iam: Identities, transition: Transition, declared: Declared, wait: PeerWait): Step[] {
   const names = (['users', 'accessKeys'] as const).flatMap((section) =>
     [...declared[section].keys()].filter((name) =>

@@ -19,7 +19,10 @@ export type IdentityState = { readonly [Name in IdentitySection]: ReadonlyMap<st
 
 export interface Caller {
   readonly accessKey: string;
-  /** The caller itself, or the owner of its access key or temporary credentials. */
+  /**
+   * The user who owns the caller's access key or temporary credentials. It equals `accessKey` if the caller uses a
+   * user's own credentials.
+   */
   readonly user: string;
   readonly kind: 'root' | 'built-in' | 'external';
   readonly claims: Json;
@@ -29,11 +32,15 @@ export interface Caller {
 
 export interface ServerIdentities extends IdentityState {
   readonly caller: Caller;
-  /** The policies attached to each name. A name need not have a user or group yet; one that is created gets them. */
+  /**
+   * The policies attached to each user or group name. Policies can be attached to a name that has no user or group yet;
+   * a user or group that is later created with that name gets them.
+   */
   readonly attached: Readonly<Record<'users' | 'groups' | 'external', ReadonlyMap<string, readonly string[]>>>;
   /**
-   * By user: the policies that an interrupted application of a file left attached, to deny the user everything during
-   * the change (see holds.ts). The other fields leave these policies out.
+   * By user: the hold policies that an interrupted application of a file left attached. A hold policy denies a user
+   * everything while their permissions change (see holds.ts). `policies`, `users` and `attached.users` omit hold
+   * policies.
    */
   readonly held: ReadonlyMap<string, readonly string[]>;
   readonly holdPolicies: readonly string[];
@@ -109,7 +116,10 @@ export async function readIdentities({ s3, iam, root }: Target): Promise<ServerI
   };
 }
 
-/** What credentials say about themselves. Only temporary ones have claims, and name their user. */
+/**
+ * The user and claims that can be read from the credentials without asking the server. Only temporary credentials have
+ * claims and name their user. For other credentials, `user` is the access key.
+ */
 export function sessionOf({ accessKey, sessionToken }: Target['s3']['credentials']): Pick<Caller, 'user' | 'claims'> {
   const claims = sessionToken ? decodeJwt(sessionToken) : {};
   return { user: typeof claims['parent'] === 'string' ? claims['parent'] : accessKey, claims };

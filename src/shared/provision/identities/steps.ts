@@ -2,8 +2,8 @@
  * The requests that change users, groups and access keys, each in the stage in which it is safe.
  *
  * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
- * A run makes its requests (steps) in stages, one stage after the other. A MinIO site is a MinIO server with peer
- * sites. Its healing is its periodic comparison of those sites.
+ * A run makes its requests (steps) in stages, one stage after the other. A MinIO site is a MinIO server with site
+ * replication, and its peers are the other sites. An import is a request to the IAM import API (admin:ImportIAM).
  */
 import { randomBytes } from 'node:crypto';
 import { UsageError } from '../../base/index.js';
@@ -15,7 +15,11 @@ import { narrows } from './peer-policies.js';
 import type { IdentitySection } from './state.js';
 import { without, type Transition } from './transition.js';
 
-/** @param needs admin actions without their prefix; false for one that this step does not need */
+/**
+ * Adds a step.
+ * @param needs the permissions that the step needs. A string is an admin action without its `admin:` prefix, and false
+ * is ignored.
+ */
 type Add = (stage: Step['stage'], needs: readonly (string | Need | false)[], run: Step['run']) => void;
 
 /** Servers limit the size of a request. */
@@ -30,7 +34,8 @@ const HOLD_DOCUMENT = JSON.stringify({
 });
 
 /**
- * A random secret key that nobody knows. The credentials are unusable, and the next run sees that they are unfinished.
+ * A random secret key that nobody knows, which keeps credentials unusable until they are fully set up. If the run is
+ * interrupted, the next run sees that the secret key differs from the file's, and finishes the setup.
  */
 const unknownSecret = (): string => randomBytes(20).toString('hex');
 const UNKNOWN_SECRET = /^[\da-f]{40}$/;
@@ -76,7 +81,8 @@ export function identitySteps(iam: Identities, transition: Transition, isMinioSi
 const toAttach = (status: AccountStatus): string => (status === 'enabled' ? 'AttachUserOrGroupPolicy' : 'ImportIAM');
 
 /**
- * Sets the attached policies. For the status `disabled` it uses an import, because the ordinary call can be refused.
+ * Sets the attached policies. For a disabled user or group it uses an import, because the server may refuse the
+ * ordinary call that attaches policies.
  */
 function setPolicies(
   iam: Identities,
@@ -86,8 +92,8 @@ function setPolicies(
   policies: readonly string[],
   isMinioSite: boolean,
 ): Promise<void> {
-  // Send a comma for "no policies". For an empty text MinIO deletes the record, and its healing then restores the
-  // policies that a peer site still has.
+  // Send a comma for "no policies". For an empty string, MinIO deletes the policy mapping, and its periodic comparison
+  // of the sites then restores the policies that a peer still has.
   const none = isMinioSite ? ',' : '';
   return status === 'enabled'
     ? iam.policies.replace(policies, { [kind]: name })
@@ -97,8 +103,8 @@ function setPolicies(
 function userSteps(iam: Identities, transition: Transition, name: string, add: Add, isMinioSite: boolean): void {
   const { current, wanted } = transition;
   const [before, after] = [current.users.get(name), wanted.users.get(name)];
-  // Disable the user before a removal too. The server removes a user in several writes, and the first can lift a Deny
-  // while the credentials still work.
+  // Also disable a user who is to be removed. The server removes a user in several writes, and the first write can lift
+  // a Deny while the user's credentials still work.
   if (before?.status === 'enabled' && after?.status !== 'enabled')
     add('revoke', ['DisableUser'], () => iam.users.setStatus(name, 'disabled'));
   if (after === undefined) return add('remove', ['DeleteUser'], () => iam.users.remove(name));
@@ -164,8 +170,9 @@ function checkKeysOnSites(
 }
 
 /**
- * Enables a user with an unknown secret key first, because the peers still have the user's former policies. The real
- * secret key is set once they have the new ones.
+ * Enables a user on a MinIO site, whose peers still have the user's former policies. The user first gets a random
+ * secret key, so that nobody can use those policies. Attaching the new policies then sends them to the peers, and only
+ * after that is the real secret key set.
  */
 async function enableOnSites(
   iam: Identities,
@@ -187,7 +194,7 @@ function groupSteps(
 ): void {
   const [before, after] = [current.groups.get(name), wanted.groups.get(name)];
   const joining = without(after?.members, before?.members);
-  // The removal of a user has ended their memberships.
+  // Skip the members whom this run deletes, because deleting a user also ends their memberships.
   const leaving = without(before?.members, after?.members).filter(
     (user) => wanted.users.has(user) || !current.users.has(user),
   );
@@ -199,8 +206,8 @@ function groupSteps(
   if (after === undefined) return add('enable', ['RemoveUserFromGroup'], () => iam.groups.remove(name, []));
   const status = before?.status ?? 'enabled';
   const setsPolicies = (current.attached.groups.get(name) ?? []).join() !== after.policies.join();
-  // MinIO, unlike mts, attaches policies to a disabled group directly. So a MinIO site is spared the import, which it
-  // would not send to its peers.
+  // MinIO, unlike mts, accepts the ordinary attach call for a disabled group. Use that call on a MinIO site, because
+  // MinIO would not send an import to its peers.
   const attachedAs = isMinioSite ? 'enabled' : status;
   const needs = [
     before === undefined && 'AddUserToGroup',
@@ -259,7 +266,8 @@ async function createKey(
   ownerStatus: AccountStatus = 'enabled',
 ): Promise<void> {
   const { user, name, description } = key;
-  // A new key is always enabled. One that is to be disabled gets a random secret key first, so that it is never usable.
+  // The server creates every key as enabled. A key that is to be disabled gets a random secret key first, so that it is
+  // never usable.
   const secretKey = key.status === 'enabled' ? key.secretKey : unknownSecret();
   const policy = isEmpty(key.policy) ? undefined : key.policy;
   const fields = {

@@ -1,8 +1,9 @@
 /**
- * The differences between two states of the identities, and what each user can have between them.
+ * The differences between a server's identities before and after a run, and the permissions that each user can have
+ * while the run is in progress.
  *
  * A run is one application of a provisioning file, which declares the buckets and identities that a server should have.
- * The two states are those before and after a run. A hold denies a user everything while their permissions change.
+ * A hold is a temporary policy that denies a user everything while their permissions change.
  */
 import { getOrInsert } from '../../base/index.js';
 import { denialsOf, isSamePolicy, statementsOf, tidied } from '../documents.js';
@@ -22,11 +23,11 @@ interface Exposure {
   readonly stable: Names;
   /** One request makes the whole change, so there is no state in between. */
   readonly isAtomic: boolean;
-  /** No state in between grants what neither end grants. */
+  /** No intermediate state grants a permission that the user has neither before nor after the change. */
   readonly isSafe: boolean;
   /** The user or one of their groups will be disabled, or the user removed. */
   readonly endsSuspended: boolean;
-  /** One of the user's groups is disabled in either state. */
+  /** One of the user's old or new groups is disabled before or after the change. */
   readonly isEverSuspended: boolean;
 }
 
@@ -47,7 +48,7 @@ function groupsByMember({ groups }: IdentityState): Map<string, string[]> {
 export class Transition {
   readonly #fields = new Map<string, Names>();
   readonly #groups: readonly ReadonlyMap<string, Names>[];
-  /** The owners of keys that get another secret, policy or lifetime while they are enabled. */
+  /** The users who own an access key that stays enabled and gets another secret key, policy or expiration. */
   readonly #keyOwners = new Set<string>();
   readonly #mark: string;
 
@@ -95,26 +96,32 @@ export class Transition {
     return [...changes, ...unused.map((name): Change => ({ action: 'remove', kind: 'policy', name, fields: [] }))];
   }
 
-  /** The policies that put a user on hold, that is, deny them everything during the change (see holds.ts). */
+  /**
+   * The policies that put a user on hold (see holds.ts). A user whom the file does not declare also gets the policy
+   * `#mark`, whose name identifies the file.
+   */
   holdPolicies(user: string): Names {
     return this.declared.users.has(user) ? [HOLD_POLICY] : [HOLD_POLICY, this.#mark];
   }
 
   /**
-   * True if this run may end a hold that an interrupted run left. Only the same file may: another file knows nothing
-   * about the unfinished change, so ending the hold could grant too much.
+   * True if this run may end a hold that an interrupted run left: the file declares the user, or it is the file that
+   * set the hold. Any other file knows nothing about the unfinished change, so ending the hold could grant too much.
    */
   endsHold(user: string): boolean {
     const policies = this.current.held.get(user);
     return policies !== undefined && (this.declared.users.has(user) || policies.includes(this.#mark));
   }
 
-  /** The holds of interrupted runs that outlast this one. */
+  /** The holds that interrupted runs have left and that this run does not end, by user. */
   remainingHolds(): ReadonlyMap<string, Names> {
     return new Map([...this.current.held].filter(([user]) => this.wanted.users.has(user) && !this.endsHold(user)));
   }
 
-  /** The effect of the changes of users, groups and keys on credentials that are enabled at the end. */
+  /**
+   * Whether the changes of users, groups and access keys grant or revoke permissions. Only credentials that are enabled
+   * after the run count.
+   */
   effect(): Effect {
     const effects: Effect[] = [];
     const ofPolicies = (names: Names, state: IdentityState): Json => ({
@@ -164,7 +171,7 @@ export class Transition {
     const writes = [
       ...credentials,
       own.includes('policies') || (isNew && before.length > 0),
-      // Count all rewritten policy documents as one write, because `policySteps` orders them safely.
+      // Count all rewritten policy documents as one write, because policy-steps.ts writes them in a safe order.
       possible.some((policy) => isRewritten(policy) && (before.includes(policy) || !after.includes(policy))),
       ...without(groups, stableGroups),
       ...oldGroups.flatMap((group) => without(this.changedFields('groups', group), ['members'])),

@@ -13,14 +13,17 @@ interface Options {
   readonly prunes: boolean;
   readonly nowMs: number;
   readonly warnings: Set<string>;
-  /** Gets each refusal instead of the first being thrown. The result is then not valid. */
+  /**
+   * If set, every refused field is reported to this callback, and no ChangeRefused is thrown. After such a report, the
+   * result of `wantedIdentities` is not valid.
+   */
   readonly onRefusal?: (refusal: ChangeRefused) => void;
 }
 
 /** Runs the checks of one field. */
 type Attempt = (checks: () => void) => void;
 
-/** Throws UsageError for an entry that refers to nothing or conflicts with the server. */
+/** Throws UsageError for an entry that refers to a missing user or policy, or that conflicts with the server. */
 export function wantedIdentities(
   current: ServerIdentities,
   file: ProvisioningFile,
@@ -82,8 +85,11 @@ export function wantedIdentities(
 }
 
 /**
- * The owner of an access key: the file's `user`, or else the current owner. `ROOT_USER` becomes the root user's name.
- * Only the root user knows that name; any other caller takes a current owner who is no built-in user for the root user.
+ * The owner of an access key: the file's `user`, or else the current owner.
+ *
+ * The placeholder `ROOT_USER` is replaced by the root user's name, which is known only if the file is applied with root
+ * credentials. With other credentials, the key's current owner is assumed to be the root user if no built-in user has
+ * that name. Otherwise the placeholder stays.
  */
 function ownerOf(
   { caller, users, accessKeys }: ServerIdentities,

@@ -16,7 +16,10 @@ import type { Skip, Start } from './types.js';
 /** Limits the runs of one start, because each reads all identities again. The next start continues. */
 const RUNS_MAX = 100;
 
-/** Returns why the server has rejected requests, by entry, such as `user app`. @param beforeStep throws to stop the run */
+/**
+ * Returns the reasons for the requests that the server has rejected, keyed by entry, such as `user app`.
+ * @param beforeStep throws to stop the run
+ */
 export async function applyAtStart(start: Start, log: Log, beforeStep: () => unknown): Promise<Map<string, string>> {
   const failed: Skip[] = [];
   let [runs, count] = [0, 0];
@@ -29,7 +32,8 @@ export async function applyAtStart(start: Start, log: Log, beforeStep: () => unk
     for (const { action, kind, name, fields } of runs === 1 ? plan.changes : [])
       if (action !== 'create')
         log.info(`${file.name} ${action}s ${kind} ${name}`, { fields: fields.map(({ field }) => field).join(', ') });
-    // The other steps of a stage still run, but no later stage, because its safety depends on the failed step.
+    // After a step fails, the other steps of its stage still run. Later stages do not, because they are safe only if
+    // the failed step has been made.
     let failure: { readonly stage: Step['stage']; readonly error: unknown } | undefined;
     const guarded = (step: Step) => async (): Promise<void> => {
       const { entry: place, stage } = step;
@@ -45,12 +49,14 @@ export async function applyAtStart(start: Start, log: Log, beforeStep: () => unk
     await applyPlan(start.target, file, { ...plan, steps }, () => undefined).catch((error: unknown) => {
       if (failure === undefined || start.isTemporary(error)) throw error;
     });
-    // Run again if a policy was skipped. It may have been too large only for an intermediate document, which is not
-    // needed once the other changes are made.
+    // Run again after a failure, or if a policy was skipped while other changes were made. During other changes, a
+    // policy temporarily needs both its old and its new Deny statements, which may have exceeded the size limit. As the
+    // only remaining change, it is written directly and may fit.
     return failure !== undefined || (steps.length > 0 && skipped.some(({ place }) => place.includes('policy', 2)));
   };
   while (await run(start, [...failed]));
-  // One step can write several fields, so those of a failed entry are tried one by one.
+  // One step can write several fields of an entry, and only one of them may have caused the failure. So apply the
+  // fields of each failed entry one by one.
   for (const [section, name] of new Map(failed.map(({ place }) => [subjectOf(place), place])).values())
     for (const [field, value] of Object.entries(start.file.declared[section].get(name) as Json)) {
       const declared = { ...copyOf(), [section]: new Map([[name, { [field]: value }]]) } as Declared;

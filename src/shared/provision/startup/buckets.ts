@@ -18,7 +18,10 @@ import type { Skip, Start } from './types.js';
 
 type Settings = Entries['buckets'];
 type Accepts = (document: Json) => Promise<boolean>;
-/** Returns documents that have a part of the wanted one, the best first. */
+/**
+ * For a setting whose wanted document cannot be applied as a whole, returns reduced documents to try instead, the best
+ * first.
+ */
 type Parts = (wanted: Json, current: Json, accepts: Accepts, bucket: string) => Promise<Json[]> | Json[];
 
 /**
@@ -28,7 +31,11 @@ type Parts = (wanted: Json, current: Json, accepts: Accepts, bucket: string) => 
 const ORDER = [...SETTING_NAMES.filter((name) => name !== 'versioning'), 'versioning'] as const;
 const listed = (field: string, rules: readonly Json[]): Json => (rules.length > 0 ? { [field]: rules } : {});
 
-/** Each action of a skipped rule stays as the server has it, unless it would delete objects that the file keeps. */
+/**
+ * A rule that is not accepted as a whole is rebuilt action by action, such as `Expiration`. An action gets the file's
+ * value if that is accepted. Otherwise it keeps the server's value, unless that would delete objects that the file's
+ * rules keep, in which case the action is dropped.
+ */
 const lifecycle: Parts = async (wanted, current, accepts) => {
   const ids = new Set(rulesOf(wanted).map(({ ID }) => ID));
   const present = new Set(rulesOf(current).map((rule) => unordered(withoutField(rule, 'ID'))));
@@ -52,8 +59,9 @@ const lifecycle: Parts = async (wanted, current, accepts) => {
   };
   const rules: Json[] = [];
   for (const rule of rulesOf(wanted)) rules.push(...(await partOf(rule)));
-  // Offer a second document without the rules that keep a number of versions. Such a rule shields versions from other
-  // rules, so rules that were each accepted alone can still be refused together.
+  // Offer a second document without the rules that keep a number of noncurrent versions. MinIO obeys only the first
+  // such rule that matches an object, so changing these rules can expose versions to deletion. Rules that were each
+  // accepted alone can therefore still need a confirmation together.
   const uncounted = rules.filter((rule) => !JSON.stringify(rule).includes('"NewerNoncurrentVersions"'));
   return [listed('Rules', rules), listed('Rules', uncounted)];
 };
@@ -67,7 +75,10 @@ const notifications: Parts = async (wanted, current, accepts) => {
   return [listed(field, rules)];
 };
 
-/** Anonymous requests keep what both the server and the file allow. All other statements are those of the file. */
+/**
+ * Allows anonymous requests only what both the server's current policy and the file's policy allow. All other
+ * statements are those of the file.
+ */
 const policy: Parts = (wanted, current, _, bucket) => {
   const allowedBy = (other: Json, grants: readonly Json[]): Json[] => {
     const covers = coverOf(anonymousGrants(other));
@@ -91,7 +102,7 @@ const policy: Parts = (wanted, current, _, bucket) => {
 
 const PARTS: Partial<Record<SettingName, Parts>> = { lifecycle, notifications, policy };
 
-/** Undefined if the bucket already matches, or cannot be created. */
+/** The settings to apply to the bucket. Undefined if there is nothing to apply, or if the bucket cannot be created. */
 export async function acceptedSettings(
   { target, file, isTemporary }: Start,
   support: Support,

@@ -8,8 +8,10 @@ export interface Difference {
   readonly section: Section;
   readonly name: string;
   /**
-   * `secret`: the file has a secret key that was since replaced or removed on the server. `withheld`: the change needs
-   * no confirmation from the operator, but is yet to be made.
+   * - `secret`: the file has a secret key that was since replaced or removed on the server.
+   * - `confirmation`: the change is risky, and needs the operator's confirmation in `mts apply`.
+   * - `refusal`: the server refuses the change.
+   * - `withheld`: the change needs no confirmation, but has not been made yet.
    */
   readonly cause: 'secret' | 'confirmation' | 'refusal' | 'withheld';
   /** Never contains a secret. */
@@ -30,8 +32,8 @@ export function resolutionOf({ section, name, cause }: Difference, alias: string
 }
 
 /**
- * @param outlook ends the message of a difference that was neither skipped nor rejected: why it has not been applied
- * @param failures why the server has rejected requests, by entry, such as `user app`
+ * @param outlook why a `withheld` change has not been made; it is appended to the `problem` of such a difference
+ * @param failures the reasons for the requests that the server has rejected, keyed by entry, such as `user app`
  */
 export async function findDifferences(
   start: Start,

@@ -1,9 +1,10 @@
 /**
  * Plans the changes of a starting server as `mts apply` does, but leaves out the fields of the provisioning file that
- * the server refuses or that would need a confirmation.
+ * the server refuses or that would need a confirmation. `part` is a copy of the file's entries from which those fields
+ * are removed.
  *
  * A risky change, such as one that could expire existing objects, needs the operator's confirmation. No operator is
- * present at a start. The part is what remains of the file.
+ * present when a server starts.
  */
 import { forEachParallel } from '../../base/index.js';
 import { Support } from '../buckets/support.js';
@@ -25,7 +26,10 @@ export type Part = Record<Section, Map<string, Json>>;
 export const copyOf = (declared?: Declared): Part =>
   Object.fromEntries(SECTION_NAMES.map((section) => [section, new Map<string, Json>(declared?.[section])])) as Part;
 
-/** Only reads. @param failed the entries whose requests the server has rejected */
+/**
+ * Changes nothing on the server.
+ * @param failed the entries whose requests the server has rejected
+ */
 export async function planStart(
   start: Start,
   failed: readonly Skip[] = [],
@@ -38,7 +42,8 @@ export async function planStart(
     if (settings === undefined) part.buckets.delete(entry[0]);
     else part.buckets.set(entry[0], settings);
   });
-  // Each round skips more, such as the memberships of a user whom the previous round has skipped.
+  // Repeat until the remaining entries can be planned. Skipping one entry can invalidate others: if one iteration skips
+  // a new user, the next has to skip that user's group memberships.
   for (let found = failed; ;) {
     let refusal: Error | undefined;
     if (found.length === 0)
@@ -66,7 +71,7 @@ export async function planStart(
 
 const refused = ({ place, message }: ChangeRefused): Skip => ({ place, cause: 'refusal', reason: message });
 
-/** Returns false if the part has nothing to leave out at that place. */
+/** Removes a field or a whole entry from `part`, or reduces the field to what is safe. False if `part` is unchanged. */
 function leaveOut(part: Part, [section, name, field]: FieldPath, current: ServerIdentities): boolean {
   const entry = part[section].get(name);
   if (entry === undefined) return false;
@@ -75,8 +80,8 @@ function leaveOut(part: Part, [section, name, field]: FieldPath, current: Server
     const exists = (user: string): boolean => current.users.has(user) || part.users.has(user);
     rest = { ...entry, members: (entry[field] as string[]).filter(exists) };
   } else if (field === 'policies' && (section === 'users' || section === 'groups')) {
-    // A policy in the list is missing. It may be meant as a Deny, or as the replacement of one, so apply only the
-    // changes that take access away.
+    // A policy in the list does not exist, or its update was skipped. It may be meant as a Deny, or as the replacement
+    // of one, so apply only the attachments and detachments that take access away.
     const [wanted, attached = []] = [entry[field] as string[], current.attached[section].get(name)];
     const policy = (one: string) =>
       (part.policies.get(one) ?? current.policies.get(one))?.['policy'] as Json | undefined;

@@ -6,12 +6,14 @@ import type { FieldPath } from '../types.js';
 export interface Start {
   readonly target: Target;
   readonly file: ProvisioningFile;
-  /** True for a temporary error. It skips no entry: the server applies the whole file again instead. */
+  /**
+   * True for a temporary error. After such an error, no entry is skipped; the server retries the whole file instead.
+   */
   readonly isTemporary: (error: unknown) => boolean;
 }
 
 export interface Skip {
-  /** Without a field, the whole entry is skipped. */
+  /** The skipped field of an entry. If the path names no field, the whole entry is skipped. */
   readonly place: FieldPath;
   readonly cause: 'confirmation' | 'refusal';
   readonly reason: string;
