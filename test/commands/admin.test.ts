@@ -1,5 +1,5 @@
 // @module-tag long
-/** The admin commands as processes of their own, against a server with four drives in this one. */
+/** Runs the admin commands as child processes, against a server with four drives in the test process. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -65,11 +65,11 @@ test('a presigned URL works without credentials, and is listed until it expires'
   );
 });
 
-test('a shared upload is a curl command that uploads without credentials', { tags: ['system'] }, async () => {
+test('share upload prints a curl command that uploads without credentials', { tags: ['system'] }, async () => {
   const { stdout } = await harness.run('share', 'upload', '-r', 'loc/bkt/in/');
   expect(stdout).toMatch(/\nShare: curl http\S+\/bkt\/ -F .* -F key=in\/<NAME> -F file=@<FILE>\n$/);
   expect((await harness.run('share', 'upload', 'loc/bkt/in/')).stderr).toContain('Use --recursive');
-  // Long enough for curl to ask whether it may go on.
+  // The file is large enough for curl to send `Expect: 100-continue`.
   const bytes = harness.file('big', 2_000_000);
   const command = /^Share: (curl .*)$/m.exec(stdout)?.[1] ?? '';
   const upload = (name: string) =>

@@ -118,7 +118,7 @@ describe("the caller's permissions", () => {
   it("need not include admin permissions for access keys if the file creates only the caller's own keys", () =>
     applied('desk', { accessKeys: [{ accessKey: 'OWN', user: 'desk', secretKey: 'OWN-secret' }] }));
 
-  it('are checked for more buckets than one request can ask about', async () => {
+  it('are checked even if the file has more buckets than fit into one permission check request', async () => {
     const buckets = Array.from({ length: 210 }, (_, index) => ({ name: `many-${index}` }));
     expect(await apply('lead', { buckets }, '--dry-run ')).toMatchObject({ code: 0, stderr: '' });
   });
@@ -130,7 +130,7 @@ describe("the caller's permissions", () => {
     }));
 });
 
-describe('a caller of an identity provider', () => {
+describe('a caller whose credentials come from an identity provider', () => {
   beforeAll(async () => {
     await applied('root', { policies: [allowing('own', 'admin:*', 's3:*'), allowing('helpdesk', 'admin:*')] });
     const claims = { iss: 'provider', sub: 'pipeline', email: 'ci@example.com', policy: 'own' };

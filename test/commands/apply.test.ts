@@ -1,4 +1,4 @@
-/** The guards of `mts apply`. The generated test beside MinIO covers its ordinary results. */
+/** The safety checks of `mts apply`. A generated test that compares mts with MinIO covers its ordinary results. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -40,7 +40,7 @@ afterAll(async () => {
   rmSync(root, { recursive: true });
 });
 
-/** What bash would offer, by the script that people install. */
+/** Returns the completions that bash offers for `line`, using the script that users install. */
 async function offered(line: string): Promise<string[]> {
   const script = `
     source "$XDG_CACHE_HOME/mts/autocomplete/bash_setup"
@@ -71,9 +71,9 @@ it.each([
   ['mts drive offline home ', /^words\n(\/\S+\n)+$/],
   ['mts node cordon home ', /^words\n\S+:\d+\n$/],
   ['mts admin jobs status home scan', /^words\nscan\S*\n$/],
-  // Bash quotes only the kind `places`.
+  // The first output line is the kind of completion. The bash script quotes the names only if the kind is `places`.
   ['mts admin user info home e', /^places\neve\$\(id\)\n$/],
-])('the names for "%s" come from the server', async (line, output) => {
+])('the completions for "%s" come from the server', async (line, output) => {
   const complete = async () => (await runMts(['autocomplete', 'words', 'zsh', '--', line], environment)).stdout;
   await expect.poll(complete).toMatch(output);
 });

@@ -81,7 +81,7 @@ test('a missing profile fails without a request, although other credentials exis
   );
 });
 
-test('the credentials of a role are reused, renewed before they expire, and limit a presigned URL', async () => {
+test('the credentials of an assumed role are reused, are renewed before they expire, and limit the lifetime of a presigned URL', async () => {
   vi.useFakeTimers({ toFake: ['Date'] });
   let issued = 0;
   const assumeRole: Parameters<typeof withServer>[0][number] = (_asked, response) => {
@@ -122,7 +122,7 @@ test.each([{ credentialProvider: 'aws', accessKey: 'key' }, { awsProfile: 'backu
   },
 );
 
-test('keys in the environment come before a profile, whose setting names may be in upper case', async () => {
+test('credentials in environment variables override AWS_PROFILE, and the setting names of a profile may be in upper case', async () => {
   const { url, accessKey, secretKey } = h.server;
   const keys = `AWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
   h.file('.aws/credentials', `[upper]\n${keys}[wrong]\naws_access_key_id=a\naws_secret_access_key=b\n`);

@@ -56,7 +56,7 @@ afterAll(async () => {
   folder[Symbol.dispose]();
 });
 
-/** JSON is YAML. */
+/** Job definitions are YAML, and JSON is valid YAML. */
 const job = (type: string, fields: object): string => JSON.stringify({ [type]: { apiVersion: 'v1', ...fields } });
 const here = (bucket: string, more: object = {}): object => ({ type: 'minio', bucket, ...more });
 const there = (bucket: string, more: object = {}): object =>
@@ -84,7 +84,7 @@ function failRequests(statusFor: RemoteLink['statusFor']): void {
   onTestFinished(() => void (link.statusFor = undefined));
 }
 
-/** A user who may start jobs and has these statements. */
+/** Creates a user whose policy allows starting jobs and also contains `statements`. */
 async function userWith(name: string, ...statements: object[]): Promise<S3> {
   const secretKey = `${name}-secret`;
   const user = Buffer.from(JSON.stringify({ secretKey, status: 'enabled' }));
@@ -101,7 +101,7 @@ const on = (Effect: string, action: string, resource: string): object => ({
 });
 
 describe('expire', () => {
-  it('deletes nothing on a replication target, and keeps a version that the target lacks', async () => {
+  it('does not replicate its deletions, and keeps a version that has not been replicated yet', async () => {
     await Promise.all([versionedBucket(s3, 'mirrored'), versionedBucket(remote, 'mirrored')]);
     const target = `${hostOf({ ...other, url: link.url })}/mirrored`;
     const words = ['replicate', 'add', 'srv/mirrored', '--remote-bucket', target, '--priority', '1', '--sync'];
@@ -356,7 +356,7 @@ describe('replicate', () => {
       expect(await checksumOf(s3, key), key).toBe((await checksumOf(remote, key)) ?? 'a checksum');
   });
 
-  it('fails if a listed object cannot be read, or an accepted one is not stored', async () => {
+  it('fails if the remote server lists an object that cannot be read, or acknowledges an upload without storing it', async () => {
     await Promise.all([s3.createBucket('absent'), remote.createBucket('absent')]);
     await Promise.all([remote.put('absent', 'theirs', content(1)), s3.put('absent', 'ours', content(1))]);
     const flags = { retry: { attempts: 1 } };
@@ -387,7 +387,7 @@ describe('replicate', () => {
     const user = await userWith('copier', on('Allow', 's3:*', 'many*'));
     const yaml = job('replicate', { source: here('many'), target: there('many'), flags: { retry: { delay: '1ms' } } });
     const interrupted = async (interrupt: (id: string) => unknown): Promise<BatchStatus> => {
-      // Every key begins with a HEAD, also one that an earlier job has copied.
+      // The job sends a HEAD request first for every key, even for a key that an earlier job has copied.
       const hold = link.hold(({ method }) => method === 'HEAD');
       const { id } = await new BatchCalls(user).start(yaml);
       await expect.poll(hold.count, SOON).toBeGreaterThan(0);

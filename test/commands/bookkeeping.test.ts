@@ -1,5 +1,6 @@
 /**
- * Folder objects, backup times and metadata files neither pass for data nor get lost like data.
+ * Commands must not mistake folder objects (keys that end in a slash), recorded backup times or metadata files for user
+ * data, and must not lose them.
  * @module-tag long
  */
 import { execSync } from 'node:child_process';
@@ -84,7 +85,7 @@ describe('a backup in a local backup directory', () => {
     'cp -a old copy; rm -r old; mv copy old',
     'tar cf all.tar old; rm -r old; tar xf all.tar',
   ])(
-    'is still pruned by the time of the backup after the directory was tidied, copied or archived: `%s`',
+    'is still selected by its backup time in `rm --older-than` after the directory was tidied, copied or archived: `%s`',
     async (tidying) => {
       await backUp('all', 'first');
       const cutoff = await instant();
@@ -123,7 +124,7 @@ describe('a backup in a local backup directory', () => {
     expect(sh(`${TIDY}; ls -A old`)).toBe('');
   });
 
-  it('is selected by its backup age in find, which shows no bookkeeping files', async () => {
+  it('is selected by its backup time in find, and the files that record this time are hidden from ls and du', async () => {
     await backUp('monday', 'first');
     expect(await lines('find old/monday --older-than 90d')).toEqual([]);
     expect((await mts('ls -r --json old')).objects.map(({ key }) => key)).toEqual(['monday/d/first']);
@@ -228,7 +229,7 @@ describe('a user who may not read tags', () => {
     'mirror user/bkt/tagged loc/bkt/mirrored',
     'cp -r --preserve user/bkt/tagged/ loc/bkt/preserved/',
     'mirror --metadata-files user/bkt/tagged ./downloaded/',
-  ])('can run `%s`, and learns which permission is missing', async (line) => {
+  ])('can run `%s`, and gets a warning that names the missing permission', async (line) => {
     expect(await asUser(line)).toMatchObject({
       code: 0,
       stderr: expect.stringContaining('s3:GetObjectTagging') as string,
@@ -236,7 +237,7 @@ describe('a user who may not read tags', () => {
     expect((await mts(`cat ${line.split(' ').at(-1)?.replace(/\/?$/, '/a')}`)).stdout).toBe('text');
   });
 
-  it('cannot lose the tags by a move', async () => {
+  it('cannot move a tagged object, because the move would lose its tags', async () => {
     expect(await asUser('mv user/bkt/tagged/a loc/bkt/moved')).toMatchObject({
       code: 1,
       stderr: expect.stringContaining('s3:GetObjectTagging') as string,

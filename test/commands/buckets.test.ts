@@ -1,5 +1,5 @@
 // @module-tag long
-/** What an operator sets for a bucket, against a server in this process. */
+/** Tests the commands for bucket settings, tags and undo against a server in this process. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

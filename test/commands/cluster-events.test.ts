@@ -12,7 +12,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 import { until } from '../support/wait.js';
 
-/** Without the times. */
+/** Returns the output lines without their timestamps. */
 const linesOf = (stdout: string): string[] =>
   stdout.split('\n').flatMap((line) => /^\w{3} [ \d]\d \d\d:\d\d {2}(.*)/.exec(line)?.[1] ?? (line || []));
 
@@ -70,7 +70,7 @@ describe('with a server', () => {
     ]);
   });
 
-  it('escapes a key in a pipe too, and has the exact key with --json', async () => {
+  it('escapes control characters in an object key even if the output is piped, and prints the exact key with --json', async () => {
     const flags = ['--kind', 'objects', '--bucket', 'invoices/x'];
     expect(await events(...flags)).toEqual([`objects  ${operator} deleted "invoices/x\\u001b[2J\\nforged"`]);
     expect((await mtsOn(server, ['cluster', 'events', '--json', ...flags])).objects).toMatchObject([
@@ -138,7 +138,7 @@ async function eventsOf(reply: Reply, ...flags: string[]): Promise<Ended> {
   return ended!;
 }
 
-it('shows the events of the other nodes, names the one that could not be asked, and fails', async () => {
+it('cluster events names an unreachable node and fails, but still shows the events of the other nodes', async () => {
   const response: HistoryResponse = {
     events: [adminEvent()],
     unreachable: [{ node: 'store3:9000', reason: 'connection refused' }],

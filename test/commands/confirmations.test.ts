@@ -19,7 +19,7 @@ interface Prompting {
   readonly command: string;
   readonly variant?: string;
   readonly open: () => Promise<scenes.Scene> | scenes.Scene;
-  /** The request that destroys. */
+  /** Matches the HTTP request that destroys the data. */
   readonly request?: RegExp;
   readonly codeOfNo?: number;
 }
@@ -53,7 +53,7 @@ const PROMPTING: readonly Prompting[] = [
   },
 ];
 
-/** These show nothing, because their arguments name what they remove. */
+/** These commands are confirmed by a flag and show no preview, because their arguments name what they remove. */
 const BY_FLAG: readonly (readonly [command: string, rest: string, refusal: string])[] = [
   ['admin replicate remove', 'a --all', 'Removing sites requires --force.'],
   ['event dead-letter remove', 'a --all', 'were not delivered. Add --force to confirm.'],
@@ -65,10 +65,13 @@ const BY_FLAG: readonly (readonly [command: string, rest: string, refusal: strin
   ['undo', '-r a/data', 'even the only one. To restore only the deleted objects, add --action DELETE --force.'],
 ];
 
-/** These destroy nothing, and maintenance.test.ts covers their prompts. */
+/** These commands destroy nothing, and maintenance.test.ts covers their prompts. */
 const MAINTENANCE = ['drive offline', 'drive online', 'node cordon', 'node uncordon'];
 
-/** Their --force or --dangerous selects what the command does, or which paths it accepts. */
+/**
+ * In these commands, --force or --dangerous is not a confirmation. It selects what the command does, or which paths it
+ * accepts.
+ */
 const OTHER_MEANING = ['admin heal', 'heal', 'ilm tier add', 'mirror', 'mv', 'rb'];
 
 const fileOf = (command: string): string => `${command.replaceAll(' ', '/')}.ts`;
@@ -91,7 +94,7 @@ describe('the tables of commands in this test', () => {
 
   it('have a row for each command that confirms', () => {
     expect(sourcesMatching('commands', /this\.confirm\(/)).toEqual(filesOf(prompting));
-    // guards.test.ts covers those that ask only on a terminal.
+    // guards.test.ts covers the commands that prompt only on a terminal.
     expect(sourcesMatching('commands', /this\.warnOrAsk\(/)).toEqual(filesOf(['admin replicate remove', 'undo']));
     expect(sourcesMatching('commands', /confirmByFlag\(/)).toEqual(filesOf(byFlag));
   });
@@ -102,7 +105,7 @@ describe('the tables of commands in this test', () => {
     expect(inBoth(/as Confirmed\b/)).toEqual(['cli/framework/command/confirmation.ts']);
     expect(inBoth(/confirmedByKey\(/)).toEqual(['cli/dashboard/changes.ts']);
     expect(inBoth(/prompts\.confirm\(/)).toEqual(['cli/framework/command/confirmation.ts']);
-    // `rm --stdin` reads names.
+    // `rm --stdin` reads object names from standard input, which is not a prompt.
     expect(inBoth(/input: process\.stdin/)).toEqual(['rm.ts', 'cli/framework/command/secrets.ts']);
   });
 });
@@ -147,7 +150,7 @@ describe.each(PROMPTING.map((row) => [`${row.command} ${row.variant ?? ''}`.trim
       expect(await scene.remaining(), screen).toContain('second');
       if (row.request !== undefined) {
         proxy!.before = { pattern: row.request, run: () => scene.add('third') };
-        // With --yes, a join may quarantine further versions, because they can be restored.
+        // With --yes, `admin replicate add` may quarantine versions that it did not show, because they can be restored.
         const ended = await (row.command === 'admin replicate add'
           ? onTerminal(words, [[QUESTION, 'y\r']], environment)
           : runMts([...words, '--yes'], environment));

@@ -23,7 +23,7 @@ describe('interrupted transfers', () => {
   const requests = (stderr: string, method: string): number =>
     stderr.split('\n').filter((line) => line.includes(`<DEBUG> ${method} /bkt/`)).length;
 
-  it('leaves no incomplete upload when the reader of the output exits', async () => {
+  it('a transfer leaves no incomplete upload when the reader of its output exits', async () => {
     for (let index = 0; index < 30; index += 1) h.file(`many/${index}`, MIB / 2);
     const child = h.spawn(
       [

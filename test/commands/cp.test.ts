@@ -51,7 +51,7 @@ describe('cp, mv, put and get', () => {
     expect(stderr).toMatch(/Failed to copy .*not valid UTF-8/);
   });
 
-  // Where things end up, as mc has it.
+  // Each row has the arguments of cp and the object keys that mc creates for them.
   it.each([
     [['a.txt', 'loc/bkt/T1'], ['T1']],
     [['a.txt', 'loc/bkt/T2/'], ['T2/a.txt']],

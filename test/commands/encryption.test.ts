@@ -1,5 +1,5 @@
 // @module-tag long
-/** How an operator has a server encrypt, for a whole bucket and for one copy. */
+/** Tests the commands and flags that request server-side encryption for a whole bucket or for one copy. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ afterAll(() => api.close());
 const run = (...words: string[]): Promise<Ended> =>
   runMts(words, { MC_HOST_loc: `http://${ACCESS_KEY}:${SECRET_KEY}@127.0.0.1:${api.port}` });
 
-it('a bucket encrypts new objects from `encrypt set` to `encrypt clear`', async () => {
+it('encrypt set, info and clear set, show and remove the default encryption of a bucket', async () => {
   expect((await run('encrypt', 'info', 'loc/photos')).stderr).toContain('configuration was not found');
   expect(await run('encrypt', 'set', 'sse-kms', 'my-key', 'loc/photos')).toMatchObject({
     code: 0,

@@ -14,7 +14,10 @@ import { temporaryFolder } from '../support/folders.js';
 
 type Certificate = typeof one;
 
-/** Two nodes, and an alias `x` for the first that has seen both. It trusts only the certificate `one`. */
+/**
+ * Starts two nodes and creates an alias `x` for the first. The CLI has cached the addresses of both nodes, and trusts
+ * only the certificate `one`.
+ */
 async function twoNodes(...certificates: [first?: Certificate, second?: Certificate | undefined]) {
   const folder = temporaryFolder('failover');
   onTestFinished(() => folder[Symbol.dispose]());
@@ -79,7 +82,7 @@ it("a report whose alias's node is down refuses a node that now belongs to anoth
 it.each([
   ['an untrusted certificate', two],
   ['plain HTTP', undefined],
-])('the CLI sends no request of an alias with TLS to a node with %s', async (_, certificate) => {
+])('the CLI does not fail over from an HTTPS alias to a node with %s', async (_, certificate) => {
   const { first, second, mts } = await twoNodes(one, certificate);
   first.stop();
   expect([(await mts('cluster status x')).code, second.requests]).toEqual([4, []]);

@@ -41,7 +41,7 @@ describe('objects whose ETag is not derived from their content', () => {
     for (const [key, bytes] of Object.entries(objects)) expect(readFileSync(join(root, 'got', key))).toEqual(bytes);
   });
 
-  it('are rescued if their shards are consistent', async () => {
+  it('are copied from the drives by `rescue` if their shards are consistent', async () => {
     const folder = join(root, 'saved');
     expect((await saveAll(drives, folder)).map(({ outcome }) => outcome)).toEqual(['copied', 'copied']);
     for (const [key, bytes] of Object.entries(objects))

@@ -128,7 +128,7 @@ describe('admin replicate remove', () => {
     );
   const lagging = peer('b', { pendingChanges: 2 });
 
-  it('asks on a terminal if changes are unfinished', () =>
+  it('prompts on a terminal if a site still has changes to receive', () =>
     withStatus(status([lagging]), async (environment, removals) => {
       const line = 'admin replicate remove a b --force';
       expect(await typed(line, '\r', environment)).toEqual({ code: 1, screen: containing('b lacks 2 changes') });
@@ -137,7 +137,7 @@ describe('admin replicate remove', () => {
       expect(removals()).toBe(1);
     }));
 
-  it('asks on a terminal if MinIO does not show whether a remaining site is online', () => {
+  it('prompts on a terminal if MinIO does not show whether a remaining site is online', () => {
     const sites = ['a', 'b', 'c'].map((name) => ({ name, deploymentID: name }));
     return withStatus(
       answer(403),

@@ -1,5 +1,5 @@
 // @module-tag long
-/** What an operator does about users and keys, against a server in this process. */
+/** Tests the commands for users, access keys and policies against a server in this process. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';

@@ -1,5 +1,5 @@
 // @module-tag long
-/** What an operator does about lifecycle rules, against a server in this process. */
+/** Tests the commands for lifecycle rules against a server in this process. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { S3 } from '../../src/shared/client/s3.js';
 import { openAdmin, type AdminFixture } from '../support/servers/admin-server.js';

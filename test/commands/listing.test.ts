@@ -157,7 +157,7 @@ test('an invalid flag value is refused with the reason', async () => {
   );
 });
 
-test('stat shows an object, its metadata, and what is missing', async () => {
+test('stat shows an object with its metadata, and reports an error for a missing object', async () => {
   const { stdout } = await harness.run('stat', 'loc/bkt/a.txt');
   expect(stdout).toMatch(
     /^Name {6}: a\.txt\nDate {6}: .*\nSize {6}: 6 B {4}\nETag {6}: b1946ac92492d2347c6235b4d2611184 \nType {6}: file \nMetadata {2}:\n/,

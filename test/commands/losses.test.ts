@@ -7,7 +7,7 @@ import { Programs, sdkOf } from '../support/backups/programs.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 
-it('cluster losses lists the versions that reads and heals found lost, only current ones are restored from a backup, and the cluster is healthy once the rest are acknowledged', async () => {
+it('cluster losses lists the versions that reads and heals found to be lost; a backup restores only the current ones, and the cluster is healthy once the other losses are acknowledged', async () => {
   using folder = temporaryFolder('losses');
   const root = String(folder);
   await using server = await ServerProcess.start([join(root, 'd{1...4}')], { MINIO_CI_CD: '1' });

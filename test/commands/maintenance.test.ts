@@ -74,7 +74,7 @@ describe('on a server with four drives', () => {
     expect(stderr).toMatch(/Unable to cordon \S+ That would cause an outage/);
   });
 
-  it('the dashboard shows the plan and the result of the command, and makes no change that was dismissed', async () => {
+  it('the dashboard shows the same plan as drive offline --dry-run and then the result, and changes nothing if its dialog is dismissed', async () => {
     await canSpare(first);
     const dialogs: Dialog[] = [];
     const s3 = clientOf(fixture.server);
@@ -97,7 +97,9 @@ describe('on a server with four drives', () => {
   });
 });
 
-/** Runs a command against a server that has only this information, and this response to a change. */
+/**
+ * Runs a command against a mock server that returns `info` as its server info, and `change` for drive and node calls.
+ */
 async function against(info: ServerInfo, line: string, change?: object): ReturnType<typeof runMts> {
   const reply: Reply = (asked, response) => {
     const known = asked.url.includes('/info') ? info : /\/mts\/(drive|node)\//.test(asked.url) ? change : undefined;
@@ -119,7 +121,7 @@ it.each([
   `drive online a ${DRIVE}`,
   'node cordon -y a store-01',
   'node uncordon a store-01',
-])('`%s` says that MinIO and older releases cannot do this', async (line) => {
+])('`%s` fails and says that it is not supported if the server runs MinIO or an older release of mts', async (line) => {
   expect(await against(cluster().info, line)).toMatchObject({
     code: 1,
     stderr: expect.stringContaining('runs MinIO') as string,

@@ -1,5 +1,5 @@
 /**
- * The exit codes of `mirror` and `diff` for names that they do not make equal or do not compare.
+ * The exit codes of `mirror` and `diff` when some objects cannot be synchronized or compared.
  * @module-tag long
  */
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -72,7 +72,7 @@ it('a rollback to the time that a listing shows for a version keeps that version
   expect([code, await versionsOf('shown')]).toEqual([0, ['a']]);
 });
 
-it('--versions copies all versions of a key whose lock the target refuses, and fails in every run', async () => {
+it('mirror --versions copies all versions of a key even if the target refuses their legal hold, but exits with 1 in every run', async () => {
   await h.s3.createBucket('held', { withLock: true });
   await versioned('unlocked');
   for (const hold of ['ON', 'OFF'])

@@ -3,7 +3,7 @@ import { mkdirSync, readdirSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Harness } from '../support/clients/cp-harness.js';
 
-/** Commands at once: each is a process. */
+/** The number of commands that run concurrently. Each command is a separate process. */
 const PARALLEL = 4;
 
 let h: Harness;

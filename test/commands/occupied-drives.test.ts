@@ -69,7 +69,7 @@ beforeEach(() => {
 });
 afterAll(() => root[Symbol.dispose]());
 
-/** Puts a drive without its format.json in the place of another. */
+/** Replaces the directory `place` with `drive`, and removes its format.json. */
 function mount(drive: string, place: string): void {
   rmSync(at(place), { recursive: true, force: true });
   renameSync(at(drive), at(place));
@@ -97,7 +97,7 @@ it('the server refuses a drive of another deployment that has the same bucket an
   await expect(prepare({ drives: [at('d4')], from: [at('d{1...3}')] })).rejects.toThrow(FOREIGN);
   expect(treeOf(at('d4'))).toBe(before);
 
-  // The refusal advises this.
+  // The error message advises moving the foreign data into a hidden directory.
   mkdirSync(at('d4/.kept'));
   for (const name of [Bucket, '.minio.sys']) renameSync(at(`d4/${name}`), at(`d4/.kept/${name}`));
   await serve('d{1...4}');

@@ -11,7 +11,10 @@ const statusWith = (peer: string): object => ({ PolicyStats: { consoleAdmin: { o
 const [ONLINE, OFFLINE] = [statusWith('two'), statusWith('')];
 const KEY = await sealPayload(SECRET, Buffer.from('{"impliedPolicy":true}'), { kind: 'pbkdf2-aes' });
 
-/** The responses by the last part of the path. The last one is repeated, and a text is the code of an error. */
+/**
+ * Queues of responses, keyed by the last segment of the request path. The last response of a queue is repeated, and a
+ * string stands for an error with that code.
+ */
 type Responses = Readonly<Record<string, (object | string)[]>>;
 
 async function outcomeOf(line: string, given: Responses, server = 'MinIO') {
@@ -68,13 +71,13 @@ it.each([
   'admin policy detach one reports --user ada',
   'idp ldap policy detach one reports --user uid=ada',
   ...ATTACHING,
-])('`mts %s` changes nothing if a peer is offline', async (line) => {
+])('on a MinIO site with an offline peer, `mts %s` fails and changes nothing', async (line) => {
   const outcome = await outcomeOf(line, { status: [OFFLINE], ...policyWith('Deny') });
   expect(outcome).toEqual({ ...saying(1, 'cannot reach site two'), writes: 0 });
 });
 
 it.each([...ATTACHING, 'admin accesskey edit one key --name backup'])(
-  '`mts %s` needs no peer if it takes no access away',
+  '`mts %s` succeeds despite an offline peer site if it revokes no access',
   async (line) => {
     expect(await outcomeOf(line, { status: [OFFLINE], ...policyWith('Allow') })).toEqual(SUCCESS);
   },

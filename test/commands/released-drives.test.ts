@@ -1,6 +1,6 @@
 /**
- * What release 0.1.0 stored opens whole: objects, notes of what a drive missed, the quarantine, and the file of aliases.
- * `released-0.1.0.tar.gz` has four drives, one of which was away during the last changes, and the folder of settings.
+ * Data that release 0.1.0 stored is read intact: objects, heal journal entries, the quarantine and the alias file.
+ * `released-0.1.0.tar.gz` has the config directory and four drives, one of which was offline during the last changes.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -65,7 +65,7 @@ it('objects, versions, metadata and tags that release 0.1.0 stored are read inta
   expect(await digestOf('docs', 'gone', versions[1]!.versionId)).toBe('c912db77');
 });
 
-it('the missed writes of the fourth drive are healed', async () => {
+it('writes that a drive missed under release 0.1.0 are healed', async () => {
   const isHealthy = async (): Promise<number | null> => (await runMts(['cluster', 'status', 'now'], environment)).code;
   await expect.poll(isHealthy, { timeout: 60_000, interval: 500 }).toBe(0);
 });

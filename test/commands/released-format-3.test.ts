@@ -92,7 +92,7 @@ it('the replication backlog is sent', async () => {
   await expect.poll(keys, WAIT).toEqual(['pending', 'sent']);
 });
 
-it('a dead letter is replayed', async () => {
+it('an event in the dead-letter queue is replayed', async () => {
   expect((await run('event dead-letter replay s arn:minio:sqs::HOOK:webhook --all')).code).toBe(0);
   await expect.poll(() => webhook.messages.map(({ Key }) => Key), WAIT).toEqual(['watched/rejected']);
 });
@@ -104,6 +104,6 @@ it('identity and bucket changes that a site had queued but not sent are shown in
   await expect.poll(() => output('admin user list paris'), WAIT).toMatch(/^enabled +joiner +readwrite\s*$/);
 });
 
-it('no stored document is refused', () => {
+it('the server reports no stored state file of format 3 as corrupt or of an unsupported version', () => {
   expect(`${server.output}\n${warnings.join('\n')}`).not.toMatch(/is corrupt|has version/);
 });

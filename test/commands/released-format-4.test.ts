@@ -1,6 +1,7 @@
 /**
- * Data that commit 10153e1d wrote opens intact, although its changes in place have no revisions. Of the six drives in
- * `released-format-4.tar.gz`, d1 and d2 missed a legal hold, a retention, a tag and the deletion of a bucket.
+ * Data that commit 10153e1d wrote opens intact, although its in-place metadata updates have no revision numbers. Of the
+ * six drives in `released-format-4.tar.gz`, d1 and d2 missed a legal hold, a retention, a tag and the deletion of a
+ * bucket.
  */
 import { execFileSync } from 'node:child_process';
 import { renameSync, rmSync, writeFileSync } from 'node:fs';

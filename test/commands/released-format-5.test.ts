@@ -12,7 +12,7 @@ const SET_UP = `tar xzf '${join(import.meta.dirname, '../support/fixtures/releas
   serve() { mts server --address 127.0.0.1:"$@" >> log 2>&1 & until curl -fs 127.0.0.1:$1/minio/health/cluster; do sleep 0.2; done; }
   get() { curl -s --aws-sigv4 aws:amz:us-east-1:s3 -u minioadmin:minioadmin -H x-amz-content-sha256:UNSIGNED-PAYLOAD "127.0.0.1:$1"; }`;
 
-it('format 5 data: serves the stored website, and the later legal hold and tags of a version if as many drives have the earlier ones', async () => {
+it("format 5 data: the server serves the stored website, and returns a version's newer legal hold and tags if two drives have the new values and two the old", async () => {
   await using shell = new Shell();
   await shell.run(`${SET_UP}; rm -r d3 d4; touch d3 d4; serve 9000 --website-address 127.0.0.1:8080 "$PWD/d{1...6}"`);
   expect(await shell.run('get 9000/locked/key?legal-hold=')).toContain('<Status>OFF</Status>');

@@ -100,7 +100,7 @@ it('the number of versions for each parity is read from the inventory that the s
         atMs: 1_798_943_548_638,
         parities: [
           { parity: 1, isReduced: false, versions: 1, bytes: 'low parity'.length },
-          // These are `truncated`, and the file, the link and the two directories of `backup/tree`.
+          // The five versions are `truncated`, and the file, the link and the two directories of `backup/tree`.
           { parity: 2, isReduced: false, versions: 5, bytes: 1_000_000 + 'first'.length + 'private/file'.length },
         ],
       },

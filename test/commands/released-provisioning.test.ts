@@ -25,7 +25,7 @@ const CREDENTIALS = [
   'new:new-secret',
 ];
 
-/** The credentials that can list the bucket. */
+/** Returns those `accessKey:secretKey` pairs that can list the bucket. */
 async function working({ port }: RunningServer, pairs: readonly string[]): Promise<string[]> {
   const found: string[] = [];
   for (const pair of pairs) {
@@ -75,7 +75,10 @@ function deploymentOf06() {
     start: (secretKey = 'minioadmin') => startServer({ drives: [drive], apply, accessKey: 'minioadmin', secretKey }),
     edit: () => writeFileSync(apply, readFileSync(apply, 'utf8').replace('second', 'third')),
     hasRecord: () => existsSync(join(drive, '.minio.sys/mts/startup-file.json')),
-    /** MinIO does not record the secret keys that it removes, so only the record of 0.6 then knows that of bob. */
+    /**
+     * Deletes the list of retired secret keys, as if MinIO, which keeps no such list, had removed bob. Only the
+     * provisioning record of 0.6 then shows that bob's secret key was used.
+     */
     forgetRetired: () => rmSync(join(drive, '.minio.sys/mts/retired-secrets'), { recursive: true }),
     [Symbol.dispose]: () => folder[Symbol.dispose](),
   };

@@ -39,7 +39,7 @@ describe('a command whose destination is on a source drive is refused and leaves
   });
 });
 
-it('rescue cp does not write to a drive that a bucket name leads to from the destination', async () => {
+it('rescue cp refuses to write through a symbolic link in the destination that is named like a bucket and points to a source drive', async () => {
   const bucket = readdirSync(drive).find((name) => name.endsWith('-photos'))!;
   mkdirSync(join(root, 'out'));
   symlinkSync(drive, join(root, 'out', bucket));

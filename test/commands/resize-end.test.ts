@@ -42,7 +42,7 @@ async function create(drives: string, Bucket: string): Promise<void> {
   await stop();
 }
 
-/** The exit code, then the output. */
+/** Runs the command, and returns its exit code followed by its output. */
 async function resize(...words: string[]): Promise<string> {
   const MC_HOST_srv = server!.url.replace('//', '//minioadmin:minioadmin@');
   const { code, stdout, stderr } = await runMts(['cluster', 'resize', 'srv', ...words], { MC_HOST_srv });

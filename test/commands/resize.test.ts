@@ -31,7 +31,7 @@ async function restart(...drives: string[]): Promise<void> {
   s3 = new S3({ endpoint: server.url, region: 'us-east-1', forcePathStyle: true, credentials });
 }
 
-/** The exit code, then the output. */
+/** Runs the command, and returns its exit code followed by its output. */
 async function cluster(...words: string[]): Promise<string> {
   const MC_HOST_srv = server!.url.replace('//', '//minioadmin:minioadmin@');
   const { code, stdout, stderr } = await runMts(['cluster', ...words], { MC_HOST_srv });
@@ -135,7 +135,7 @@ it('cluster resize refuses drives that the server could not use', async () => {
 });
 
 it.each(sampled(['old'], ['old{1...2}']))(
-  'damaged versions on %s stop the move until their loss is acknowledged',
+  'damaged versions on the old drives (%s) keep a resize from finishing until their loss is acknowledged',
   async (old) => {
     await restart(at(old));
     await s3.createBucket({ Bucket });

@@ -102,7 +102,7 @@ describe('rm', () => {
     expect(await h.keys()).toEqual(['dir/b', 'directory/c']);
   });
 
-  it('creates delete markers, removes versions, and keeps the current one', async () => {
+  it('creates a delete marker in a versioned bucket, removes versions on request, and keeps the current version with --non-current', async () => {
     for (const text of ['1', '2', '3']) await h.s3.put('versioned', 'v', Buffer.from(text));
     const current = (await h.s3.head('versioned', 'v')).versionId!;
     expect((await h.run('rm', '-r', '--force', '--versions', '--non-current', 'loc/versioned')).code).toBe(0);
@@ -125,7 +125,7 @@ describe('rm', () => {
     expect((await h.s3.listUploads('bkt')).entries).toEqual([]);
   });
 
-  it('removes only the unfinished uploads of an entire server', async () => {
+  it('-I on an entire server removes the incomplete uploads and keeps the objects', async () => {
     await h.s3.createUpload('bkt', 'unfinished/y');
     const before = await h.keys();
     expect((await h.run('rm', '-I', '-r', '--force', '--dangerous', 'loc')).stdout).toBe(

@@ -1,5 +1,8 @@
 // @module-tag long
-/** The refusals and special cases of the flags whose ordinary use test/e2e/transfers/flags generates. */
+/**
+ * Refusals and special cases of the transfer flags. The generated tests in test/e2e/transfers/flags cover their
+ * ordinary use.
+ */
 import { once } from 'node:events';
 import fs from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
@@ -92,13 +95,16 @@ test('mirror backs up a file that a directory replaces, and the reverse, into an
 test.each([
   ['unmounted', /broken symbolic link[^]*`disk` could not be listed/],
   ['dst', /leads into the destination/],
-])('--copy-links removes nothing if a link leads to %s', async (to, reason) => {
-  h.file('dst/disk/kept', 'kept');
-  link('src/disk', to);
-  const { code, stderr } = await run('mirror -L --overwrite --remove src dst');
-  expect(stderr).toMatch(reason);
-  expect([code, fs.readdirSync(h.path('dst/disk')), read('dst/a')]).toEqual([1, ['kept'], 'new']);
-});
+])(
+  'mirror -L --remove fails and keeps the files below a source link that is broken or leads into the destination: link to %s',
+  async (to, reason) => {
+    h.file('dst/disk/kept', 'kept');
+    link('src/disk', to);
+    const { code, stderr } = await run('mirror -L --overwrite --remove src dst');
+    expect(stderr).toMatch(reason);
+    expect([code, fs.readdirSync(h.path('dst/disk')), read('dst/a')]).toEqual([1, ['kept'], 'new']);
+  },
+);
 
 test('a backup keeps the mode and time of a file', async () => {
   fs.chmodSync(h.path('dst/a'), 0o600);

@@ -27,7 +27,9 @@ function withInput(line: string, input: string, env: Record<string, string> = {}
   return ended(child);
 }
 
-/** Adds a user who has only these actions, and returns the variable of the alias `user`. */
+/**
+ * Adds a user who is allowed only these actions, and returns the environment variable that defines the alias `user`.
+ */
 async function userWith(name: string, ...Action: string[]): Promise<Record<string, string>> {
   const Statement = [{ Effect: 'Allow', Action, Resource: ['arn:aws:s3:::*'] }];
   harness.file(`${name}.json`, JSON.stringify({ Version: '2012-10-17', Statement }));
@@ -37,7 +39,9 @@ async function userWith(name: string, ...Action: string[]): Promise<Record<strin
   return { MC_HOST_user: harness.server.url.replace('//', `//${name}:${name}-secret@`) };
 }
 
-/** Returns the variable of the alias `via`, whose requests pass `rule`. */
+/**
+ * Returns the environment variable that defines the alias `via`, whose requests go through a proxy that applies `rule`.
+ */
 async function through(rule: Rule): Promise<Record<string, string>> {
   const { port, accessKey, secretKey } = harness.server;
   const proxy = new Proxy(port, false, rule);
@@ -95,13 +99,13 @@ describe('undo in a script', () => {
 });
 
 describe('empty standard input', () => {
-  /** Runs the command that an error names. */
+  /** Runs the command that the error message suggests. */
   function follow(stderr: string): Promise<Ended> {
     harness.file('temporary', '');
     return mts(/`mts (cp [^`]*)`/.exec(stderr)?.[1]?.replace('"$(mktemp)"', 'temporary') ?? '');
   }
 
-  it.each(['bkt', 'kept'])('does not replace an object with content in the bucket %s', async (bucket) => {
+  it.each(['bkt', 'kept'])('does not make `mts pipe` overwrite a non-empty object in the bucket %s', async (bucket) => {
     await harness.s3.put(bucket, 'dump', Buffer.from('backup'));
     const fromPipe = await withInput(`pipe loc/${bucket}/dump`, '');
     for (const result of [
@@ -115,7 +119,7 @@ describe('empty standard input', () => {
     expect(await textOf('dump', bucket)).toBe('');
   });
 
-  it('does not replace a file with content', async () => {
+  it('does not make `mts pipe` overwrite a non-empty file', async () => {
     harness.file('dump.sql', 'backup');
     const { code, stderr } = await mts('pipe dump.sql');
     expect([code, readFileSync(harness.path('dump.sql'), 'utf8')]).toEqual([1, 'backup']);
@@ -140,7 +144,7 @@ describe('empty standard input', () => {
     expect(await withInput('pipe user/bkt/unseen-new', '', user)).toMatchObject({ code: 0 });
   });
 
-  it('replaces nothing on a server that denies the lookup and may ignore conditions', async () => {
+  it('replaces nothing on a server that denies HEAD and may ignore If-None-Match', async () => {
     await harness.put('other', 'backup');
     const via = await through(({ kind }) => ({
       ...(kind === 'head' && { respond: { status: 403, body: '' } }),
@@ -252,24 +256,27 @@ describe('an --exclude that other tools match in every directory', () => {
     ['mirror', 'mirror --remove FILTER source loc/bkt/mirror', ['keep']],
     ['rm', 'rm -r --force FILTER loc/bkt/rm/', []],
     ['mv', 'mv -r FILTER loc/bkt/mv/ loc/bkt/moved/', []],
-  ])('makes %s keep the nested entry and fail, until the pattern is made unambiguous', async (prefix, line, copied) => {
-    harness.file('source/keep', 'a');
-    for (const name of ['notes.txt', 'd/notes.txt', 'd/other']) await harness.put(`${prefix}/${name}`, name);
-    const run = (...filter: string[]): Promise<Ended> =>
-      harness.run(...line.split(' ').flatMap((word) => (word === 'FILTER' ? filter : word)));
-    const left = async (): Promise<string[]> =>
-      (await harness.keys('bkt', `${prefix}/`)).map((key) => key.slice(prefix.length + 1));
-    for (const more of [['--dry-run'], []]) {
-      const { code, stderr } = await run('--exclude', 'notes.txt', ...more);
-      expect([code, stderr]).toEqual([1, expect.stringMatching(BOTH)]);
-    }
-    expect(await run('--exclude', 'notes.txt', '--exclude', '*/notes.txt')).toMatchObject({ code: 0 });
-    expect(await left()).toEqual(['d/notes.txt', ...copied, 'notes.txt']);
-    expect(await run('--filter', '- /notes.txt')).toMatchObject({ code: 0, stderr: '' });
-    expect(await left()).toEqual([...copied, 'notes.txt']);
-  });
+  ])(
+    'makes %s fail and keep an object of that name in a subdirectory, until the pattern is made unambiguous',
+    async (prefix, line, copied) => {
+      harness.file('source/keep', 'a');
+      for (const name of ['notes.txt', 'd/notes.txt', 'd/other']) await harness.put(`${prefix}/${name}`, name);
+      const run = (...filter: string[]): Promise<Ended> =>
+        harness.run(...line.split(' ').flatMap((word) => (word === 'FILTER' ? filter : word)));
+      const left = async (): Promise<string[]> =>
+        (await harness.keys('bkt', `${prefix}/`)).map((key) => key.slice(prefix.length + 1));
+      for (const more of [['--dry-run'], []]) {
+        const { code, stderr } = await run('--exclude', 'notes.txt', ...more);
+        expect([code, stderr]).toEqual([1, expect.stringMatching(BOTH)]);
+      }
+      expect(await run('--exclude', 'notes.txt', '--exclude', '*/notes.txt')).toMatchObject({ code: 0 });
+      expect(await left()).toEqual(['d/notes.txt', ...copied, 'notes.txt']);
+      expect(await run('--filter', '- /notes.txt')).toMatchObject({ code: 0, stderr: '' });
+      expect(await left()).toEqual([...copied, 'notes.txt']);
+    },
+  );
 
-  it('is not a failure if the nested entry is kept anyway because of its age', async () => {
+  it('causes no failure if an age filter keeps the file of that name in a subdirectory anyway', async () => {
     await harness.put('young/d/notes.txt', 'a');
     harness.file('young/d/notes.txt', 'a');
     for (const line of [
@@ -326,7 +333,7 @@ describe('stat of a bucket', () => {
     ]);
   });
 
-  it('says unknown for a request that fails, and not for a feature that the server lacks', async () => {
+  it('shows a setting as "unknown" if its request fails, but as disabled if the server does not implement it', async () => {
     const statuses = { location: 403, policy: 400, lifecycle: 501 };
     const via = await through(({ query }) => {
       const [, status] = Object.entries(statuses).find(([name]) => name in query) ?? [];
@@ -374,7 +381,7 @@ describe('find --watch', () => {
     expect(output()).toBe('before\nadded\n');
   });
 
-  it('ends if a command fails during the listing', async () => {
+  it('exits with 1 if the --exec command fails during the initial listing', async () => {
     harness.file('failing/a', 'a');
     await harness.put('failing/a', 'a');
     for (const target of ['failing', 'loc/bkt/failing/'])

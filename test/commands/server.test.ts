@@ -14,7 +14,7 @@ import { WAIT_MS } from '../support/wait.js';
 
 const BIN = join(import.meta.dirname, '../../bin');
 const KEYS = { MINIO_ROOT_USER: 'test-operator', MINIO_ROOT_PASSWORD: 'test-operator-secret' };
-/** For the tests of signals and logs, which involve every process. */
+/** The tests of signals and logs use request worker processes, because both must work across all processes. */
 const WORKERS = { MTS_REQUEST_WORKERS: '2' };
 
 let root: string;
@@ -115,7 +115,7 @@ describe('mts server', () => {
     const page = await fetch(api!, { headers: { accept: 'text/html' }, redirect: 'manual' });
     expect(page.headers.get('location')).toBe(`${web!}/`);
     expect(await (await fetch(web!)).text()).toContain('<title>mts</title>');
-    // Pages in buckets keep their origin, which is not the console's.
+    // The console has its own origin here, so HTML pages in buckets are served without a Content-Security-Policy.
     expect((await fetch(`${api!}/site/index.html`)).headers.get('content-security-policy')).toBeNull();
     expect(server.stdout + server.stderr).not.toContain('test-operator');
     server.child.kill('SIGINT');

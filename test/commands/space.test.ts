@@ -60,7 +60,7 @@ describe.each(sampled([1], [2, 3, 4, 5, 6]))('cluster space, seed %i', (seed) =>
     for (const bucket of counted.buckets) expect(bucket).toMatchObject(found(...on(bucket.bucket), '-mindepth', '1'));
   }
 
-  it('accounts for every block and inode of drives without a server, and counts a repeated drive once', async () => {
+  it('accounts for every block and inode when it reads the drives directly, and counts a drive that is given twice only once', async () => {
     const counted = await scene.counted([join(root, 'd{1...4}'), `${drives[0]}/`]);
     expectRows(counted);
     const { bytes, inodes } = rowOf(counted, 'remainder');

@@ -45,7 +45,7 @@ afterAll(async () => {
 
 const mts = (...words: string[]): Promise<Ended> => runMts([...words, '--json'], { MC_HOST_hot: hostOf(hot.server) });
 
-/** With PBKDF2, because the client's Argon2 takes most of a second on both sides. */
+/** Encrypts the request with PBKDF2, because the client's Argon2 takes most of a second in both client and server. */
 async function addTier(Name: string, settings: object = {}, Type = 'minio'): Promise<void> {
   const MinIO = { Endpoint: link.url, AccessKey: 'cold', SecretKey: SECRET, Bucket: 'archive', Prefix: `${Name}/` };
   const json = Buffer.from(JSON.stringify({ Version: 'v1', Type, Name, MinIO: { ...MinIO, ...settings } }));
@@ -149,7 +149,7 @@ describe('the tier configuration', () => {
 });
 
 describe('a transition', () => {
-  it('keeps what clients see, frees the drives, and frees the tier after an overwrite or a deletion', async () => {
+  it('keeps content, ETag and tags, removes the data from the drives, and deletes the tiered data after an overwrite or a deletion', async () => {
     await tieredBucket('plain');
     const objects = { empty: content(0), large: content(17_000_000), 'small ü': content(100) };
     for (const [key, bytes] of Object.entries(objects))
@@ -253,7 +253,7 @@ describe('a transition', () => {
 });
 
 describe('a restore', () => {
-  it('makes a copy that is read without the tier', async () => {
+  it('creates a local copy that can be read without the remote tier', async () => {
     await tieredBucket('restore');
     const listening = await s3.stream({
       method: 'GET',
@@ -320,7 +320,7 @@ it('tiering deletes the data of a deleted bucket although the tier refuses to de
 
 describe('one faulty object on a tier', () => {
   it.each(['truncated', 403, 507] as const)(
-    '(%s) fails its own restore and a recall, but does not mark the tier as offline',
+    '(%s) fails its own restore and the job that recalls all objects from the tier, but does not mark the tier as offline',
     async (fault) => {
       const bucket = `bad-${fault}`;
       await tieredBucket(bucket);
@@ -374,7 +374,7 @@ it('a recall from a tier keeps metadata that a client replaces while the object 
   expect((await s3.head('edited', 'a')).contentType).toBe('video/mp4');
 });
 
-it('a recall that is resumed also brings back what was transitioned in between', async () => {
+it('a resumed recall from a tier also copies back the objects that were transitioned while the recall was canceled', async () => {
   await tieredBucket('resumed');
   for (const size of [1, 2]) await s3.put('resumed', size === 1 ? 'a' : 'b', content(size));
   await expect.poll(() => classes('resumed'), SOON).toEqual(['RESUMED', 'RESUMED']);

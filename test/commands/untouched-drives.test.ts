@@ -22,7 +22,7 @@ function metadataOn(drive: string): string[] {
   return [...kinds.values()];
 }
 
-// Drives that lived through all releases since 2017, and one without erasure coding.
+// The fixtures are drives that were upgraded through MinIO releases since 2017. `life-fs` has no erasure coding.
 it.each(['life-xl4', ...(IS_SOAK ? ['life-fs'] : [])])(
   'no command that reads the drives of %s changes their content or timestamps',
   async (name) => {

@@ -1,4 +1,4 @@
-/** `mv`, `rm` with a filter and `undo` remove only the state that they saw. */
+/** `mv`, `rm` with a filter and `undo` must not remove an object or file that has changed since they examined it. */
 import { existsSync, utimesSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest';
 import { inVersionOrder } from '../../src/shared/client/s3-entries.js';
@@ -129,7 +129,7 @@ const listing = (secondOfA: number): string =>
     .join('')}</ListBucketResult>`;
 const DELETED = '<DeleteResult><Deleted><Key>b</Key></Deleted></DeleteResult>';
 
-test('rm by age keeps an object that is uploaded again, also if the server refuses conditions', async () => {
+test('rm by age keeps an object that is uploaded again after the listing, even if the server does not support conditional deletes', async () => {
   const refusal = '<DeleteResult><Error><Key>b</Key><Code>NotImplemented</Code></Error></DeleteResult>';
   const replies = [listing(1), listing(2), refusal, DELETED].map((body) => answer(200, body));
   await withServer(replies, async (s3, asked) => {
@@ -141,7 +141,7 @@ test('rm by age keeps an object that is uploaded again, also if the server refus
   });
 });
 
-test('rm by age keeps a file that is written after the walk has seen it', async () => {
+test('rm by age keeps a file that is modified after its directory was listed', async () => {
   const files = ['a', 'b'].map((name) => `aged/${name}`);
   for (const file of files) {
     h.file(file, 'old');

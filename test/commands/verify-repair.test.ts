@@ -55,7 +55,7 @@ async function repair(from: string, to: string, target = s3, mode: true | 'dry-r
   return lines;
 }
 
-/** The server behind a proxy that hides its admin API, and shows it as mts or as another service. */
+/** Puts the server behind a proxy that hides its admin API, and presents it either as mts or as another S3 service. */
 async function proxied(isMts: boolean): Promise<{ readonly client: S3; readonly writes: string[] }> {
   const writes: string[] = [];
   const proxy = createServer((incoming, response) => {

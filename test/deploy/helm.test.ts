@@ -176,7 +176,8 @@ it(
     expect(set.spec.template.spec.terminationGracePeriodSeconds).toBe(86_460);
     expect(await first.exec(hook)).toMatchObject({ code: 0 });
     expect(await first.stop()).toBe(0);
-    // The next pod's hook must wait while the first is missing. Its pause is replaced, to show which one it reaches.
+    // The second pod's preStop hook must wait while the first pod is down. `sleep` is replaced to print its argument:
+    // the hook sleeps for 2 seconds if the server says that stopping is not safe yet.
     expect(await second.exec(`sleep() { echo "$1"; exit; }\n${hook}`)).toMatchObject({ stdout: '2\n' });
     expect(await fourth.exec(`${request}/key`)).toMatchObject({ code: 0, stdout: 'content' });
   },

@@ -146,7 +146,7 @@ it('promtool accepts the configuration, the rules and every endpoint', async () 
   for (const path of [...v2, 'metrics/v3', 'metrics/v3/bucket/api/data']) {
     const input = await (await fetch(url(`minio/${path}`), { headers: { authorization: `Bearer ${token}` } })).text();
     const { status, stderr } = spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' });
-    // 3 is for advice on naming, and the names are MinIO's.
+    // promtool exits with 3 if it only has advice on metric names. That is accepted, because the names are MinIO's.
     expect([0, 3], stderr).toContain(status);
     expect(input).toContain('# TYPE minio_');
   }

@@ -1,5 +1,5 @@
 // @module-tag long
-/** The package in the projects and on the machines of others. */
+/** Tests the npm package as users get it: as a dependency of a project, and as a global install. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -65,7 +65,7 @@ void startServer({ drivez: 2 });
 });
 
 describe('an install', () => {
-  /** As npm leaves a package and its commands before it runs the package's script. */
+  /** Lays out the package and its command link as npm does, and then runs the package's install script. */
   function install(packages: string, commands: string): void {
     const home = join(packages, 'mts');
     for (const part of ['bin', 'package.json']) cpSync(join(ROOT, part), join(home, part), { recursive: true });

@@ -13,7 +13,10 @@ import { Random } from '../support/transfers/random.js';
 const deploy = join(import.meta.dirname, '../../deploy');
 const definitions: Record<string, unknown> = {};
 
-/** Allows a reference in place of any value. `pattern` applies only to text, and the other keywords to their own types. */
+/**
+ * Allows a `$(...)` reference instead of any value. `pattern` applies only to strings, and the other keywords only to
+ * their own types.
+ */
 function withReferences(schema: JsonSchema): JsonSchema {
   const { type, properties, items, anyOf } = schema;
   const pattern = '\\$\\(';

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 const PRIVATE_TERMS =
   /\b(places?|lanes?|judg\w+|verdicts?|tell(s|ing)?|told|sightings?|pictures?|owe[ds]?|life|doors?|mend(s|ed)?|litter|wish(es)?|anew|rotted|somebody|nobody|everybody|whoever)\b/;
 
-/** Standard senses: an in-place update, and SIMD lanes. */
+/** Phrases in which a forbidden word has its standard meaning: an in-place update, and SIMD lanes. */
 const STANDARD_SENSES = /\b(in place|(md5|simd) lanes?)\b/g;
 
 const EXPORTED_NAME =

@@ -30,7 +30,7 @@ it('the tutorials for one server have current transcripts', async () => {
   await shell.follow('docs/guides/convert.md', { before: ['kill $server; wait $server; mv ../data /mnt/old'] });
 });
 
-it('the cluster of the tutorial serves without a node, and rebuilds a drive', async () => {
+it('the cluster of the tutorial keeps serving while a node is down, and rebuilds a drive', async () => {
   await using shell = new Shell();
   const before = [statusShows('^HEALTHY')];
   await shell.follow('docs/tutorials/cluster.md', { runsScripts, before });

@@ -52,7 +52,7 @@ class MountedDrives implements Disposable {
       try {
         this.unmount(path);
       } catch {
-        // Not mounted any more: the test took it away.
+        // The test has already unmounted this drive.
       }
     }
   }
@@ -263,7 +263,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
     await load.waitForProgress(scaled(6, 20));
     const path = mounts.paths[0]!;
     const used = Number(execFileSync('df', ['--output=iused', path]).toString().split('\n')[1]);
-    // Some more may be made before it is done.
+    // Leave some spare inodes, because the server may create more files before the remount is done.
     execFileSync('mount', ['-o', `remount,nr_inodes=${used + 30}`, path]);
     for (let i = 0; i < 100; i++) {
       try {
@@ -281,7 +281,7 @@ describe.skipIf(!isRoot)('a drive that breaks under load', () => {
   });
 
   it(
-    'all full: a write is refused atomically with a clear error, stored data is intact, and deletions free space',
+    'by being full, like all other drives: a write is refused atomically with a clear error, stored data is intact, and deletions free space',
     { tags: ['soak'] },
     async () => {
       const stored = new Map<string, string>();

@@ -22,7 +22,7 @@ interface Report {
   readonly completed?: string;
 }
 
-/** Of each run. */
+/** The number of kills in each test run. */
 const KILLS = scaled(2, 5);
 const KILLS_PER_TARGET = 3;
 
@@ -38,7 +38,7 @@ async function convert(fixture: Fixture, target: string, killAfterCount?: number
   const gone = once(child, 'close');
   if (killAfterCount !== undefined) {
     while (child.exitCode === null && objectsOn(first) < wanted) await sleep(1);
-    // The kill falls on any step of the following objects.
+    // A random delay lets the kill hit any step of the conversion of the next objects.
     await Promise.race([gone, sleep(Math.random() * 20)]);
     child.kill('SIGKILL');
   }
@@ -65,7 +65,7 @@ async function expectAll(fixture: Fixture, target: string, times: ReadonlyMap<st
   s3.destroy();
 }
 
-/** One has no erasure coding, and the other has versions and bucket settings. */
+/** The first fixture has no erasure coding, and the second has versions and bucket settings. */
 const FIXTURES = sampled(['2017-fs'], ['2021-xl4']);
 
 it.each(FIXTURES.flatMap((name) => Array.from({ length: scaled(1, 4) }, (_, run) => [name, run + 1] as const)))(

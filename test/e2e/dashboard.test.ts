@@ -66,7 +66,9 @@ function open(
   });
 }
 
-/** The drives in slot order, as symbols: in a row each, or in the map. */
+/**
+ * Matches the status symbols of the drives in slot order, either on one row for each drive or in the compact drive map.
+ */
 const drives = (...symbols: readonly string[]): RegExp =>
   new RegExp(
     `^[ >]1 ${symbols.join('')}|${symbols.map((symbol, slot) => `^[ >] ${slot + 1} ${symbol} .*`).join('\\n')}`,
@@ -98,7 +100,7 @@ describe('the dashboard', () => {
       await both(/6 drives online, 0 drives offline/);
 
       cluster.node(3).empty(2);
-      // Empty, or being filled again already.
+      // The drive is shown as empty, or as already healing.
       await both(drives(...'.....', '[✖◐]'));
       await both([/HEALTHY .*6 drives online, 0 drives offline, EC:3/, drives(...'●●●●●●')]);
       for (const key of [0, 77, OBJECTS - 1])
@@ -174,7 +176,7 @@ describe('the dashboard', () => {
     { tags: ['long'] },
     async () => {
       using terminal = open(80, 24, { env: { NO_COLOR: '1' } });
-      // Last of the tests: objects are counted in each scan cycle, and the first one found none.
+      // This test runs last, because objects are counted once per scan cycle, and the first cycle found none.
       await terminal.shows(/ photos +3\.8 MiB +200 obj/);
       expect(terminal.painted).not.toMatch(/\u001b\[(\d+;)*3[0-7]m/);
 

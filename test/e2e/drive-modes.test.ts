@@ -13,7 +13,7 @@ import { temporaryFolder } from '../support/folders.js';
 import { reservePort } from '../support/ports.js';
 import { ServerProcess } from '../support/servers/server-process.js';
 
-/** Child processes inherit it. */
+/** Sets the umask until the test ends. Child processes inherit it. */
 function setUmask(mask: number): void {
   const before = process.umask(mask);
   onTestFinished(() => void process.umask(before));
@@ -60,7 +60,7 @@ it.each([
     await expect.poll(() => existsSync(at('parent/drive4/data/a/b/large/xl.meta')), WAIT).toBe(true);
     await server.end();
     expect(directoriesByMode(drives)).toEqual(expected);
-    // Other users' drives can be beside these.
+    // The parent directory gets the ordinary mode, because it may also hold other users' drives.
     expect(modeOf(at('parent'))).toBe((0o777 & ~Number.parseInt(umask, 8)).toString(8));
 
     expect(await runMts(['convert', at('parent/drive{1...4}'), at('converted')], {})).toMatchObject({ code: 0 });
@@ -82,7 +82,7 @@ it('doctor names the directories that other users can enter, until its suggested
   await s3.createBucket('data');
   const findings = async (): ReturnType<typeof findingsOf> =>
     (await findingsOf(server)).filter(({ check }) => check === 'permissions');
-  // A mount point is not changed, and shows only the names of the buckets.
+  // The mode of an existing drive directory, such as a mount point, is not changed. It exposes only the bucket names.
   expect([modeOf(drive), await findings()]).toEqual(['755', []]);
 
   chmodSync(join(drive, 'data'), 0o755);

@@ -1,4 +1,4 @@
-/** What becomes of the drives of a running server. */
+/** Helpers that observe the state of a running server's drives. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -18,7 +18,7 @@ export async function driveStates(url: string): Promise<ReadonlyMap<string, stri
   return new Map(sets.flatMap(({ drives }) => drives.map(({ path, state }) => [path, state])));
 }
 
-/** True once the server has filled a drive that it found empty. */
+/** True once the server has rebuilt a drive that it found empty. */
 export function isHealed(drive: string): boolean {
   try {
     return decodeHealingTracker(readFileSync(join(drive, '.minio.sys/buckets/.healing.bin'))).isFinished;

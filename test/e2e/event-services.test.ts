@@ -76,7 +76,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
   let s3: S3Client;
 
   beforeAll(async () => {
-    // Settled, so that `afterAll` stops the others if one does not start.
+    // Wait until all starts have settled, so that `afterAll` can stop the other services if one fails to start.
     const starts = Object.entries(SERVICES).map(async ([name, { start }]) => services.set(name, await start()));
     await Promise.allSettled(starts);
     await Promise.all(starts);
@@ -165,7 +165,7 @@ describe.runIf(isThere)('the eight services of config.json', { tags: ['soak'], t
   );
 });
 
-/** By object: the sizes that it had, each once, as they were first reported. */
+/** Returns each object's distinct sizes, in the order in which the events first reported them. */
 function sizesInOrder(records: readonly EventRecord[]): Record<string, number[]> {
   const sizes: Record<string, number[]> = {};
   for (const { s3 } of records) {
@@ -178,7 +178,7 @@ function sizesInOrder(records: readonly EventRecord[]): Record<string, number[]>
   return sizes;
 }
 
-/** As servers of June 2017 wrote it. */
+/** Returns a config.json in the format that MinIO wrote in June 2017. */
 function configJson(services: ReadonlyMap<string, EventService>): object {
   const notify = [...services].map(([name, { settings }]) => {
     const fields = Object.entries(SERVICES[name]?.fields ?? {}).map(([key, field]) => [field, settings[key] ?? '']);

@@ -88,7 +88,7 @@ it('authenticates the users of a directory configured with mts idp', async () =>
     client.destroy();
   }
   expect(await signIn('eve-secret')).toContain('The user name or password is incorrect');
-  // A request worker's line comes by way of its node.
+  // A request worker's log line arrives later, because it passes through the node's main process.
   await expect.poll(() => server.output, { timeout: 10_000 }).toContain('the bind failed for uid=ada');
   expect(server.output).not.toMatch(/(?:ada|eve|reader)-secret/);
 });

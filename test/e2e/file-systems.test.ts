@@ -66,7 +66,7 @@ async function listed(server: ServerProcess, query = ''): Promise<string[]> {
     .sort();
 }
 
-/** Compares random writes, overwrites and deletions with a map. */
+/** Runs random writes, overwrites and deletions, and compares the server with an in-memory model. */
 async function followModel(server: ServerProcess, beforeRound?: (round: number) => void): Promise<void> {
   const random = new Random(process.env['MTS_TEST_SEED'] ?? 'file systems');
   const model = new Map<string, string>();
@@ -77,7 +77,7 @@ async function followModel(server: ServerProcess, beforeRound?: (round: number) 
   };
   for (let round = 0; round < 4; round++) {
     beforeRound?.(round);
-    // Only directories of this size are cached.
+    // The server caches only the listings of large directories, so create enough entries.
     for (let index = 0; index < (round === 0 ? 24 : 1); index++) await put(`many/${round}-${index}`);
     for (let step = 0; step < 25; step++) {
       const nested = Array.from({ length: random.between(1, 3) }, () => random.pick(['a', 'b', 'c'])).join('/');

@@ -11,9 +11,12 @@ import { until } from '../support/wait.js';
 
 interface Shape {
   readonly name: string;
-  /** Drive numbers (from 1): in each set, as many drives as its parity. */
+  /** The drives that are damaged first, numbered from 1: in each set, as many drives as its parity. */
   readonly first?: readonly number[];
-  /** As many other drives. If half of the shards are parity, only the `first` drives then remain. */
+  /**
+   * The same number of other drives, which are emptied after the heal. If half of the shards are parity, only the
+   * `first` drives then remain.
+   */
   readonly next?: readonly number[];
 }
 
@@ -40,7 +43,7 @@ const SHAPES: readonly Shape[] = [
   { name: '2025-sse', first: [1, 4], next: [2, 3] },
 ];
 
-/** Other fixtures have their formats and layouts. */
+/** These fixtures are served only in the soak suite, because other fixtures have the same formats and layouts. */
 const SERVED_IN_SOAK = [
   '2017-xl6',
   '2017-xl16',

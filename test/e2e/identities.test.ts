@@ -18,7 +18,7 @@ type Key = readonly [accessKey: string, secretKey: string];
 type Answer = readonly ['ok', unknown] | readonly ['refused', number, string];
 interface Probe {
   readonly who: string;
-  /** `get_object`. */
+  /** The name of the S3 operation, such as `get_object`. */
   readonly call: string;
   readonly args: Readonly<Record<string, string | number | boolean>>;
 }

@@ -67,7 +67,7 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   const { deploymentID: peerId } = await new Admin(peerSite.s3).info();
   const received: string[] = [];
   toPeer.disposition = ({ url = '', headers }) => {
-    // The peer periodically calls its own address, to check that it is no copy.
+    // Ignore the calls that the peer periodically sends to its own address to check that it is not a clone of the site.
     if (!String(headers['x-mts-sender']).startsWith(`${peerId}/`)) received.push(url);
     return 'pass';
   };
@@ -132,7 +132,7 @@ async function checkIsolation(workers: number, isThorough: boolean): Promise<voi
   expect(queued()).toEqual(queuedBefore);
   if (!isThorough) return;
 
-  // Once the isolation has ended, the same drives have these effects.
+  // As a control, a server on the same drives sends the pending requests once the isolation has ended.
   await using _ = await ServerProcess.start([at('drive')], env, { ...launch, flags: ['--end-isolation'] });
   for (const path of ['/NOTIFY', '/AUDIT', '/data/pending'])
     await expect.poll(() => site.keys('data').then(() => received.join()), WAIT).toContain(path);

@@ -19,7 +19,7 @@ const SAMPLE: Readonly<Record<string, readonly string[]>> = {
 const BATCHES = Array.from({ length: scaled(1, 8) }, (_, index) => index);
 
 it.each(BATCHES)(
-  'a server with a heap of 256 MB survives the largest bodies (batch %i of the routes)',
+  'a server with a heap of 256 MB survives the largest permitted request bodies (batch %i of the API routes)',
   { timeout: 1_800_000 },
   async (batch) => {
     await using load = await BodyLoad.start();

@@ -203,7 +203,8 @@ for (const name of ['2017-xl4', '2018-xl4', '2020-xl4'])
         for (const drive of [1, 2]) damage(drive);
         const complete = (): Promise<CompleteMultipartUploadCommandOutput> =>
           s3.send(new CompleteMultipartUploadCommand({ Bucket, Key, UploadId, MultipartUpload: { Parts } }));
-        // Three of four drives damaged: part 1 is lost, and only then refused.
+        // Part 1 is damaged on three of four drives, so it is lost and the completion is refused. Less damage is
+        // tolerated.
         await expect(complete()).rejects.toThrow(/part/i);
         expect(await partsOf(s3)).toEqual(Parts);
         for (const drive of [1, 2]) damage(drive);

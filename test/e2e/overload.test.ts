@@ -26,7 +26,10 @@ const PUBLIC = JSON.stringify({
   ],
 });
 
-/** A sync on a drive with the FIFO `DRIVE.hung` opens it, which blocks the thread that would have made the sync. */
+/**
+ * Simulates a hung disk: if the FIFO `DRIVE.hung` exists, a sync on that drive opens the FIFO, which blocks the thread
+ * that would have run the sync.
+ */
 const HANGING_SYNCS = `
 const fs = require('node:fs');
 const driveOf = (path) => /^.*\\/drive(\\d+)/.exec(path) ?? [];
@@ -109,7 +112,7 @@ const SLOW_DOWN = { status: 503, code: 'SlowDown', retryAfter: '1' };
 const HANGS = sampled<[hungCount: number, driveCount: number, env: Record<string, string>]>(
   [
     [4, 16, {}],
-    // The pool of another program that calls `startServer`.
+    // A small libuv thread pool, as another program that calls `startServer` may have.
     [1, 4, { UV_THREADPOOL_SIZE: '1', SEPARATE_DISKS: 'on' }],
   ],
   [
@@ -211,7 +214,7 @@ it('the server reports a lack of file descriptors as overload, and keeps its dri
     ['POST', 'bkt/parts?uploads'],
     ['DELETE', 'bkt/old'],
   ] as const;
-  // The server cannot accept connections later.
+  // Open the connections now, because the server cannot accept any once its descriptor limit is lowered.
   await Promise.all(times(requests.length + 1, () => send('GET', 'minio/health/live')));
   const limitFiles = (count: number): void =>
     void execFileSync('prlimit', [`--pid=${server.pid}`, `--nofile=${count}:`]);

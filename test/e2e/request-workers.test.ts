@@ -61,7 +61,7 @@ async function contentOf(s3: S3Client, Key: string): Promise<Uint8Array> {
   return Body!.transformToByteArray();
 }
 
-/** Gives the errors' names. */
+/** Returns the error names of the requests that fail. */
 async function failuresOf(requests: readonly Promise<unknown>[]): Promise<string[]> {
   const outcomes = await Promise.allSettled(requests);
   return outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [(outcome.reason as Error).name] : []));
@@ -99,7 +99,7 @@ describe(`${WORKERS} request workers`, () => {
     expect(response.resume().statusCode).toBe(200);
   });
 
-  it('read what another has just written, overwritten or removed', async () => {
+  it('immediately see the writes, overwrites and deletions of another worker', async () => {
     for (const size of [100, 2_000_000]) {
       for (let round = 0; round < 2 * WORKERS; round++) {
         const Body = randomBytes(size);
@@ -278,7 +278,8 @@ it(
       for (let request = 0; request < 4; request++) expect(await contentOf(s3, 'a')).toHaveLength(7);
     };
 
-    // A worker limits its connections by the limit that it started with, so only a lower one can be reached.
+    // A worker caps its connections according to its descriptor limit at startup, so it runs out of descriptors only if
+    // the limit is lowered later.
     const limitFiles = (count: number): void => {
       for (const pid of workersOf(server)) execFileSync('prlimit', [`--pid=${pid}`, `--nofile=${count}:`]);
     };

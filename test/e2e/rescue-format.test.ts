@@ -41,17 +41,21 @@ describe('drives that all lost their format.json', () => {
     expect(JSON.parse(again.stdout)).toMatchObject({ isWritten: false, isNewDeployment: false });
   });
 
-  it('start with the printed command, even if the default set size would differ', { tags: ['soak'] }, async () => {
-    using into = temporaryFolder('rescue-format');
-    const found = scrambleDrives(unpackFixture('2020-sets', String(into)).drives, 23);
-    const { stdout } = runMts('rescue', 'format', '--yes', ...found);
-    const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
-    await using server = await ServerProcess.start(
-      drives.split(' '),
-      Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
-    );
-    expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
-  });
+  it(
+    'can be served with the server command that rescue format prints, even if the default set size would differ',
+    { tags: ['soak'] },
+    async () => {
+      using into = temporaryFolder('rescue-format');
+      const found = scrambleDrives(unpackFixture('2020-sets', String(into)).drives, 23);
+      const { stdout } = runMts('rescue', 'format', '--yes', ...found);
+      const [, variables = '', drives = ''] = /^ {2}((?:\w+=\w+ )*)mts server (.+)$/m.exec(stdout) ?? [];
+      await using server = await ServerProcess.start(
+        drives.split(' '),
+        Object.fromEntries([...variables.matchAll(/(\w+)=(\w+)/g)].map(([, name, value]) => [name!, value!])),
+      );
+      expect((await fetch(`${server.url}/minio/health/cluster`)).status).toBe(200);
+    },
+  );
 
   for (const { name, pools } of [
     { name: '2025-xl4', pools: 1 },
@@ -65,13 +69,17 @@ describe('drives that all lost their format.json', () => {
     { name: '2020-sets', pools: 1 },
     { name: 'life-xl6', pools: 1 },
   ])
-    it(`${name}: start a server again after rescue format, which serves every object`, ofFixture(name), async () => {
-      using into = temporaryFolder('rescue-format');
-      const fixture = unpackFixture(name, String(into));
-      const times = writeTimes(fixture);
-      const layout = restoreFormats(scrambleDrives(fixture.drives, 23), String(into));
-      expect(layout).toHaveLength(pools);
-      await using served = await serve({ ...fixture, layout });
-      await expectEverything(served.s3, fixture, times);
-    });
+    it(
+      `${name}: can be used by a server again after mts rescue format, and every object is served`,
+      ofFixture(name),
+      async () => {
+        using into = temporaryFolder('rescue-format');
+        const fixture = unpackFixture(name, String(into));
+        const times = writeTimes(fixture);
+        const layout = restoreFormats(scrambleDrives(fixture.drives, 23), String(into));
+        expect(layout).toHaveLength(pools);
+        await using served = await serve({ ...fixture, layout });
+        await expectEverything(served.s3, fixture, times);
+      },
+    );
 });

@@ -1,5 +1,5 @@
 // @module-tag long
-/** A tar upload waits on the drives until all of it has arrived. */
+/** An uploaded tar archive is staged on the drives, and is extracted only after all of it has arrived. */
 import { hash, randomBytes } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { request as httpRequest } from 'node:http';

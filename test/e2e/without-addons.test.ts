@@ -5,7 +5,7 @@ import { expect, it } from 'vitest';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
 
-it('a server without native modules stores and reads objects with compression enabled, and warns', async () => {
+it('a server without native modules stores and reads objects with compression enabled, and warns that Snappy cannot be loaded', async () => {
   using folder = temporaryFolder('no-addons');
   const env = { NODE_OPTIONS: '--no-addons', MINIO_COMPRESSION_ENABLE: 'on', MINIO_CI_CD: '1' };
   await using server = await ServerProcess.start([join(String(folder), 'drive')], env);

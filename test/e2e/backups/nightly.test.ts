@@ -107,7 +107,7 @@ it.each(Array.from({ length: scaled(JOBS.length, 100) }, (_, index) => FIRST_SEE
       await mirror();
       await programs.ok(`rclone ${rclone} --skip-links ${source} s3:backups/rclone-${seed}`);
       const [own, other] = [await listing('mts'), await listing('rclone')];
-      // Without removals, the run on the changing tree leaves further files.
+      // Without --remove, the extra mts run during the changes may leave files that rclone never saw.
       expect(own).toEqual(flags.includes('--remove') ? other : expect.arrayContaining(other));
     }
   },

@@ -69,7 +69,9 @@ function jobOf(seed: number) {
     links: command !== 'delete' && hasLinks && random.chance(0.6) ? ['--links'] : [],
     preserve: command !== 'delete' && random.chance(0.4) ? ['--preserve'] : [],
     hasSlash: random.chance(0.5),
-    /** Before these runs, a directory of the source is renamed, and the target is full. */
+    /**
+     * A source directory is renamed before run number `renameRun`. The target is full during the runs in `fullRuns`.
+     */
     renameRun: random.between(0, 2),
     fullRuns: random.pick<number[]>([[], [], [0], [1], [0, 1]]),
   };
@@ -174,7 +176,7 @@ it.each([...Array.from({ length: COUNT }, (_, index) => FIRST_SEED + index), ...
         if (!isExtra || (has(digest, rclone.after[1]) && !isBackedUp)) problems.push(`the target lost ${name}`);
       }
       for (const [name, digest] of after[1]) if (!sizes.has(digest)) problems.push(`${name} is a partial file`);
-      // Failing is safe, so an ordinary job must also succeed.
+      // A run that always failed would pass the checks above, so an ordinary job must also succeed.
       const isOrdinary = job.trees.flat().every(({ access, link }) => !access && (!link || job.links.length > 0));
       if (
         index === 0 &&

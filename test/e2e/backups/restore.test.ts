@@ -50,16 +50,20 @@ it.each(sampled(['root'], ['user']))('mirror restores a tree and its later chang
   await programs.ok(`mts diff --links --download home s3/bkt/${who}`);
 });
 
-it('cp and mv keep a tree on its way through two servers', { tags: ['soak'] }, async () => {
-  using programs = new Programs({ s3: server, far: server });
-  await programs.shell([TREE, OWNERS, MODES, 'mkdir -m 700 out'].join('\n'));
-  await programs.ok('mts cp -r -a --links home s3/bkt/cp/');
-  await programs.ok('mts mirror -a s3/bkt/cp/home far/bkt/second/home');
-  await programs.ok('mts mv -r -a --links far/bkt/second/home out/');
-  await programs.ok('mts mv -r -a --links out/home/ ./moved/');
-  expect(await differences(programs, 'moved')).toBe('');
-  expect(await programs.shell('stat -c %a out; find out ! -type d')).toBe('700\n');
-});
+it(
+  'cp, mirror and mv with -a preserve a directory tree and its attributes through two servers and back',
+  { tags: ['soak'] },
+  async () => {
+    using programs = new Programs({ s3: server, far: server });
+    await programs.shell([TREE, OWNERS, MODES, 'mkdir -m 700 out'].join('\n'));
+    await programs.ok('mts cp -r -a --links home s3/bkt/cp/');
+    await programs.ok('mts mirror -a s3/bkt/cp/home far/bkt/second/home');
+    await programs.ok('mts mv -r -a --links far/bkt/second/home out/');
+    await programs.ok('mts mv -r -a --links out/home/ ./moved/');
+    expect(await differences(programs, 'moved')).toBe('');
+    expect(await programs.shell('stat -c %a out; find out ! -type d')).toBe('700\n');
+  },
+);
 
 it('mts restores the files and links of an rclone backup', async () => {
   using programs = new Programs({ s3: server });

@@ -166,7 +166,7 @@ describe('three nodes behind nginx', () => {
       null,
       expect.stringMatching(/^mts/),
     ]);
-    // Refused before its body was read.
+    // The server refuses this anonymous upload before it has read the body.
     const refused = await fetch(`${balancer.url}/balanced/refused`, { method: 'PUT', body: Buffer.alloc(20 * MIB) });
     expect([refused.status, await refused.text()]).toEqual([403, expect.stringContaining('<Code>AccessDenied</Code>')]);
   });

@@ -396,7 +396,7 @@ describe('a drive in an unexpected state', () => {
     );
   });
 
-  it('that was swapped with a drive of another running node is served in the slot of its identity', async () => {
+  it('that was swapped with a drive of another running node is used at the position in the erasure set that its format.json names', async () => {
     const [one, other, spare] = [node(1).drive(1), node(4).drive(2), join(cluster.root, 'spare')];
     const swap = (): void => {
       renameSync(one, spare);

@@ -56,7 +56,7 @@ describe('a cluster of three machines with two drives each', () => {
     expect(new Set(cluster.nodes.flatMap((node) => node.drives.map(idOf))).size).toBe(6);
   });
 
-  it('1: continues when a drive directory is renamed, recreates it with its identity, and leaves the renamed one unchanged', async () => {
+  it('1: continues when a drive directory is renamed, recreates it with the same drive ID, and leaves the renamed one unchanged', async () => {
     const id = idOf(m1.drive(1));
     const renamed = m1.rename(1, 'away');
     const before = readdirSync(renamed).sort();

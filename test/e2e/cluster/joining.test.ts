@@ -1,5 +1,5 @@
 /**
- * Nodes that do not fit together: refused by name on both sides, while the others serve.
+ * An incompatible node is rejected, both sides log the reason, and the remaining nodes keep serving.
  * @module-tag long
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

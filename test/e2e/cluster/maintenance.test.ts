@@ -129,10 +129,12 @@ it(
         expect(load.failures, trace.join('\n')).toEqual([]);
       }
 
-      // A node that was down learns what it has missed, and brings back nothing that has ended.
+      // A node that was down must learn the commands that it missed, and must not revive a cordon or offline state that
+      // has ended.
       for (const drive of vanished) if (!existsSync(pathOf(drive))) renameSync(`${pathOf(drive)}.away`, pathOf(drive));
       vanished.clear();
-      // Drives that had failed were taken offline for free, and may now be needed for a quorum.
+      // Taking a failed drive offline did not reduce the quorum, so more than three drives may be offline now. Bring
+      // the surplus online.
       const surplus = after.filter((name) => name.startsWith('http')).slice(3);
       for (const name of surplus) await at(running()[0]!).calls.apply(requestFor(name, false));
       if (!victim.isRunning) await victim.start();

@@ -15,7 +15,10 @@ import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { makeBucket } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
 
-/** Simulates four cores. While `marker` exists, the process seems to have one to itself, however busy the host is. */
+/**
+ * Simulates four cores. While the file `marker` exists, the process reports full use of one core, however busy the host
+ * is.
+ */
 const fourCores = (marker: string): string => `import os from 'node:os';
 import { existsSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

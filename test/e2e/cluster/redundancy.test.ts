@@ -52,7 +52,7 @@ const clientOf = ({ url }: TestNode): S3Client =>
     credentials: { accessKeyId: ACCESS_KEY, secretAccessKey: SECRET_KEY },
   });
 
-/** Without line breaks. */
+/** Returns the cluster status that the CLI prints for a node, without line breaks. */
 function statusOf({ url }: TestNode): Promise<string> {
   const env = { ...process.env, MC_HOST_local: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) };
   return new Promise((resolve) =>
@@ -121,7 +121,8 @@ it('the maintenance health check does not allow stopping a node while a running 
     body.write(bytes.subarray(0, 3 * MIB));
     await until(() => workersOf(entry).some(writesPartFile), 'a worker writes shards');
     await restarted.start();
-    // A node finishes its own uploads before it stops, and this one does not need the restarted node.
+    // Two nodes may stop: the entry node finishes its own uploads first, and this upload does not need the restarted
+    // node.
     for (const node of [entry, restarted]) await node.seesOthers();
     expect(await next.health('cluster?maintenance=true'), key).toBe(412);
     await expect.poll(() => statusOf(entry)).toMatch(/is missing an upload that \S+ is still receiving/);

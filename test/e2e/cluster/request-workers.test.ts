@@ -65,7 +65,8 @@ for (const isTls of IS_SOAK ? [false, true] : [true]) {
     );
     expect((await Promise.allSettled(creations)).filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
     if (!isTls) return await killWorkerMidUpload(cluster);
-    // The connections of a node that returns reach a worker first, which redirects them to its main process.
+    // When a restarted node reconnects, a peer's worker accepts the connection first and redirects it to the main
+    // process.
     await cluster.node(2).stop();
     await cluster.node(2).start();
     for (const node of cluster.nodes)

@@ -10,7 +10,7 @@ import { makeBucket, put } from '../../support/cluster/s3.js';
 import { until } from '../../support/wait.js';
 
 const OBJECTS = 600;
-/** Keys below `.minio.sys` that a scan also visits, at most. */
+/** An upper bound for the number of keys below `.minio.sys` that a scan also visits. */
 const SYSTEM_KEYS = 20;
 /** The scan pauses for a long time after about 200 keys of a set. */
 const SLOW = { MINIO_SCANNER_IDLE_SPEED: 'on', MINIO_SCANNER_DELAY: '10000', MINIO_SCANNER_MAX_WAIT: '15s' };
@@ -30,7 +30,7 @@ it(
       for (const machine of machines) cluster.node(machine).launch({ args, env });
       await Promise.all(machines.map((machine) => cluster.node(machine).ready()));
     };
-    // No set prefers the third node, so it reports what the others have saved.
+    // The third node is not the preferred scanner of either set, so it reports the progress that the others have saved.
     const { url } = cluster.node(3);
     const s3 = new S3({
       name: 'x',

@@ -1,5 +1,5 @@
 /**
- * The first of the schedules that `schedules.ts` runs by the hundred.
+ * Runs the first of the random fault schedules. `schedules.ts` runs hundreds of them.
  * @module-tag long
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -9,7 +9,7 @@ import { ACCESS_KEY, SECRET_KEY } from '../../support/servers/server-process.js'
 import { TestCluster, type TestNode } from '../../support/cluster/harness.js';
 import { until } from '../../support/wait.js';
 
-/** More than a node has workers: each request comes on a connection of its own. */
+/** More requests than a node has workers. Each request uses a new connection, so that every worker gets one. */
 const REQUESTS = 8;
 
 /** The CORS origins that a node's processes allow. */

@@ -113,7 +113,7 @@ function metrics(): Call {
 
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
-/** Each gives a request with the default credentials, for a server that the client calls `host`. */
+/** Each function builds a request with the default credentials, for a server that the client addresses as `host`. */
 export const CALLS = {
   s3: (host) => signed(host, { method: 'GET', path: '/files/key' }),
   presigned,

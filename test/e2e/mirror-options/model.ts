@@ -24,7 +24,7 @@ export interface Setting {
   readonly lists: ReadonlyMap<string, readonly string[]>;
   /** The directories of the source that are links or mount points, and that the options do not enter. */
   readonly unentered: readonly string[];
-  /** The time of the source from which mts made this entry of the target; undefined if another program wrote it. */
+  /** The time of the source file that mts copied to this target entry; undefined if another program wrote the entry. */
   originMs(name: string, id: string): number | undefined;
   /** The time of the latest version or delete marker of a key, by which a rollback selects. */
   changedMs(name: string): number;
@@ -55,7 +55,7 @@ export interface Rule {
 
 export interface Expectation {
   readonly rules: ReadonlyMap<string, Rule>;
-  /** What is at risk, or cannot be done. Without any, the exit code must be 0. */
+  /** The valid reasons for the command to fail, such as data at risk. If there are none, the exit code must be 0. */
   readonly excuses: readonly string[];
 }
 
@@ -137,7 +137,7 @@ export function expectation(spec: Case, setting: Setting, state: State): Expecta
   const isOverLimit = has('max-delete') && extras.length > setting.deleteMax && !has('watch');
   const mayBeOverLimit = has('max-delete') && extras.length + (isLocal ? 0 : folders.length) > setting.deleteMax;
   if (mayBeOverLimit) excuses.push('--max-delete');
-  // A list may name only files that were deleted, so it does not make the source empty.
+  // A --files-from list may name only deleted files, so ignore such lists when deciding whether the source is empty.
   const unlisted = { ...spec, options: new Set([...spec.options].filter((option) => !LISTS.includes(option))) };
   const isEmpty = !state.isDangerous && ![...source].some(([name, from]) => isSelected(name, from, unlisted));
   if (isEmpty && removes) excuses.push('the source is empty');

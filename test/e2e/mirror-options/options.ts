@@ -49,7 +49,7 @@ export const optionsOf = (command: Command): string[] => DECIDING.filter((name) 
 export type Route = 'upload' | 'download' | 'local' | 'server-copy' | 'relay' | 'rollback';
 
 export interface Case {
-  /** It determines the trees and their changes. */
+  /** The seed determines the trees and their changes. */
   readonly seed: string;
   readonly command: Command;
   readonly options: ReadonlySet<string>;
@@ -73,7 +73,7 @@ const EXCLUSIVE: readonly (readonly [readonly string[], readonly string[]])[] = 
   [['versions'], ['older-than', 'newer-than', 'min-size', 'max-size', 'exclude-bucket', 'exclude-storageclass']],
 ];
 
-/** A rollback also removes, unless an option chooses a part of it. */
+/** A rollback both overwrites and removes, unless --overwrite, --no-overwrite, --update or --remove limits it. */
 export const isCompleteRollback = ({ options, route }: Pick<Case, 'options' | 'route'>): boolean =>
   route === 'rollback' && !['overwrite', 'no-overwrite', 'update', 'remove'].some((name) => options.has(name));
 
@@ -114,7 +114,7 @@ const NEEDS: readonly (readonly [readonly string[], readonly Route[]])[] = [
   ],
 ];
 
-/** If no route suits all options, the earlier needs decide. */
+/** If no route suits all options, the earlier entries of `NEEDS` take precedence. */
 function routesFor(command: Command, options: ReadonlySet<string>): { routes: Route[]; conflicts: number } {
   let routes: Route[] = ['upload', 'download', 'local', 'server-copy', 'relay'];
   let conflicts = 0;
@@ -145,7 +145,7 @@ const pairsIn = (options: Iterable<string>): string[][] =>
   [...options].flatMap((first, at, all) => all.slice(at + 1).map((second) => [first, second]));
 
 /**
- * Cases that together have every pair. A refused pair is alone in its case.
+ * Returns cases that together cover every pair of options. A pair that the command refuses gets a case of its own.
  * @param packs adds a third option to the other pairs, so that fewer cases are needed
  */
 export function pairs(seed: number, command: Command, packs: boolean): Case[] {
@@ -156,7 +156,7 @@ export function pairs(seed: number, command: Command, packs: boolean): Case[] {
     caseOf([seed, command, ...chosen].join(' '), command, chosen, 'small');
   const gain = ({ options }: Case): number => pairsIn(options).filter((pair) => open.has(String(pair))).length;
   const isRefused = (spec: Case): boolean => refusedOptions(spec).length > 0;
-  // Alone, some options lack one that they need.
+  // Also test single options, because some must be refused without another option that they require.
   const cases: Case[] = all
     .map((name) => ({ ...create([name]), options: new Set([name]) }))
     .filter((each) => !packs || isRefused(each));
@@ -175,7 +175,7 @@ export function pairs(seed: number, command: Command, packs: boolean): Case[] {
   return cases;
 }
 
-/** A rollback has no flag of its own, so it meets each option here. */
+/** A rollback has no flag of its own, so `pairs` does not cover it. These cases combine it with each option. */
 export const rollbacks = (seed: number): Case[] =>
   optionsOf('mirror')
     .filter((name) => routesFor('mirror', new Set(['rewind', name])).conflicts === 0 && name !== 'watch')

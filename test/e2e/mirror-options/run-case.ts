@@ -164,14 +164,14 @@ class Run {
       own.set(each, { ...rule, allowed: new Set([...rule.allowed, id]), wanted: undefined });
     };
     for (const [each, { id }] of changed) {
-      // The listing selects a file, and its copy has the later content.
+      // A file that changes after the listing has selected it may be copied with its later content.
       if (source.has(each) && rules.get(each)?.allowed.has(id) === true) allow(each, idAt(source, each));
       // A listing can miss both names of a file that is being renamed.
       if (scene.has('remove') && isNamed(spec, scene, each))
         for (const [extra, entry] of target)
           if (!source.has(extra) && (extra === each || entry.id === id)) allow(extra, ABSENT);
     }
-    // A name that has changed during the run is left to the next one.
+    // A name that has changed during the run may be left to the next run.
     if (appears && change !== undefined)
       own.set(name, { ...last.rules.get(name)!, isCertain: false, wanted: undefined });
     const isExcused = spec.command === 'cp' && changed.length > 0;
@@ -204,7 +204,8 @@ class Run {
       const { allowed = new Set([earlier]), reason = 'not in the source' } = rules.get(name) ?? {};
       // The backups of a whole server are in one of its buckets.
       if (name.startsWith('media/backup/')) continue;
-      // A watch completes a target that is the beginning of its source.
+      // mirror --watch completes a target that holds only the first bytes of its source, which includes an empty
+      // target.
       if (scene.has('watch') && before.target.files.get(name)?.size === 0 && id !== ABSENT) continue;
       const kind = id === ABSENT ? 'removed' : earlier === ABSENT ? 'created' : 'replaced';
       require(allowed.has(id), `a name is ${kind} against the options`, `${name} (${reason})`);
@@ -294,7 +295,7 @@ class Run {
     const words = [command, ...flags, ...rest];
     const run = async (): Promise<CommandOutput> => {
       const settings = { home: this.scene.path(''), runsTransfers: true };
-      // A watch that is not refused ends only with its process.
+      // Run --watch in a child process, because it would never end if it is wrongly accepted.
       const output = this.scene.has('watch') ? undefined : await runInProcess(words, this.#environment(port), settings);
       if (output !== undefined) return output;
       const cli = this.#spawn(words, port);

@@ -224,7 +224,8 @@ export class Scene implements Setting, AsyncDisposable {
   #content(days: number, size: number = this.random.pick([0, 40, 40, 600, 600, 600, 600, 600, 9000, 9000])): Content {
     const { random } = this;
     const fileMs = this.#startMs - days * DAY_MS - random.between(0, 500_000);
-    // A file always has a time. For an object, half of the programs store it.
+    // A file always has a modification time. Only some programs store one with an object, so half of the objects get
+    // it.
     const hasTime = this.source instanceof Directory || random.chance(0.5);
     const isReduced = this.has('exclude-storageclass') && random.chance(0.3);
     return { bytes: random.bytes(size), fileMs: hasTime ? fileMs : undefined, isReduced };
@@ -241,7 +242,10 @@ export class Scene implements Setting, AsyncDisposable {
     await forEachParallel(entries, 8, ([name, content]) => this.source.put(name, content));
   }
 
-  /** A bucket with versions would keep both names, and its listing hides the second one. */
+  /**
+   * Turns `item` from a file into a directory, or back. Skipped for a versioned bucket, which would keep both names and
+   * hide the second one in its listing.
+   */
   async #swap(): Promise<void> {
     if (this.has('rewind') || this.has('versions')) return;
     const [from, to] = this.#contents.has(SWAPPED[0]) ? SWAPPED : SWAPPED.toReversed();

@@ -10,7 +10,7 @@ export interface Endpoint extends AsyncDisposable {
   readonly port: number;
 }
 
-/** @param buckets whether each has versioning */
+/** @param buckets maps each bucket name to whether versioning is enabled */
 export async function serverWith(buckets: Readonly<Record<string, boolean>>): Promise<Endpoint> {
   const server = await startServer({ accessKey: ACCESS_KEY, secretKey: SECRET_KEY });
   const port = Number(new URL(server.url).port);

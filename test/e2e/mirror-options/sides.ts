@@ -35,7 +35,7 @@ export class Directory {
   put(name: string, { bytes, fileMs = Date.now() }: Content): Promise<void> {
     const path = join(this.argument, name);
     fs.mkdirSync(dirname(path), { recursive: true });
-    // mts leaves out this directory, which is on the same file system as the file.
+    // Stage the file in .mts-metadata, which mts ignores and which is on the same file system.
     const staged = join(dirname(path), '.mts-metadata/staged');
     const isNew = fs.mkdirSync(dirname(staged), { recursive: true }) !== undefined;
     fs.writeFileSync(staged, bytes);

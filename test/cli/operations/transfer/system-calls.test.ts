@@ -22,7 +22,10 @@ const { signal } = new AbortController();
 
 type Binding = Record<'fdatasync' | 'lchown' | 'link' | 'rename' | 'writeBuffer', (...args: unknown[]) => unknown>;
 
-/** Sees every form of a call, also those that a module has taken from `node:fs` when it was loaded. */
+/**
+ * Spies on the native binding, so it sees the sync, callback and promise forms of a call, even through a function that
+ * a module took from `node:fs` when it was loaded.
+ */
 function spyOnCall(name: keyof Binding, before: (...args: unknown[]) => unknown): void {
   const binding = (process as unknown as { binding(name: 'fs'): Binding }).binding('fs');
   const real = binding[name];
@@ -75,7 +78,7 @@ it('a transfer keeps a download private until it is complete, and then gives it 
   expect([...modes, modeOf('d/g')]).toEqual([0o600, modeOf('reference')]);
 });
 
-it('a transfer replaces a file by a new one with its mode', async () => {
+it("a transfer replaces an existing file with a new inode that has the old file's mode", async () => {
   const scene = new Scene('f=2 g');
   fs.chmodSync(scene.path('g'), 0o751);
   fs.linkSync(scene.path('g'), scene.path('link'));
@@ -108,7 +111,7 @@ it('a transfer restores the other attributes of a file if its owner may not be c
     throw failure(code);
   });
   expect(await applyFileAttributes(path, `gid:1234/uid:1234/mode:${0o106_774}`)).toEqual(['group', 'owner']);
-  // The set-ID bits and the group's permissions were meant for others.
+  // The set-ID bits and the group's permissions were meant for the owner and group that could not be restored.
   expect(fs.statSync(path).mode).toBe(0o100_744);
   code = 'EIO';
   await expect(applyFileAttributes(path, 'gid:1234/uid:1234')).rejects.toThrow('EIO');
@@ -118,7 +121,7 @@ it.each([
   ['EXDEV', 'k/a'],
   ['EIO', 't/a'],
 ])(
-  'a backup keeps its modification time if it is copied to another file system, and the file stays if the rename fails otherwise: %s',
+  'moving a file to the backup directory copies it with its modification time after EXDEV, and leaves it in place after another rename error: %s',
   async (code, expected) => {
     const scene = new Scene('t/a');
     fs.utimesSync(scene.path('t/a'), 5, 5);
@@ -129,7 +132,7 @@ it.each([
   },
 );
 
-it('a transfer waits for the reader of a pipe until it is interrupted, and not for a device that is missing', async () => {
+it('a transfer to a named pipe waits for a reader until it is interrupted, but ENXIO from any other file fails at once', async () => {
   const [scene, stop] = [new Scene('f'), new AbortController()];
   scene.pipe('pipe');
   const open = onBuiltin(vi.spyOn(fs.promises, 'open')).mockRejectedValue(failure('ENXIO'));
@@ -172,7 +175,7 @@ it('a file source refuses a directory, and is read again before the commit only 
   expect([await isReadAgain(0), await isReadAgain(3000), await isReadAgain(3000, touch)]).toEqual([true, false, true]);
 });
 
-/** Each directory that is synced, with the files at that moment. */
+/** Records each directory that is synced, with the files that exist at that moment. */
 function recordSyncs(scene: Scene): string[] {
   const [syncs, { open }] = [[] as string[], fs.promises];
   onBuiltin(vi.spyOn(fs.promises, 'open')).mockImplementation(async (...call) => {
@@ -360,7 +363,7 @@ it('a transfer to a named pipe opens and closes it once, and fails instead of st
 });
 
 it('a download refuses to replace an existing file whose name differs only in letter case', async () => {
-  // As on a case-insensitive volume, each spelling is found and one is listed.
+  // Imitates a case-insensitive volume: a lookup finds every spelling, but the directory listing shows only one.
   const scene = new Scene('Report report REPORT');
   await new TargetTree(scene.root).prepare('report');
   onBuiltin(vi.spyOn(fs, 'readdirSync')).mockReturnValueOnce(['Report'] as never);

@@ -118,7 +118,7 @@ describe('an upload', () => {
     [true, false, 'crc32'],
     [false, true, 'crc32'],
   ])(
-    'computes MD5 only for a single request whose chunks the server does not verify, and otherwise CRC32: verified chunks: %s, buffered parts: %s',
+    'computes MD5 only for a single PUT to a server that does not verify chunk signatures, and otherwise CRC32 (server verifies: %s, multipart: %s)',
     async (hasVerifiedChunks, isBuffered, name) => {
       const scene = new Scene(`f=${LARGE}`);
       scene.y.hasVerifiedChunks = hasVerifiedChunks;

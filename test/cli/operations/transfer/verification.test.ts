@@ -1,4 +1,6 @@
-/** Transfers with a server that states digests as the test says, and may corrupt what it sends. */
+/**
+ * Transfers with a mock server that returns the ETags and checksums that the test chooses, and can corrupt its data.
+ */
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -33,7 +35,7 @@ interface Download {
 
 let serial = 0;
 
-/** Checks the file, and resolves to the number of GET requests. */
+/** Downloads the object, checks the downloaded file, and resolves to the number of GET requests. */
 async function download(options: Download): Promise<number> {
   const { etag = MD5, checksums = {}, isRanged } = options;
   const path = join(root, `file-${serial++}`);

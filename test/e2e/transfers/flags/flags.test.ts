@@ -34,7 +34,7 @@ for (let seed = FIRST; seed < FIRST + scaled(7, 420); seed++) {
   });
 }
 
-test('rules select the same names as in rclone', { timeout: 900_000 }, async () => {
+test('random --filter rules select the same names as in rclone', { timeout: 900_000 }, async () => {
   const random = new Random(`rules ${FIRST}`);
   const names = namesOf(random, 300).sort();
   const root = plant(pool.directory('rules'), names);

@@ -90,7 +90,7 @@ describe('drives with a format', () => {
     );
   });
 
-  it('start while half of them are readable, and not with fewer', () => {
+  it('let the server start if half of them are readable, and not with fewer', () => {
     const half = [member(four, 0), member(four, 1), offline, missing];
     expect(started(half).drives.map(({ condition }) => condition)).toEqual(['ok', 'ok', 'offline', 'missing']);
     expect(() => plan([member(four, 0), offline, missing, damaged])).toThrow(
@@ -98,7 +98,7 @@ describe('drives with a format', () => {
     );
   });
 
-  it('an emptied drive gets the identity of its slot, to be healed', () => {
+  it('an emptied drive gets the drive ID that format.json lists for its position, so that it can be healed', () => {
     const [, , third] = started([member(four, 0), member(four, 1), unformatted, member(four, 3)]).drives;
     expect(third).toMatchObject({ condition: 'unformatted', slotPosition: { setIndex: 0, slot: 2 }, isToFormat: true });
   });
@@ -211,7 +211,7 @@ describe('drives with a format', () => {
     }
   });
 
-  it('that an interrupted first formatting left beside blank drives let the formatting finish, unless they contain data or a drive is offline', () => {
+  it('from an interrupted first formatting allow the remaining blank drives to be formatted, unless they contain data or a drive is offline', () => {
     const answers = [member(four, 0, { isEmpty: true }), unformatted, unformatted, unformatted];
     const completed = started(answers);
     expect(completed.isFirstFormatting).toBe(true);
@@ -289,7 +289,7 @@ describe('a directory that looks like an unmounted mount point', () => {
     expect(toFormat(second(member(pool, 4), member(pool, 5), unformatted, unformatted))).toEqual([6, 7]);
   });
 
-  it('is not assumed for the blank drives of an erasure set that an interrupted first formatting did not reach, so they are formatted', () => {
+  it('is formatted anyway if an interrupted first formatting did not reach its erasure set', () => {
     const first = [0, 1, 2, 3].map((index) => member(pool, index, { isEmpty: true }));
     expect(toFormat([...first, unformatted, unformatted, unformatted, unformatted])).toEqual([4, 5, 6, 7]);
   });

@@ -76,7 +76,7 @@ describe('the check of the given pools against the stored pool list allows a sta
     expect(() => checkPools([pool('c')], [list(['a', 'b', 'c'])], ['a'])).toThrow(/missing: "b"/);
   });
 
-  it('only if no other pool is missing, even if the pool that is declared lost is present', () => {
+  it('only if pool b is present, when pool a is declared permanently lost but is still given', () => {
     expect(() => checkPools([pool('a')], [both], ['a'])).toThrow(/missing: "b"/);
   });
 });

@@ -194,7 +194,7 @@ describe('drive URLs of several nodes', () => {
     expect(await nodes(args)).toEqual(['[h1:9000]', 'h2:9000', 'h3:9000']);
   });
 
-  it('find this server by the address and port that it listens on', async () => {
+  it('are recognized as local if they match the address and port that this server listens on', async () => {
     const loopback = ['http://127.0.0.{1...3}:9000/m{1...2}'];
     expect((await refusal(loopback)).message).toContain('different hostnames/ips');
     const args = [1, 2, 3].flatMap((host) => [1, 2].map((drive) => `http://127.0.0.${host}:9000/m${host}/e${drive}`));

@@ -77,7 +77,7 @@ describe('a lock', () => {
     expect(locker.size).toBe(0);
   });
 
-  it('may be released twice, and names may repeat', async () => {
+  it("may name a resource twice, and a second release does not free the next holder's lock", async () => {
     const locker = new LocalLocker();
     const lock = await locker.acquire(['a', 'b', 'a'], 'write', request);
     lock.release();

@@ -312,7 +312,7 @@ describe('nodes that start together while one is offline', () => {
 });
 
 describe('under random faults', () => {
-  it('no two writers, and no reader beside a writer, hold a name at once', async () => {
+  it('a lock is never held by two writers, or by a writer and a reader, at the same time', async () => {
     const step = fc.oneof(
       {
         weight: 8,
