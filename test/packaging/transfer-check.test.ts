@@ -29,7 +29,7 @@ it(
 
 for (const [name, requests] of Object.entries({ PUT: /^PUT/, form: /^POST/, multipart: /partNumber=2/ }))
   it(
-    `rejects an executable that flips one bit of a ${name} upload`,
+    `the release's transfer check rejects an executable that flips one bit of a ${name} upload`,
     { tags: name === 'form' ? [] : ['soak'] },
     async () => {
       await expect(check(corruptRequests(requests))).rejects.toThrow(

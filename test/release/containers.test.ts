@@ -29,7 +29,7 @@ beforeAll(async () => {
 });
 afterAll(() => folder[Symbol.dispose]());
 
-/** The real MinIO stands in for its image. */
+/** Runs the real MinIO executable in place of MinIO's container image. */
 const startMinio = (options: RunOptions): Container =>
   new Container(withoutMts, {
     ...options,
@@ -90,7 +90,7 @@ it("the Helm chart works as a dependency of an application's chart, as the migra
   const env = { PATH: `${dirname(HELM)}:${process.env['PATH']}`, HOME: work };
   const render = async (flags = ''): Promise<string> => {
     const { stdout } = await execute('sh', ['-ec', `${commands.replace(/#.*/g, '').trim()} ${flags}`], work, env);
-    // The first command reports its progress.
+    // Drop the progress messages that the first command prints before the rendered YAML.
     return stdout.replace(/^[^]*?(?=^---$|(?![^]))/m, '');
   };
   expect(await render('--set mts.enabled=false')).toBe('');

@@ -45,7 +45,7 @@ async function succeeds(container: Container, script: string): Promise<string> {
   return stdout;
 }
 
-it('stops at once without root credentials, and names their variables', async () => {
+it('a container without root credentials stops at once, and names the environment variables that set them', async () => {
   await using container = new Container(image, { volumes: { '/data': volume() } });
   await untilPrinted(container, 'Set MINIO_ROOT_USER and MINIO_ROOT_PASSWORD');
   expect(container.output).toContain('no root credentials are set');

@@ -1,4 +1,4 @@
-/** The examples of the manual, which the journeys follow. */
+/** The examples of the manual, which the end-to-end tests run. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -38,7 +38,7 @@ beforeAll(async () => {
   copyFileSync(join(ROOT, 'package-lock.json'), at('package-lock.json'));
   mkdirSync(at('mts'));
   copyFileSync(join(inject('release'), `mts-${version}.tgz`), at(`mts/mts-${version}.tgz`));
-  // The release has already packed it. Like pnpm 10, this runs no install script.
+  // Skip `npm pack`, because the release already has the tarball. Like pnpm 10, run no install scripts.
   await sh(install.replace(/^.*npm pack.*\n/m, ''), { npm_config_ignore_scripts: 'true' });
 });
 

@@ -11,7 +11,7 @@ function writeScript(file: string, lines: readonly string[]): string {
 }
 
 interface BareRoot {
-  /** Appears as /data. */
+  /** The directory that programs see as /data. */
   readonly data: string;
   /** A script that runs the executable under this name, as a user without a name, home directory or shell. */
   readonly program: (name: 'mts' | 'minio' | 'mc') => string;

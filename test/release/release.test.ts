@@ -39,7 +39,7 @@ const aliasOf = ({ url }: ServerProcess): NodeJS.ProcessEnv => ({
   MC_HOST_srv: url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`),
 });
 
-/** @param [inside] the path of `directory` for `mts` */
+/** @param [inside] the path under which `mts` sees `directory` */
 async function expectRoundTrip(
   mts: (...args: string[]) => Promise<string>,
   directory: string,
@@ -58,37 +58,44 @@ it('the release files have matching checksums', async () => {
   expect(checked.match(/: OK$/gm)).toHaveLength(readdirSync(released()).length - 1);
 });
 
-it('fails and leaves no files if the executable corrupts an upload', { tags: ['soak'] }, async () => {
-  const files = ['.node-version', 'package.json', 'package-lock.json', 'oclif.manifest.json'];
-  for (const name of [...files, 'bin', 'dist', 'packaging', 'src'])
-    cpSync(join(ROOT, name), at('faulty', name), { recursive: true });
-  symlinkSync(join(ROOT, 'node_modules'), at('faulty/node_modules'));
-  const main = at('faulty/packaging/executable/main.ts');
-  writeFileSync(main, corruptRequests(/^POST/) + readFileSync(main, 'utf8'));
-  cpSync(released('SHA256SUMS'), at('faulty/release/SHA256SUMS'));
-  await expect(run(NODE, ['--import', 'tsx', 'packaging/release.ts'], at('faulty'))).rejects.toThrow(
-    'mts-linux-x64 failed the form transfer check',
-  );
-  expect(readdirSync(at('faulty/release'))).toEqual([]);
-});
+it(
+  'the release script fails and leaves no files if the executable corrupts an upload',
+  { tags: ['soak'] },
+  async () => {
+    const files = ['.node-version', 'package.json', 'package-lock.json', 'oclif.manifest.json'];
+    for (const name of [...files, 'bin', 'dist', 'packaging', 'src'])
+      cpSync(join(ROOT, name), at('faulty', name), { recursive: true });
+    symlinkSync(join(ROOT, 'node_modules'), at('faulty/node_modules'));
+    const main = at('faulty/packaging/executable/main.ts');
+    writeFileSync(main, corruptRequests(/^POST/) + readFileSync(main, 'utf8'));
+    cpSync(released('SHA256SUMS'), at('faulty/release/SHA256SUMS'));
+    await expect(run(NODE, ['--import', 'tsx', 'packaging/release.ts'], at('faulty'))).rejects.toThrow(
+      'mts-linux-x64 failed the form transfer check',
+    );
+    expect(readdirSync(at('faulty/release'))).toEqual([]);
+  },
+);
 
-it.each(['linux-x64', 'windows-x64.exe'])('lists what mts-%s contains, with the text of every licence', (name) => {
-  const sbom = readFileSync(released(`sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
-  const { components } = JSON.parse(sbom) as { components: { name: string; purl: string }[] };
-  // esbuild names each CommonJS or lazily loaded module after its file.
-  const modules = readFileSync(released(`mts-${name}`), 'latin1').matchAll(
-    /\(\{"node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\//g,
-  );
-  const packages = [...new Set([...modules].map(([, found]) => found))];
-  expect(packages.length).toBeGreaterThan(100);
-  const expected = [...packages, 'Node.js', 'preact', 'snappy', 'snap', 'highway', 'lz4_flex', 'smallvec'];
-  expect(expected.filter((one) => !components.some((component) => component.name === one))).toEqual([]);
+it.each(['linux-x64', 'windows-x64.exe'])(
+  'the release lists the components of mts-%s in an SBOM, and includes the text of every licence',
+  (name) => {
+    const sbom = readFileSync(released(`sbom-${name.replace('.exe', '')}.cdx.json`), 'utf8');
+    const { components } = JSON.parse(sbom) as { components: { name: string; purl: string }[] };
+    // esbuild names each CommonJS or lazily loaded module after its file.
+    const modules = readFileSync(released(`mts-${name}`), 'latin1').matchAll(
+      /\(\{"node_modules\/((?:@[\w.-]+\/)?[\w.-]+)\//g,
+    );
+    const packages = [...new Set([...modules].map(([, found]) => found))];
+    expect(packages.length).toBeGreaterThan(100);
+    const expected = [...packages, 'Node.js', 'preact', 'snappy', 'snap', 'highway', 'lz4_flex', 'smallvec'];
+    expect(expected.filter((one) => !components.some((component) => component.name === one))).toEqual([]);
 
-  const sections = readFileSync(released('THIRD-PARTY-LICENSES'), 'utf8').split(/^(?=pkg:)/m);
-  const hasTerms = (purl: string): boolean =>
-    sections.some((text) => text.startsWith(`${purl}\n`) && /warrant/i.test(text));
-  expect(components.filter(({ purl }) => !hasTerms(purl))).toEqual([]);
-});
+    const sections = readFileSync(released('THIRD-PARTY-LICENSES'), 'utf8').split(/^(?=pkg:)/m);
+    const hasTerms = (purl: string): boolean =>
+      sections.some((text) => text.startsWith(`${purl}\n`) && /warrant/i.test(text));
+    expect(components.filter(({ purl }) => !hasTerms(purl))).toEqual([]);
+  },
+);
 
 describe('the Windows executable under Wine', () =>
   testPlatform(new Host({ platform: 'win32', mts: [released('mts-windows-x64.exe')], node: NODE_EXE, wine })));

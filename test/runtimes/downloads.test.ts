@@ -1,6 +1,9 @@
 // @module-tag long
 // @module-tag runtimes
-/** Large downloads, whose sockets mts reads itself, from a server that writes raw bytes. The oracle is what it sent. */
+/**
+ * Large downloads, whose sockets mts reads itself, from a server that writes raw bytes. The result must equal those
+ * bytes.
+ */
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -74,7 +77,7 @@ class Scene {
 
 async function checkResponse(scene: Scene, random: Random): Promise<void> {
   const name = random.chance(0.5) ? 'plain' : random.pick(Object.keys(FRAMINGS) as (keyof typeof FRAMINGS)[]);
-  // Some responses end around the end of a buffer, so that the next headers span two.
+  // Some responses end around the end of a buffer, so that the next headers span two buffers.
   const size = random.pick([
     1,
     random.between(2, 99),
@@ -110,7 +113,7 @@ async function checkResponse(scene: Scene, random: Random): Promise<void> {
 }
 
 describe.each(['http', 'https'])('a large download over %s', (scheme) => {
-  it('has the bytes that were sent in any framing and fragments, and fails if they end early', async () => {
+  it('delivers the bytes that were sent, however the response is framed and split into packets, and fails if the response is truncated', async () => {
     const scene = await Scene.start(scheme);
     const property = fc.asyncProperty(fc.noBias(fc.nat()), (seed) => checkResponse(scene, new Random(`${seed}`)));
     await fc.assert(property, { numRuns: scaled(80, 2000), endOnFailure: true });
@@ -128,7 +131,7 @@ describe.each(['http', 'https'])('a large download over %s', (scheme) => {
     expect(scene.sockets).toHaveLength(connections);
   });
 
-  it('accepts a repeated length at the second attempt', async () => {
+  it('fails with a retryable error if the Content-Length header is repeated, and accepts the same response on the retry', async () => {
     const scene = await Scene.start(scheme);
     scene.respond = (socket) => socket.write(`${plain(2, 'Content-Length: 2\r\n')}ab`);
     await expect(scene.get()).rejects.toSatisfy(isTransient);

@@ -23,7 +23,7 @@ async function connectTo(take: (socket: Socket) => void): Promise<Socket> {
   return client;
 }
 
-it('a connection arrives in another process with nothing read', async () => {
+it('a socket handle that is passed to another process arrives with none of its data consumed', async () => {
   const script = `
     const { socketOf } = require(process.argv[1]);
     process.once('message', (_, handle) => {
@@ -40,7 +40,7 @@ it('a connection arrives in another process with nothing read', async () => {
   expect(await text(client)).toBe('0 12345 request');
 });
 
-it('a server without a port times out slow headers, and closes idle connections', async () => {
+it('an HTTP server that is handed its sockets instead of listening still times out slow headers, and closes idle connections at shutdown', async () => {
   const limits = { headersTimeoutMs: 1000, keepAliveMs: 3_600_000 };
   const server = serveConnections({ handler: (_, response) => response.end(), limits });
   const idle = await connectTo((socket) => server.adopt(socket));
@@ -52,7 +52,7 @@ it('a server without a port times out slow headers, and closes idle connections'
   expect(await text(idle)).toMatch(/^HTTP\/1.1 200 /);
 });
 
-it('a parser stays attached if the socket has an unknown listener for data', async () => {
+it('the HTTP parser is not detached from a socket that has an unknown "data" listener', async () => {
   const server = serveConnections({ handler: (_, response) => response.end() });
   onTestFinished(() => server.close(0));
   let isDetached: boolean | undefined;
@@ -76,7 +76,7 @@ it('TLS on an existing socket verifies the certificate against the given host', 
   expect(checkServerIdentity).toHaveBeenCalledWith('127.0.0.1', expect.anything());
 });
 
-it('no other source file uses private members or modules', () => {
+it('only node-internals.ts and the SSH workarounds use private members or modules', () => {
   const pattern = /[\w)\]]\??\._[a-z]|\['_[a-z]|node:_|getOwnPropertySymbols|process\.binding|shouldKeepAlive/;
   const files = ['src', 'commands', 'bin']
     .flatMap((top) =>

@@ -26,7 +26,7 @@ const [CLUSTER, ONE_PROCESS] = [
   { name: 'a cluster', nodes: 3, workers: 0 },
   { name: 'one process', nodes: 1, workers: 0 },
 ];
-/** CI starts a cluster only on the series of the release. */
+/** CI starts a cluster only on the major version of Node.js that the release uses. */
 const LAYOUTS = [
   { name: 'request workers', nodes: 1, workers: 2 },
   ...(IS_SOAK
@@ -41,7 +41,10 @@ const DEPLOYMENTS = LAYOUTS.flatMap(({ name, ...layout }, turn) =>
   ),
 );
 
-/** As many as the soak suite has layouts. In CI, successive even series of Node.js take opposite halves. */
+/**
+ * The number of layouts in the soak suite. CI runs only two layouts, so successive even major versions of Node.js use
+ * large objects for opposite halves of the transfers.
+ */
 const TURNS = 4;
 const FIRST_TURN = new Random(String(SEED)).between(1, TURNS) + parseInt(process.versions.node);
 
@@ -146,7 +149,7 @@ describe.each(DEPLOYMENTS)(`seed ${SEED}, %s`, (name, { nodes, workers, isTls, t
     await expectStored('other', other);
   });
 
-  it('completes a paused download of an overwritten object, beside an abandoned one', async () => {
+  it('completes a paused download with the old content after the object is overwritten and a second download is aborted', async () => {
     const [client, before, after] = [random.pick(clients), large(), nearBoundary()];
     await client.send('PUT', 'paused', before);
     const download = () => responseTo(client.open('GET', presigned('GET', 'paused'), {}).end());

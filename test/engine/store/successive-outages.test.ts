@@ -1,6 +1,7 @@
 /**
- * One key under changes, interrupted commits and heals, with other drives offline at each step and no
- * background healing. The model is a register: a read gives the last acknowledged value, or one whose write failed since.
+ * Applies random changes, interrupted commits and heals to one key. Different drives are offline at each step, and
+ * nothing heals in the background. A read must return the last acknowledged value, or the value of a later write that
+ * failed.
  * @module-tag long
  */
 import fc from 'fast-check';
@@ -14,7 +15,10 @@ import { batchesOf } from '../../support/batches.js';
 import { sampled, scaled } from '../../support/soak.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 
-/** A legal hold goes with each tag, because records whose order is unknown are merged to the strongest lock. */
+/**
+ * Sets a legal hold status together with each tag. If the order of two metadata records is unknown, the store keeps the
+ * stronger lock, and the test must notice if that undoes a change.
+ */
 const withValue = (metadata: ReadonlyMap<string, string>, tag: string): Map<string, string> =>
   new Map(metadata)
     .set('tag', tag)
@@ -40,7 +44,7 @@ const RUNS = sampled([6], [4]).flatMap((drives) =>
 );
 
 it.each(RUNS)(
-  'no acknowledged change is undone on $drives drives (seed $seed)',
+  'no acknowledged change of an object is undone while different drives go offline in turn, in a set of $drives drives (seed $seed)',
   async ({ drives: driveCount, ...batch }) => {
     await using testSet = await TestSet.begin(driveCount);
     const { context, faulty } = testSet;

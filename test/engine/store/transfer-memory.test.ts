@@ -1,7 +1,8 @@
 // @module-tag long
 /**
- * Crowds of uploads and downloads in virtual time, with slow clients, failures and hung drives. The drives are a model, and
- * the oracle is the data that was sent.
+ * Many concurrent uploads and downloads in virtual time, with slow clients, failures and hung drives. The drives are
+ * simulated, and the data that arrives is compared with the data that was sent. A slab is a buffer of the memory pool,
+ * and a share is the part of the pool that the reads or the writes of one erasure set use.
  */
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
@@ -17,7 +18,7 @@ import { sampled, scaled } from '../../support/soak.js';
 
 const MIB = 1024 * 1024;
 const CHUNK_BYTES = 200_000;
-/** A round's stalls and hangs end by then. */
+/** How long a client stalls or a drive hangs. */
 const STALL_MS = 60_000;
 const source = content(31 * MIB);
 
@@ -33,7 +34,10 @@ interface Plan {
   readonly isHung?: boolean;
 }
 
-/** The client's wait for the bytes from `at` on. A trickle is 128 KB/s, and stalls are in the middle. */
+/**
+ * Delays the bytes from offset `at` as the client would. A client that trickles transfers 128 KB/s. The other slow
+ * clients pause once, in the middle of the object.
+ */
 async function clientWait({ client, size }: Plan, at: number, length: number): Promise<void> {
   if (client === 'trickles') return sleep(length / 128);
   if (client === 'is fast' || at > size / 2 || at + length <= size / 2) return;
@@ -148,7 +152,8 @@ it('under any mix of slow, stalled and broken transfers, fast ones wait only bri
       const completed = vi.fn();
       for (const run of [upload, download])
         void run(0, { set: 'healthy', size: MIB, client: 'is fast' }).then(completed);
-      // Beside hung sets, a share can be down to one slab, which each slow client ahead keeps for some 20 steps.
+      // While other erasure sets hang, the healthy set may have only one slab. Each slow client that is ahead in the
+      // queue holds that slab briefly, so allow 25 ms for each transfer.
       await vi.advanceTimersByTimeAsync(all.some(({ plan }) => 'isHung' in plan) ? 25 * transfers.length : 400);
       const completedCount = completed.mock.calls.length;
       await vi.advanceTimersByTimeAsync(10 * STALL_MS);

@@ -11,7 +11,7 @@ import { beginUpload, get, makeBucket, put } from '../../support/cluster/s3.js';
 import { content } from '../../support/drives/test-set.js';
 
 const bytes = content(30 * 1024 * 1024);
-/** The read-ahead grows with the latency, and covers this object from a round trip of 30 ms on. */
+/** The read-ahead grows with the latency. If a round trip takes 30 ms or more, it covers the whole object. */
 const DELAY_MS = 15;
 
 /** An expired cache or a hedged read on a busy machine adds a round trip, so the request is repeated if necessary. */

@@ -7,7 +7,8 @@ const NAMED = { bucket: 'bkt', key: 'key' };
 const NEEDS = stripedNeeds(4, undefined);
 const { buffers, partFiles } = charges;
 
-// Earlier files in this process can have left limits, and the charges of uploads on simulated nodes that crashed.
+// Earlier test files in this process may have changed the limits. Uploads on simulated nodes that crashed may also
+// still count against those limits.
 beforeEach(() => {
   const { waitMs } = charges;
   const saved = [buffers, partFiles].map((allowance) => ({ allowance, max: allowance.max, used: allowance.used }));
@@ -47,7 +48,7 @@ it.each([
   },
 );
 
-it('the memory budget leaves room for the files inside archives, however many archives are uploaded at once', async () => {
+it('concurrent archive uploads do not use up the limit of open files that the extraction of their own entries needs', async () => {
   partFiles.max = 2 * NEEDS.files;
   const extract = async (): Promise<void> => {
     const release = await chargeUpload({ ...NEEDS, startsOthers: true }, NAMED, undefined);

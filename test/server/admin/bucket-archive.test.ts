@@ -96,7 +96,7 @@ describe('a bucket archive exported by MinIO', () => {
   });
 });
 
-it('exports and imports settings that only mts supports', async () => {
+it('a bucket archive also exports and imports the settings that MinIO lacks, such as CORS and access logging', async () => {
   const block =
     '<PublicAccessBlockConfiguration><BlockPublicAcls>true</BlockPublicAcls></PublicAccessBlockConfiguration>';
   const statement = (principal: object, action: string): object => ({

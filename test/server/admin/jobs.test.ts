@@ -23,7 +23,7 @@ afterAll(async () => {
   await fixture.close();
 });
 
-it('reports the scanner as a job that cannot be canceled', async () => {
+it('the jobs API reports the scanner as a job that cannot be canceled', async () => {
   const jobs = new JobsClient(connect(fixture.server));
   expect(await jobs.status('scanner')).toMatchObject({ kind: 'scanner', canCancel: false, tasks: [{ setIndex: 0 }] });
   await expect(jobs.cancel('scanner')).rejects.toMatchObject({ code: 'XMinioAdminJobConflict' });

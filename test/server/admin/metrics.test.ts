@@ -114,7 +114,7 @@ it('the counters of the scanner keep growing across cycles', async () => {
     await expect.poll(async () => (await values(V3, `minio_scanner_${name}`))[0], POLL).toBeGreaterThan(1);
 });
 
-it('the metrics endpoint counts the requests in flight of a bucket, and those that wait for a frozen service', async () => {
+it("the metrics endpoint counts a bucket's requests in flight, and the requests that wait while the service is frozen", async () => {
   const upload = request(`${server.url}/photos/slow`, { method: 'PUT', headers: { 'content-length': 2 } });
   upload.on('response', (response) => response.resume()).write('a');
   const inflight = (): Promise<number[]> =>
@@ -147,7 +147,7 @@ it('the v3 metrics endpoint serves only the metrics below the requested path, an
   expect(await Promise.all(statuses)).toEqual([200, 404, 404, 404, 404]);
 });
 
-it('labels webhooks as MinIO does, but without the path and query of their URL', async () => {
+it("webhook metrics have MinIO's labels, but the endpoint label omits the path and query of the URL", async () => {
   const series = [
     ...['online', 'queue_length', 'total_messages', 'failed_messages'].map((name) => [
       CLUSTER,

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 
 import { ResourceMeter, type MachineSample } from '../../../src/server/admin/resource-meter.js';
 
-/** Major 8, minor 17. */
+/** The device number of /dev/sdb1: major 8, minor 17. */
 const SDB1 = 8 * 256 + 17;
 
 const sampleAt = (uptimeSeconds: number, cpu: string, disk: string, receivedBytes: number): MachineSample => ({

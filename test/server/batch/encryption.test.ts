@@ -85,7 +85,7 @@ it.each(JOBS)(
   },
 );
 
-it('a pull without a KMS copies the objects that Amazon S3 encrypts by default, but not SSE-KMS objects', async () => {
+it('a batch job that pulls into a server without a KMS copies the objects that Amazon S3 encrypts by default, but not SSE-KMS objects', async () => {
   const target = await open({});
   const source = await openService('AmazonS3', { ...ALGORITHMS, dual: 'aws:kms:dsse' });
   const status = await replicate(target, 'pull', 's3', source);
@@ -94,7 +94,7 @@ it('a pull without a KMS copies the objects that Amazon S3 encrypts by default, 
   expect(JSON.stringify(status)).toContain('MINIO_KMS_SECRET_KEY');
 });
 
-it('a push fails if the target ignores the request for encryption', async () => {
+it('a batch job that pushes encrypted objects fails if the target stores them unencrypted', async () => {
   const status = await replicate(await openSource(), 'push', 's3', await openService('Other', {}));
   expect(status.state).toBe('failed');
   expect(JSON.stringify(status).match(/stored it unencrypted/g)).not.toBeNull();

@@ -82,7 +82,7 @@ it.each<[string, (scene: Scene) => Promise<unknown>, number[], string]>([
   },
 );
 
-it('the server starts no job for a request that looks like a dry run', async () => {
+it('the server refuses start-job with dryRun=true, and a dry run of a keyrotate job, instead of running the job', async () => {
   const { server, calls, sizes } = await open();
   expect(await server.status(ROOT, 'POST', '/minio/admin/v3/start-job?dryRun=true', { body: EXPIRE })).toBe(400);
   await expect(calls.dryRun(ROTATE).next()).rejects.toThrow('Only expire jobs have a dry run');

@@ -273,7 +273,7 @@ describe('jobs and healing', () => {
   const startJob = async (job: object): Promise<string> =>
     (JSON.parse(await send('POST', 'admin/start-job', job)) as { id: string }).id;
 
-  it('a failed job names its object', async () => {
+  it('the jobs page names the object on which a batch job failed', async () => {
     await send('PUT', 's3/held', undefined, { 'x-amz-bucket-object-lock-enabled': 'true' });
     await send('PUT', 's3/held/deed.txt', 'x', {
       'x-amz-object-lock-legal-hold': 'ON',
@@ -326,7 +326,7 @@ describe('jobs and healing', () => {
     await refreshUntil(page, page.getByText(/Finished\. [1-9]\d* checked/));
   });
 
-  it('the disk space page explains the remainder, and lists buckets and advice', async () => {
+  it('the disk space page explains used space that no category accounts for, and shows the usage of each bucket and advice on freeing space', async () => {
     const page = await open('cluster/space');
     const report = JSON.parse(await send('GET', 'admin/mts/space')) as { counted?: object };
     // The scanner may not have counted the buckets yet, so the page gets a fixed count.
@@ -393,7 +393,7 @@ describe('outages', () => {
       .poll(async () => (await operator.call('s3/papers/probe', { method: 'PUT', body: '' })).status, PATIENT)
       .toBe(200);
 
-  it('without a write quorum, an administrator logs in to the status and the history, and gets no cookie', async () => {
+  it('without a write quorum, an administrator can still log in, without a session cookie, to see only the cluster status and history', async () => {
     const [admin, clerk] = [await addUser('eve'), await addUser('fay', EVERYTHING.slice(0, 1))];
     const restore = [breakDrive(server.drives[2]!), breakDrive(server.drives[3]!)];
     const page = await visit();

@@ -162,7 +162,7 @@ const FILES: readonly Control[] = [
   {
     name: 'Legal hold',
     view: 'files/locked?object=held',
-    // A hold that is on has no other state than this one, so only the server's response can differ.
+    // A legal hold that is on cannot change without being turned off, so a mock varies the server's response instead.
     store: (state) => mock(/legal-hold/, `<LegalHold><Status>ON</Status><!-- ${state} --></LegalHold>`),
     reach: () => page.getByRole('switch', { name: 'Legal hold' }),
     write: /PUT s3\/locked\/held\?legal-hold.*/,
@@ -463,7 +463,7 @@ async function ask({ view, reach, typed }: Control): Promise<void> {
 }
 
 it.each([...FILES, ...BUCKETS, ...ACCOUNTS, ...CLUSTER])(
-  '$name waits for its plan, does nothing after a change by another client, and acts once on a double click',
+  'the confirmation of "$name" is disabled until the preview of its effect has loaded, does nothing after a change by another client, and acts once on a double click',
   async (control) => {
     await control.store(1);
     writes = [];
@@ -486,7 +486,7 @@ it.each([...FILES, ...BUCKETS, ...ACCOUNTS, ...CLUSTER])(
     expect(await submit().boundingBox()).toEqual(place);
     expect(writes).toEqual([]);
 
-    // The dialog shows the new plan, unless the page that the action started from is outdated too.
+    // The dialog previews the new effect, unless the page that the action started from is outdated too.
     await button('Retry', confirmation()).or(confirmation().locator('[type=submit]:enabled')).waitFor();
     if (await submit().isDisabled()) await ask(control);
     await submit().dblclick();
@@ -498,23 +498,26 @@ it.each([...FILES, ...BUCKETS, ...ACCOUNTS, ...CLUSTER])(
 it.each([
   ['Delete', /\?delete$/],
   ['Overwrite', /plain\/raced$/],
-])('%s keeps a file that is replaced after the last check', async (name, url) => {
-  await put('s3/plain/raced', 'shown');
-  await open('files/plain?object=raced');
-  if (name === 'Overwrite') await upload({ raced: 'uploaded' });
-  await button(name).click();
-  await page.route(url, async (route) => {
-    if (!isRead(route.request())) await put('s3/plain/raced', 'newer');
-    await route.continue();
-  });
-  const answered = page.waitForResponse((response) => url.test(response.url()) && !isRead(response.request()));
-  await submit().click();
-  await answered;
-  await page.getByText(/have changed|Already exists/).waitFor();
-  expect(await get('s3/plain/raced')).toBe('newer');
-});
+])(
+  '%s keeps a file that another client replaces just before the confirmed request reaches the server',
+  async (name, url) => {
+    await put('s3/plain/raced', 'shown');
+    await open('files/plain?object=raced');
+    if (name === 'Overwrite') await upload({ raced: 'uploaded' });
+    await button(name).click();
+    await page.route(url, async (route) => {
+      if (!isRead(route.request())) await put('s3/plain/raced', 'newer');
+      await route.continue();
+    });
+    const answered = page.waitForResponse((response) => url.test(response.url()) && !isRead(response.request()));
+    await submit().click();
+    await answered;
+    await page.getByText(/have changed|Already exists/).waitFor();
+    expect(await get('s3/plain/raced')).toBe('newer');
+  },
+);
 
-it('Delete is disabled while a folder is being counted', async () => {
+it('the deletion of a folder cannot be confirmed until its objects have been counted', async () => {
   await put('s3/plain/slow/a');
   await open('files/plain');
   await page.getByLabel('Select slow/').click();

@@ -79,7 +79,8 @@ it('a rule sends the events of new objects to its target, and targets are edited
   expect(await targets()).not.toContain(':second');
 
   // A target that fails is marked, and its removal names the rules that use it.
-  // Only a target with stored settings can be selected, and only one from the server's start receives events.
+  // The console can select only a target with stored settings, and only a target that existed at the server's start
+  // receives events. So store settings for PRIMARY, which has existed since the start.
   await root.call('admin/set-config-kv', {
     method: 'PUT',
     body: `notify_webhook:PRIMARY endpoint=${endpoint} auth_token=${token}`,

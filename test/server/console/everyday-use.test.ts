@@ -54,7 +54,7 @@ describe('downloads', () => {
     },
   );
 
-  it('and deletions take each file once if a folder and its files are selected', async () => {
+  it('include each file only once if both a folder and its files are selected, and so do deletions', async () => {
     for (const key of ['trip/', 'trip/one', 'trip/two']) await put(`s3/home/${key}`);
     await open('files/home?find=trip&deep=yes');
     for (const name of ['trip/', 'trip/one', 'trip/two']) await select(name);
@@ -215,14 +215,17 @@ it('a click beside a dialog keeps typed text and a new secret key, which can be 
 it.each([
   ['api', 'root_access', 'off', 'The root user and its access keys are locked out'],
   ['storage_class', 'standard', 'EC:0', 'New objects have no parity'],
-])('saving %s %s=%s first states the effect', async (subsystem, key, value, effect) => {
-  await open('cluster/configuration');
-  await page.route(/set-config-kv/, (route) => route.fulfill({ status: 500 }));
-  await button(subsystem).click();
-  await page.getByLabel(key, { exact: true }).fill(value);
-  await confirm(page);
-  await confirmation().getByText(effect).waitFor();
-});
+])(
+  'saving the setting %s %s=%s first shows a confirmation that states its effect',
+  async (subsystem, key, value, effect) => {
+    await open('cluster/configuration');
+    await page.route(/set-config-kv/, (route) => route.fulfill({ status: 500 }));
+    await button(subsystem).click();
+    await page.getByLabel(key, { exact: true }).fill(value);
+    await confirm(page);
+    await confirmation().getByText(effect).waitFor();
+  },
+);
 
 describe('a shared URL', () => {
   it('declares the charset of a text file only if the file is UTF-8', async () => {

@@ -67,7 +67,7 @@ describe("the server's own address", () => {
   });
 });
 
-it('the page is smaller than 150 KB', async () => {
+it("the console's page with the files that it references is smaller than 150 KB when compressed", async () => {
   const ask = (path: string): Promise<Response> => fetch(server.url + path, { headers: { 'accept-encoding': 'gzip' } });
   const page = await ask(ROOT);
   const files = [...(await page.text()).matchAll(/(?:src|href)="([^"]+)"/g)].map(([, path = '']) => path);

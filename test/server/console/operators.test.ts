@@ -56,7 +56,7 @@ it('the console shows what uses the disk space, and how many drives were counted
   await page.context().close();
 });
 
-it('shows the history in both languages, with names as text', async () => {
+it('the console shows the cluster history in English and Chinese, and shows HTML in a user name as plain text', async () => {
   const name = '<b>eve';
   await server.mts('admin', 'user', 'add', 'srv', name, 'eve-secret');
   const page = await openConsole(browser, server.url);

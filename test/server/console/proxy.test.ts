@@ -42,7 +42,10 @@ interface SetUp {
 
 const https = (port: number, path = ''): string => `https://127.0.0.1:${port}${path}`;
 
-/** Presigned URLs contain the session token with its groups. Everything else must fit nginx's default buffers. */
+/**
+ * Presigned URLs need larger header buffers, because they contain the session token with the user's groups. All other
+ * requests must fit nginx's default buffers.
+ */
 const site = (port: number, locations: string, buffers = 'large_client_header_buffers 4 32k;'): string =>
   `server { listen 127.0.0.1:${port} ssl; ${TLS} ${buffers} ${locations} }`;
 const location = (path: string, upstream: string, host = '$http_host'): string =>

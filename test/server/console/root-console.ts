@@ -50,10 +50,10 @@ export const upload = (files: Readonly<Record<string, string | Buffer>>): Promis
       Object.entries(files).map(([name, content]) => ({ name, mimeType: 'text/plain', buffer: Buffer.from(content) })),
     );
 
-/** What the second client reads. */
+/** Reads a path as the second client, and returns the response body. */
 export const get = async (path: string): Promise<string> => (await other.call(path)).text();
 
-/** A change by the second client. */
+/** Sends a request as the second client. */
 export async function send(method: string, path: string, body: string | object = '', headers = {}): Promise<void> {
   const answer = await other.call(path, {
     method,

@@ -291,7 +291,7 @@ describe('changes by other clients after the page loaded are kept', () => {
     expect(await get('admin/info-canned-policy?name=edited')).toContain('narrow/*');
   });
 
-  it('in configuration targets, whose deleted lines and keys are removed', async () => {
+  it('in the list of audit webhooks: saving removes the lines and keys that the user deleted, and does not restore a webhook that another client removed', async () => {
     const target = (name: string): string => `audit_webhook:${name} enable=off endpoint=${server.url}/${name}`;
     await put('admin/set-config-kv', [`${target('kept')} comment=old`, target('retired'), target('other')].join('\n'));
     await open('cluster/configuration');
@@ -358,12 +358,15 @@ describe('the console shows the actual state', () => {
     ['files/vault?object=a', /s3\/vault\/a$/, 500, 1],
     ['', /admin\/info$/, 500, 1],
     ['cluster/healing', /admin\/mts\/quarantine|admin\/info$/, 500, 1],
-  ])('if a request fails, by an error instead of an empty result: view "%s"', async (view, url, status, count) => {
-    await page.route(url, (route) => route.fulfill({ status }));
-    await open(view);
-    await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), WAIT).toBe(count);
-    await page.unroute(url);
-  });
+  ])(
+    'by showing an error instead of an empty result if a request fails: view "%s"',
+    async (view, url, status, count) => {
+      await page.route(url, (route) => route.fulfill({ status }));
+      await open(view);
+      await expect.poll(() => page.getByText(`HTTP status ${status}`).count(), WAIT).toBe(count);
+      await page.unroute(url);
+    },
+  );
 });
 
 it('the console deletes all versions of an object or folder, but not other keys that start with the same characters', async () => {
@@ -389,7 +392,7 @@ it('the console deletes all versions of an object or folder, but not other keys 
   expect(await remaining()).toEqual(['ab', 'dir2']);
 });
 
-it('says that a new bucket lacks versioning, and enables it on the next attempt', async () => {
+it('if a bucket is created but enabling its versioning fails, the dialog says so, and enables versioning on the next attempt', async () => {
   await open('');
   await click('Create bucket');
   await dialog().getByLabel('Name').fill('partial');

@@ -25,7 +25,7 @@ it('an event queue keeps all events and their order over restarts, though the cl
   expect(await allOf(await open(path))).toEqual(reported);
 });
 
-it('an event queue continues a queue that MinIO left', async () => {
+it('an event queue keeps the undelivered events that MinIO left in its directory, ahead of new events', async () => {
   using folder = temporaryFolder('queue');
   const path = folder.toString();
   const left = join(path, 'b3ea4ddf-5be9-4a1a-b52d-6cd1d1d3a5d9.event');

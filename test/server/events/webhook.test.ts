@@ -48,7 +48,7 @@ it.each([
   },
 );
 
-it('switches to a bearer token if an audit webhook requires one', async () => {
+it('an audit webhook target adds "Bearer" before its token once the endpoint has rejected the bare token with 401', async () => {
   const { requests, send } = await connect(
     ({ headers }, response) => response.writeHead(headers.authorization === 'Bearer abc' ? 200 : 401),
     { token: 'abc', isTokenVerbatim: true },

@@ -63,7 +63,7 @@ async function bucketWith(Bucket: string, keys: readonly string[]): Promise<void
   for (const Key of keys) await s3().send(new sdk.PutObjectCommand({ Bucket, Key, Body: 'x' }));
 }
 
-it('reading the cluster history is refused without the permission of admin logs, and for an unknown kind of event', async () => {
+it('reading the cluster history is refused for a user who may not read the server logs, and for an unknown kind of event', async () => {
   await expect(new Admin(own('ada')).history({})).rejects.toMatchObject({ code: 'AccessDenied' });
   await expect(events({ kinds: ['secrets' as 'job'] })).rejects.toThrow(/must list some of problem/);
 });

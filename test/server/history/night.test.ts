@@ -17,7 +17,7 @@ import { until } from '../../support/wait.js';
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(1, 10) }, (_, index) => FIRST_SEED + index);
 const USER_SECRET = 'secret-of-the-night';
-/** Nodes refuse each other from five minutes. */
+/** Four minutes, because nodes refuse each other if their clocks differ by five minutes or more. */
 const CLOCK_BEHIND_MS = 240_000;
 
 function ownClient(node: TestNode, accessKey = ACCESS_KEY, secretKey = SECRET_KEY): S3 {
@@ -29,7 +29,10 @@ function sdkClient(node: TestNode, accessKeyId: string): sdk.S3Client {
   return new sdk.S3Client({ endpoint: node.url, region: 'us-east-1', forcePathStyle: true, credentials });
 }
 
-/** The line that the night's diary must have for an event. A busy machine may also make drives and nodes slow. */
+/**
+ * Converts an event to the lines that `Night.diary` must have for it. Slow drives and nodes are left out, because a
+ * busy machine can cause them.
+ */
 function linesOf(event: HistoryEvent): string[] {
   switch (event.kind) {
     case 'admin':
@@ -52,7 +55,7 @@ function linesOf(event: HistoryEvent): string[] {
 
 const summary = (events: readonly HistoryEvent[]): string[] => events.flatMap(linesOf).sort();
 
-/** Does things to a cluster, and writes down what the history must say about them. */
+/** Causes faults and changes in a cluster, and lists in `diary` what the history must say about them. */
 class Night {
   readonly diary: string[] = [];
   #names = 0;
@@ -77,7 +80,7 @@ class Night {
       )
     ).events;
 
-  /** Waits until the drives have exactly the diary, and these lines. */
+  /** Waits until the history on the drives has exactly the lines of `diary` and of `more`. */
   async recorded(...more: string[]): Promise<void> {
     const wanted = [...this.diary, ...more].sort();
     await expect.poll(async () => summary(await this.onDrives()), { timeout: 60_000, interval: 200 }).toEqual(wanted);

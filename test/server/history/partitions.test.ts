@@ -115,7 +115,7 @@ class Network {
     }
   }
 
-  /** The node whose turn it is finds these problems in the whole cluster. */
+  /** Reports these problems as the result of the cluster-wide check, which one node at a time performs. */
   async evaluate(...findings: ProblemFacts[]): Promise<void> {
     for (const { evaluate } of this.running.values()) await evaluate!(findings);
   }

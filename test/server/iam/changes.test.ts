@@ -417,7 +417,7 @@ describe('the console sessions of a disabled user', () => {
   const ADA = { secretKey: 'ada-secret', isEnabled: true };
   const USER = 'users/ada/identity.json';
 
-  /** The second server issues a session and a program's credentials. The first one has not heard of either. */
+  /** The second server issues a console session and other temporary credentials. The first server knows of neither. */
   async function withSession(): Promise<{ drives: Map<string, Uint8Array>; one: Server; works: () => boolean[] }> {
     const { drives, servers } = openServers(2);
     const [one, other] = servers as [Server, Server];
@@ -439,14 +439,17 @@ describe('the console sessions of a disabled user', () => {
     ['its status', ({ change }) => change((draft) => setUserStatus(draft, 'ada', true))],
     ['a replacement', ({ change }) => change((draft) => putUser(draft, 'ada', ADA))],
     ['an import', (server) => importAs(server, { users: { ada: { secretKey: ADA.secretKey, status: 'enabled' } } })],
-  ])("end on every server when the user is enabled by %s, unlike a program's credentials", async (_, enable) => {
-    const { one, works } = await withSession();
-    await enable(one);
-    expect(works(), 'the user was not disabled').toEqual([true, true]);
-    await one.change((draft) => setUserStatus(draft, 'ada', false));
-    await enable(one);
-    expect(works()).toEqual([false, true]);
-  });
+  ])(
+    'end on every server when the user is enabled again through %s, while other temporary credentials stay valid',
+    async (_, enable) => {
+      const { one, works } = await withSession();
+      await enable(one);
+      expect(works(), 'the user was not disabled').toEqual([true, true]);
+      await one.change((draft) => setUserStatus(draft, 'ada', false));
+      await enable(one);
+      expect(works()).toEqual([false, true]);
+    },
+  );
 
   it('end even if the server that enables the user has missed that the user was disabled', async () => {
     const { drives, one, works } = await withSession();

@@ -45,7 +45,10 @@ async function deployment() {
     documents,
     stored,
     erase,
-    /** Lets a heal record the loss, and then removes the remains as a replacement of their drive does. */
+    /**
+     * Destroys a document and lets a heal record the loss. Then removes its remaining files, as replacing their drive
+     * would.
+     */
     async lose(path: string): Promise<void> {
       scene.destroy(IDENTITIES + path, '.minio.sys');
       await scene.store.reported.healNow(set, '.minio.sys', IDENTITIES + path);

@@ -29,7 +29,7 @@ async function detach(response: () => Promise<void>) {
   return { identities, policies, outcome };
 }
 
-it('a process applies its own revocation that was committed but reported as failed', async () => {
+it('a process stops granting a policy that it has detached, even if the drives committed that write but reported a failure', async () => {
   const { policies, outcome } = await detach(() => Promise.reject(new StorageError('write-quorum', 'timed out')));
   expect(await outcome).toMatchObject({ code: 'write-quorum' });
   expect(policies()).toEqual([]);

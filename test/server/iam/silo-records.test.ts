@@ -38,7 +38,7 @@ const user = (accessKey: string, revokedBefore = NO_TIME): Document => ({
 const derived = (accessKey: string, parentUser: string, siloParentRevocation?: string): Document => {
   const claims = { accessKey, parent: parentUser, 'sa-policy': 'inherited-policy', siloParentRevocation };
   const sessionToken = signToken(claims, 'a-secret-key');
-  // Edited after the deletion, which proves nothing.
+  // The key was edited after the deletion of its user, which does not prove that it was created after that deletion.
   return {
     version: 1,
     credentials: { accessKey, secretKey: 'a-secret-key', sessionToken, parentUser },

@@ -85,11 +85,14 @@ interface Case {
   readonly layer: keyof Policies;
   readonly requester: string;
   readonly statements: readonly ReferenceStatement[];
-  /** Absent where another action or resource may imply the missing one; the oracle decides. */
+  /** Absent if another action or resource may imply the missing permission. The reference model then decides. */
   readonly isAllowed?: boolean;
 }
 
-/** Exactly the needed permissions, and each way to lack one. `turn` spreads layers and requesters over the routes. */
+/**
+ * Returns a case with exactly the needed permissions, and a case for each way to lack one of them. `turn` varies the
+ * kind of policy and the requester from route to route.
+ */
 function casesOf({ needs, isAny }: Call, turn: number): Case[] {
   const versions = needs.filter(({ awsActions }) => awsActions.includes('s3:DeleteObjectVersion'));
   const all = [

@@ -124,7 +124,8 @@ it('the server refuses each S3 operation whose action is denied, however the req
       await scene.deny(...s3Actions(denied));
       for (const [path, send] of Object.entries(paths)) {
         const { status } = await send(s3Request(row, BUCKET));
-        // DeleteObjects reports refusals in its body. A handler that decides late may refuse a sample body first.
+        // DeleteObjects reports refusals in its body. An operation that is authorized inside its handler may reject the
+        // sample body first, with another status.
         const isRefused = row.actions ? status === 403 : status >= 400 || row.operation === 'DeleteObjects';
         if (!isRefused) faults.push(`${row.operation} by ${path} without ${denied.join()}: ${status}`);
       }
@@ -299,7 +300,7 @@ it('the server refuses forms, replicas and batch jobs that have the effect of a 
         faults.push(`${name} without ${action}`);
     }
     await scene.addVersion();
-    // A pull skips what it has copied before.
+    // A batch job that pulls skips objects that it has already copied, so add a new one.
     await scene.asRoot('PUT', `/elsewhere/${randomUUID()}`);
     const denial = { Effect: 'Deny', Principal: '*', Action: actions[0], Resource: `arn:aws:s3:::${BUCKET}/*` };
     expect((await scene.asRoot('PUT', `/${BUCKET}?policy`, {}, JSON.stringify(policyOf(denial)))).status).toBe(204);
@@ -309,7 +310,7 @@ it('the server refuses forms, replicas and batch jobs that have the effect of a 
   expect(faults).toEqual([]);
 });
 
-it("the server refuses admin calls that read or write what a user's or a bucket's policy denies", async () => {
+it('the server refuses an admin call if a user policy or a bucket policy denies the read or write that the call performs', async () => {
   const scene = await Scene.open();
   const call = async (method: string, path: string, body: string | Buffer = ''): Promise<boolean> => {
     const response = await scene.signed({ method, target: `/minio/admin/v3/${path}`, headers: {}, body });
@@ -352,14 +353,14 @@ it("the server refuses admin calls that read or write what a user's or a bucket'
   }
   expect(faults).toEqual([]);
 
-  // An access key that has only the admin action is not denied anything.
+  // Only an explicit Deny blocks these calls: an access key with the admin action and no S3 permissions succeeds.
   const key = { accessKey: 'importer', secretKey: 'importer-secret' };
   const policy = policyOf({ Effect: 'Allow', Action: 'admin:ExportBucketMetadata' });
   await scene.server.admin('PUT', 'add-service-account', { ...key, targetUser: 'alice', policy });
   expect(await scene.server.status(key, 'GET', '/minio/admin/v3/export-bucket-metadata')).toBe(200);
 });
 
-it('the server refuses the calls of a peer site that the owner of its service account is denied', async () => {
+it("the server refuses a peer site's call if its action is denied to the user who owns the site replication service account", async () => {
   const [scene, peer] = [await Scene.open(), await AccessServer.start()];
   const site = async (name: string, server: AccessServer): Promise<[string, object]> => {
     const { deploymentID } = (await (await server.admin('GET', 'info')).json()) as { deploymentID: string };
@@ -407,7 +408,7 @@ it('the server refuses the calls of a peer site that the owner of its service ac
       if ((status === 403) !== (action !== undefined)) faults.push(`${path} without ${action}: ${status}`);
     }
 
-  // Nothing may keep a revocation from arriving.
+  // A peer site's removal of a user is accepted despite a Deny, because a revocation must always arrive.
   await scene.deny('admin:DeleteUser', 'admin:CreateUser');
   expect((await call('change', JSON.stringify(change(bob)[1]))).status).toBe(200);
   const changes = [

@@ -76,7 +76,7 @@ async function refusal(work: Promise<unknown>): Promise<[number | undefined, str
   return [error?.$metadata.httpStatusCode, error?.message ?? ''];
 }
 
-it('encrypted requests depend on the KES server, and all others continue without it', async () => {
+it('while the KES server is offline, requests for encrypted objects fail with 503, and unencrypted objects stay readable', async () => {
   using folder = temporaryFolder('kes');
   const drive = join(folder.toString(), 'drive');
   await using kes = await KesServer.start();

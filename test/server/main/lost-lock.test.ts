@@ -13,10 +13,10 @@ import { until } from '../../support/wait.js';
 import { heldLock } from '../../support/doubles/held-lock.js';
 
 interface Writer {
-  /** Commands; `t` is the tested server, and `r` another one. */
+  /** The mts commands that prepare the case. The alias `t` is the tested server, and `r` is another server. */
   readonly given: readonly string[];
   readonly write: (server: AccessServer) => Promise<number>;
-  /** Both names are below `.minio.sys`. */
+  /** `lock` and `document` are paths below `.minio.sys`. */
   readonly lock: string;
   readonly document: string;
 }

@@ -169,7 +169,7 @@ class History implements AsyncDisposable {
     await request(this.#server!.port, { ...ROOT, method: 'DELETE', target: '/data?policy=', timeMs: Date.now() });
   }
 
-  /** Undefined if the bucket policy is to be deleted. */
+  /** Returns the command for a manual change, or undefined if the change is to delete the bucket policy. */
   #commandFor(subject: string, predicate: string, holds: boolean): string | undefined {
     if (subject === 'own' || subject === 'anonymous') {
       const policy = readingPolicy(subject, this.#model.facts);

@@ -22,7 +22,10 @@ const MORE = { buckets: [{ name: 'more' }] };
 function deployment() {
   const folder = temporaryFolder('provisioning');
   const [drive, apply] = [join(String(folder), 'drive'), join(String(folder), 'file.json')];
-  /** Starts with a file and runs commands. Returns the export, and the log messages about the file. */
+  /**
+   * Starts a server with a provisioning file and runs mts commands. Returns the output of `mts export`, and the log
+   * messages about the file.
+   */
   async function start(file: object, commands: readonly string[] = [], options: StartServerOptions = {}) {
     const logged: string[] = [];
     const to = (level: string) => (message: string) => void logged.push(`${level}: ${message.replace(apply, 'FILE')}`);

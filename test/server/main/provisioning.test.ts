@@ -18,7 +18,7 @@ function start(folder: string, file: object, log: Log = silentLog): Promise<Runn
   return startServer({ drives: [join(folder, 'drive')], apply: join(folder, 'file.json'), log });
 }
 
-/** Starts with a file, runs commands, and returns the export. */
+/** Starts a server with a provisioning file, runs mts commands, and returns the output of `mts export`. */
 const restarting =
   (folder: string) =>
   async (file: object, ...commands: string[]): Promise<Record<string, unknown>> => {

@@ -49,7 +49,7 @@ function open(server: AccessServer, keys: Keys, method: string, target: string, 
   return { request: request.on('error', () => {}), response };
 }
 
-/** Resolves once the server has authorized the request and waits for its body. The function sends it. */
+/** Resolves once the server has authorized the request and waits for its body. The returned function sends it. */
 async function held(server: AccessServer, keys: Keys, method: string, target: string, body: string | Buffer) {
   const headers = { expect: '100-continue', 'content-length': String(body.length), 'content-md5': md5(body) };
   const { request, response } = open(server, keys, method, target, headers);

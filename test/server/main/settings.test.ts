@@ -57,7 +57,7 @@ describe('compression', () => {
 });
 
 describe('the root credentials', () => {
-  it('are the defaults if unset, and then limited to this machine', async () => {
+  it('default to minioadmin:minioadmin if unset, and then work only from the local machine', async () => {
     const keys = { accessKey: 'minioadmin', secretKey: 'minioadmin', areDefaults: true, isRootLocalOnly: true };
     expect(await rootKeys({})).toEqual(keys);
     expect(await rootKeys({ MINIO_ROOT_USER: '', MINIO_ROOT_PASSWORD: '' })).toEqual(keys);
@@ -122,7 +122,7 @@ describe('the root credentials', () => {
     ['a short user', { MINIO_ROOT_USER: 'ab', MINIO_ROOT_PASSWORD: 'long enough' }, 'at least 3'],
     ['a short password', { MINIO_ROOT_USER: 'operator', MINIO_ROOT_PASSWORD: 'seven77' }, 'at least 8'],
     ['a user that breaks signatures', { MINIO_ROOT_USER: 'a/b=c', MINIO_ROOT_PASSWORD: 'long enough' }, 'signatures'],
-  ])('%s is refused without showing the password', async (_, environment, words) => {
+  ])('are refused if they consist of %s, and the error does not show the password', async (_, environment, words) => {
     const failure = await rootKeys(environment).catch((error: unknown) => error);
     expect(failure).toMatchObject({
       name: 'UsageError',
@@ -204,7 +204,7 @@ describe('the banner', () => {
     expect(text).not.toContain('WARNING');
   });
 
-  it('names every address of a server that listens on all', () => {
+  it('includes the loopback address if the server listens on all interfaces', () => {
     const api = bannerFields({ ...facts, address: { host: undefined, port: 9000 } })['api'];
     expect(api).toContain('http://127.0.0.1:9000');
   });

@@ -36,15 +36,18 @@ beforeAll(() => {
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 describe('startServer', () => {
-  it.each(['import', 'require'])('runs in a program that is given on the command line, with %s', (way) => {
-    const program = `const { startServer } = ${way === 'import' ? "await import('mts')" : "require('mts')"}; startServer().then(async (server) => { console.log((await fetch(server.url + '/minio/health/live')).status); await server.close(); });`;
-    const { stdout, stderr } = spawnSync(
-      process.execPath,
-      [`--input-type=${way === 'import' ? 'module' : 'commonjs'}`, '--eval', program],
-      { cwd: join(import.meta.dirname, '../../..'), encoding: 'utf8' },
-    );
-    expect(stdout, stderr).toBe('200\n');
-  });
+  it.each(['import', 'require'])(
+    'runs in a script that is passed to node on the command line and loads mts with %s',
+    (way) => {
+      const program = `const { startServer } = ${way === 'import' ? "await import('mts')" : "require('mts')"}; startServer().then(async (server) => { console.log((await fetch(server.url + '/minio/health/live')).status); await server.close(); });`;
+      const { stdout, stderr } = spawnSync(
+        process.execPath,
+        [`--input-type=${way === 'import' ? 'module' : 'commonjs'}`, '--eval', program],
+        { cwd: join(import.meta.dirname, '../../..'), encoding: 'utf8' },
+      );
+      expect(stdout, stderr).toBe('200\n');
+    },
+  );
 
   it('starts, serves, logs and closes while its caller has replaced timers and other globals', () => {
     const program = `
@@ -205,7 +208,7 @@ describe('health probes', () => {
     await expect(opening).rejects.toThrow('stopped');
   });
 
-  it('and S3 requests are refused while a server waits for other nodes', async () => {
+  it('while a server waits for other nodes: an S3 request gets 503 XMinioServerNotInitialized with Retry-After', async () => {
     const port = await reservePort();
     const drives = [1, 2, 3].map((host) => `http://127.0.0.${host}:${port}${join(root, `alone${host}`)}`);
     let stop = (): void => {};

@@ -1,4 +1,4 @@
-/** `--without-pool` gives up only a pool that cannot be served. */
+/** `--without-pool` starts the server without a pool only if that pool has lost too many drives. */
 import { rmSync } from 'node:fs';
 import { expect, it } from 'vitest';
 

@@ -53,7 +53,7 @@ it(
       if (action === 'put')
         alive.set(await site.put(bucket, key, Buffer.alloc(choice % 5 === 0 ? 300_000 : 50, `${index}`)), undefined);
       else if (action === 'mark') {
-        // A key that is already hidden gets no new marker.
+        // A key whose latest version is a delete marker gets no second one.
         const id = await site.mark(bucket, key);
         if (id !== '' && !deleted.has(id)) alive.set(id, undefined);
       } else if (action === 'delete' && chosen !== undefined) {

@@ -179,7 +179,7 @@ describe('the replication backlog', () => {
     await a.put(bucket, 'later', '12345');
     await a.mark(bucket, 'later');
     expect(await text((await a.s3.get(bucket, 'note')).body)).toBe('old');
-    // MinIO lists no version as the latest until such a deletion is replicated.
+    // The key is still listed. MinIO would list no version as the latest until the deletion of `newest` is replicated.
     expect(await a.keys(bucket)).toEqual(['note']);
     await expect.poll(status, WAIT).toMatchObject({
       online: false,
@@ -302,7 +302,7 @@ it('a read of an object that only the target has is proxied to it, unless that i
   await expect(a.s3.head(bucket, 'remote')).rejects.toMatchObject({ status: 404 });
 });
 
-it('an object that the target cannot serve does not stop reads of its other objects', async () => {
+it('a failed proxied read of one object does not stop proxying reads of other objects to the replication target', async () => {
   await a.replicate(bucket, link.address);
   for (const key of ['bad', 'good']) await b.put(bucket, key, key);
   link.disposition = ({ url = '' }) => (url.includes('/bad') ? 507 : 'pass');
@@ -419,7 +419,7 @@ it('replication marks an unresponsive target as offline although new writes keep
   let writes = 0;
   const isOnline = async () => a.put(bucket, `key-${writes++}`).then(async () => (await status())?.online);
   await expect.poll(isOnline, { ...WAIT, interval: 1000 }).toBe(false);
-  // With 32, no further transfer would have started.
+  // At most 32 transfers run at once, so after 32 writes no further transfer would have started.
   expect(writes).toBeLessThan(32);
 });
 

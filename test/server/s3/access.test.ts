@@ -201,7 +201,7 @@ describe('a user with limited permissions', () => {
     expect(await rawRequest(api.port, { ...asked, headers })).toMatchObject({ status: 200, body: 'seen' });
   });
 
-  it('cannot discover which buckets exist if tags decide access', async () => {
+  it('gets AccessDenied for both an existing and a missing bucket if the policy has a condition on object tags', async () => {
     const keys = { accessKey: Buffer.from('名前').toString('latin1'), secretKey: 'secret-of-名前', timeMs: Date.now() };
     for (const target of ['/photos/secret/1', '/nowhere/1'])
       expect(await request(api.port, { method: 'GET', target, ...keys })).toMatchObject({ code: 'AccessDenied' });

@@ -56,7 +56,7 @@ it('the extraction of a tar archive reports entries that cannot be stored or rea
   await expect(keysAfter('broken', Buffer.alloc(2000, 'no archive'))).rejects.toThrow('tar archive');
 });
 
-it('a file keeps the headers in its PAX records', async () => {
+it('an object that is extracted from a tar archive gets the content type, metadata and tags in its PAX records', async () => {
   const pax = { 'minio.metadata.Content-Type': 'text/plain', 'minio.metadata.X-Amz-Meta-Owner': 'anna' };
   await keysAfter('pax', await archiveOf({ a: 'x' }, { ...pax, 'minio.metadata.X-Amz-Tagging': 'k=v' }));
   expect(await api.client().send(new GetObjectCommand({ Bucket: 'pax', Key: 'a' }))).toMatchObject({

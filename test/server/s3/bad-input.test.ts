@@ -95,7 +95,7 @@ describe('unusual but valid keys', () => {
     await request(api.port, { method: 'DELETE', target: '/photos//slash' });
   });
 
-  it('may be prefix and object at once', async () => {
+  it('may name an object and also be the prefix of other objects, such as p and p/q', async () => {
     for (const key of ['p', 'p/q', 'p/q/r'])
       expect((await request(api.port, { method: 'PUT', target: `/photos/${key}`, body: key })).status).toBe(200);
     for (const key of ['p', 'p/q', 'p/q/r'])

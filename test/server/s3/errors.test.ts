@@ -29,7 +29,7 @@ describe('errors', () => {
     ]);
   });
 
-  it('of the protocol are preserved when wrapped', () => {
+  it('that have an S3 error as a nested cause are reported as that S3 error', () => {
     const own = new S3Error('BadDigest');
     expect(
       toS3Error(new StorageError('aborted', 'the body failed', { cause: new Error('reader', { cause: own }) })),
@@ -41,7 +41,7 @@ describe('errors', () => {
     expect([error.code, error.status, error.message.includes('secret')]).toEqual(['InternalError', 500, false]);
   });
 
-  it('with cyclic causes do not loop', () => {
+  it('whose chain of causes is cyclic become InternalError, without an endless loop', () => {
     const loop = new Error('loop');
     loop.cause = loop;
     expect(toS3Error(loop).code).toBe('InternalError');

@@ -44,7 +44,7 @@ it('the scanner continues an interrupted scan at its checkpoint, and counts ever
   expect(second.healing.space.report().counted).toMatchObject({ drives: 2, buckets: [{ current: 2300, inodes: 920 }] });
 });
 
-it('the scanner counts the space of the other drives while one is offline, and names it', async () => {
+it('the scanner counts the used space of the online drives, and lists an offline drive as uncounted', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(1000));
   await testSet.idle();

@@ -59,7 +59,7 @@ describe('the scanner', () => {
     expect(again.healing.usage().buckets.get(BUCKET)?.size).toBe(2_003_100);
   });
 
-  it('heals what drives disagree on, without any read', async () => {
+  it('heals objects that are missing on one drive, although no client reads them', async () => {
     await using testSet = await TestSet.begin(4);
     for (let i = 0; i < 20; i++) await testSet.put(`key-${i}`, content(3000, i));
     await testSet.idle();
@@ -74,34 +74,30 @@ describe('the scanner', () => {
     expect(store.healing.background().itemsHealed).toBe(2);
   });
 
-  it(
-    'checks every object within a fixed number of cycles, and every hash within a month',
-    { tags: ['soak'] },
-    async () => {
-      await using testSet = await TestSet.begin(4);
-      await testSet.put('lost', content(300_000, 1));
-      await testSet.put('rotten', content(300_000, 2));
-      await testSet.idle();
-      const lost = new ObjectFiles(testSet, BUCKET, 'lost');
-      const rotten = new ObjectFiles(testSet, BUCKET, 'rotten');
-      lost.damage(3, 'no part');
-      rotten.damage(1, 'flipped part');
-      const clock = new MovedClock();
-      const store = storeOver(testSet, clock);
-      store.healing.start();
-      for (let cycle = 1; cycle <= 16; cycle++) {
-        await until(() => store.healing.scanner().cycle >= cycle);
-        await put(store, 'changing', 10);
-      }
-      expect(lost.changed()).toEqual([]);
-      expect(rotten.changed()).toEqual([1]);
-      clock.aheadMs = 31 * 24 * 3_600_000;
-      await until(() => rotten.changed().length === 0);
-      await store.healing.close();
-    },
-  );
+  it('heals a missing part file within 16 cycles, and bitrot after a month', { tags: ['soak'] }, async () => {
+    await using testSet = await TestSet.begin(4);
+    await testSet.put('lost', content(300_000, 1));
+    await testSet.put('rotten', content(300_000, 2));
+    await testSet.idle();
+    const lost = new ObjectFiles(testSet, BUCKET, 'lost');
+    const rotten = new ObjectFiles(testSet, BUCKET, 'rotten');
+    lost.damage(3, 'no part');
+    rotten.damage(1, 'flipped part');
+    const clock = new MovedClock();
+    const store = storeOver(testSet, clock);
+    store.healing.start();
+    for (let cycle = 1; cycle <= 16; cycle++) {
+      await until(() => store.healing.scanner().cycle >= cycle);
+      await put(store, 'changing', 10);
+    }
+    expect(lost.changed()).toEqual([]);
+    expect(rotten.changed()).toEqual([1]);
+    clock.aheadMs = 31 * 24 * 3_600_000;
+    await until(() => rotten.changed().length === 0);
+    await store.healing.close();
+  });
 
-  it('scans after midnight if rules expire objects, although nothing changed', async () => {
+  it('starts a new cycle after midnight UTC, when lifecycle rules become due, although nothing has changed', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(3000));
     await testSet.idle();
@@ -118,7 +114,7 @@ describe('the scanner', () => {
     await store.healing.close();
   });
 
-  it('touches nothing while nothing changes', async () => {
+  it('starts no cycle and lists no drive until an object is written', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(3000));
     await testSet.idle();

@@ -23,7 +23,7 @@ it.each([
   [use(1000, 10), { current: use(100, 6), noncurrent: use(200, 4), parity: use(300), overhead: use(400) }],
   [use(300, 2), { current: use(50, 0), noncurrent: use(100, 2), parity: use(150), overhead: use(0) }],
 ])(
-  'the space allocated to objects is split into current, noncurrent, parity and overhead, scaled down if the versions claim more: %j',
+  'the disk space of objects is split into current versions, noncurrent versions, parity and overhead, and the parts are scaled down if they add up to more than was measured: %j',
   (objects, expected) => {
     const shares = { current: use(100), noncurrent: use(200, 4), parity: use(300) };
     expect(divided({ objects, foreign: use(1) }, shares)).toEqual({ ...expected, foreign: use(1) });
@@ -92,7 +92,7 @@ describe('the scanner', () => {
   const countOf = (more: Partial<BucketCount> = {}): BucketCount =>
     ({ bucket: BUCKET, versions: 1, sharesOf: 1, measured: { 0: finished, 1: finished }, ...more }) as BucketCount;
 
-  it('reports each drive as uncounted before its first cycle, and counts again after a reclaim', async () => {
+  it('reports the space of each drive as uncounted before the first scan cycle, and counts again after leftover files are reclaimed', async () => {
     await using testSet = await TestSet.begin(2);
     plant(testSet.paths, '.minio.sys/tmp-old/file');
     const { deployment, locker, clock, random, log } = testSet.context;
@@ -167,7 +167,7 @@ describe('the scanner', () => {
     [BUCKET, undefined, undefined],
     ['other', 'l', 'l'],
   ])(
-    'continues measuring a drive after an interruption only if no keys lie between its last measured key and the checkpoint m: bucket %s, measured through %s',
+    'continues measuring a drive when a scan resumes at the key "m", unless that would skip keys that were not measured on that drive: scan in bucket %s, drive measured through key %s',
     async (bucket, through, after) => {
       await using testSet = await TestSet.begin(1);
       const count = countOf({ measured: { 0: { through, tally: {} } } });

@@ -21,7 +21,7 @@ const FILES = {
 };
 const ALL = Object.keys(FILES);
 
-/** Four drives, each with an orphan, a leftover and a cache that are two hours old. */
+/** Four drives, each with orphaned data, a leftover temporary file and a usage cache, all two hours old. */
 async function begin() {
   const testSet = await TestSet.begin(4);
   const clock = new ManualClock();
@@ -69,7 +69,7 @@ it('a reclaim of space reports in a dry run exactly what it then frees, and coun
   ]);
 });
 
-it('a reclaim of space leaves orphans alone unless it is asked for them', async () => {
+it('a reclaim of space keeps orphaned data unless the option withOrphans is set', async () => {
   await using scene = await begin();
   await scene.reclaim({ withOrphans: false });
   expect(scene.kept()).toEqual(['orphan']);

@@ -15,7 +15,7 @@ import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 
 const REMOTE = { key: 'key', place: { tier: 'COLD', object: 'remote', versionId: '' } };
 
-/** A journal entry for a remote object, which a version names on `holders` of the four drives. */
+/** Adds a journal entry for a remote object. On `holders` of the four drives, a version references that object. */
 async function begin(kind: 'upload' | 'bucket', holders: number) {
   const testSet = await TestSet.begin(4);
   const store = storeOver(testSet.context);

@@ -1,5 +1,5 @@
 // @module-tag long
-/** More uploads at once than there are stripes for them. The oracle is the data that was sent. */
+/** More concurrent uploads than there are buffers (slabs). The stored data is compared with the data that was sent. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import fc from 'fast-check';
@@ -15,7 +15,10 @@ import { BUCKET, content, finalizeWithMd5, md5, TestSet } from '../../../support
 
 const MIB = 1024 * 1024;
 const CHUNK_BYTES = 100_000;
-/** The working memory holds 32 large slabs, of which one share gets 22. The smaller bodies take medium ones. */
+/**
+ * The memory budget holds 32 large slabs, of which the uploads to one erasure set get 22. Smaller bodies use medium
+ * slabs.
+ */
 const SLABS_MAX = 40;
 setMemoryBudget(128 * MIB);
 const source = content(8 * MIB);
@@ -119,7 +122,7 @@ it('an upload releases its buffers (slabs) if the drives fail while its client p
   await expect.poll(() => slabs.held).toBe(0);
 });
 
-it('an upload that breaks off releases its digest in the hashing thread', async () => {
+it('an interrupted upload tells the hashing thread to discard its unfinished hash', async () => {
   await using testSet = await TestSet.begin(4);
   using post = vi.spyOn(Worker.prototype, 'postMessage');
   const uploaded = upload(testSet.context, { id: 0, size: 3 * MIB }, (chunk) =>

@@ -17,7 +17,10 @@ const KINDS = ['inline', 'parts', 'held', 'marker'] as const;
 type Kind = (typeof KINDS)[number];
 const bytesOf = (kind: Kind, index: number): Buffer => content(kind === 'parts' ? 70_000 : 50, index + 1);
 
-/** Returns the IDs. A marker directly above another one is not written, so each comes with its own time. */
+/**
+ * Writes the versions and returns their IDs. Each has an explicit time, because a delete marker directly above another
+ * one would otherwise not be written.
+ */
 async function writeHistory(set: TestSet, key: string, kinds: readonly Kind[]): Promise<string[]> {
   const ids = kinds.map(() => randomUUID());
   for (const [index, kind] of kinds.entries()) {
@@ -114,7 +117,8 @@ it('recovery completes an interrupted transaction, except on a drive whose objec
   for (const drive of set.drives) await drive.stage(id, BUCKET, 'key', change);
   await set.drives[0]!.commit(id);
   writeFileSync(metaPath(set, 3, 'key'), readFileSync(metaPath(set, 3, 'other')));
-  // The time of a file can be that of the staged one, or earlier after a clock was set back.
+  // The file's modification time must not be needed to detect the change: it can equal that of the staged file, or be
+  // earlier if the clock was set back.
   utimesSync(metaPath(set, 3, 'key'), 1, 1);
   await set.restart();
   await recover(set.context);

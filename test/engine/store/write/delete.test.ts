@@ -18,8 +18,9 @@ type Options = Partial<Parameters<typeof deleteObject>[3]>;
 const REF = objectRef(BUCKET, 'key');
 
 /**
- * One drive for each history, as a pool of its own. A history is oldest first: `n` is the null version, and `o`, `l`
- * (under legal hold), `d` (delete marker) and `e` (marker of a lifecycle rule) have their position as ID and time.
+ * One drive for each history, as a pool of its own. A history lists the versions of a key, oldest first: `n` is the
+ * null version, `o` an object, `l` an object under legal hold, `d` a delete marker and `e` a delete marker of a
+ * lifecycle rule. A version's position gives its time and, except for `n`, its ID.
  */
 async function storeWith(...histories: string[]) {
   const fresh = new FreshDeployment(histories.length);
@@ -51,7 +52,9 @@ async function storeWith(...histories: string[]) {
           }));
     }
   }
-  /** `o` or `d`, in upper case for the null version. */
+  /**
+   * Lists the remaining versions: `o` for an object and `d` for a delete marker, in upper case for the null version.
+   */
   const left = async (): Promise<string> => {
     const all = await Promise.all(alone.map((each) => keyVersions(each, REF)));
     const letterOf = ({ header }: (typeof all)[0][0]): string =>
@@ -112,7 +115,7 @@ it.each<[string, Options, string, string, number?]>([
   },
 );
 
-it('a deletion checks its precondition against the targeted version, and dates a delete marker after a version from the future', async () => {
+it('a deletion checks its precondition against the targeted version, and its delete marker becomes the latest version even if the clock is behind the existing versions', async () => {
   const { context, remove, left } = await storeWith('oo');
   const seen: unknown[] = [];
   const precondition = (current?: { modTimeNs: bigint }): never => {
@@ -162,7 +165,7 @@ it.each<[string, Options, DeleteMarker | 'remove' | 'keep', string, string, stri
       await left(),
       calls.join(' '),
     ]).toEqual([result, expected, asked]);
-    // Only a marker that replaces a marker needs a revision to outrank it.
+    // Only a delete marker that replaces another one needs a revision number, so that it counts as the newer.
     for (const entry of await keyVersions(context, REF))
       expect(revisionOf(decodeVersion(entry)).isNumbered).toBe(histories === 'd');
   },

@@ -58,7 +58,7 @@ it.each(CHANGES)(
   },
 );
 
-it('the store does not acknowledge a system document whose older copy stays in another pool', async () => {
+it('writing a file in .minio.sys fails if its older copy in another pool cannot be removed', async () => {
   await using first = new FreshDeployment(1);
   await using second = new FreshDeployment(1);
   const { id } = first.deployment;

@@ -53,9 +53,10 @@ it.each([
   [EITHER, 'JSmith', () => respelt(pick('jsmith', 'jo@example.org'))],
   ['(|(mail=%s)(uid=%s))', 'Jo@example.org', () => respelt(pick('jsmith', 'jo@example.org'))],
   [EITHER, 'renée m', () => respelt(pick('maiden', 'renée m', 'rm@example.org'))],
-  // Two users must not get the same home folder.
+  // Two users share the uid `twin`. They must not get the same home folder, so the mail address names them.
   [EITHER, 'two@example.org', () => respelt('two@example.org')],
-  // No login attribute can be read. The name in the DN is a login name only with the first of these filters.
+  // These filters name no attribute from which the login name could be read. Only the first filter also accepts the
+  // name in the user's DN as a login name.
   ['(:caseIgnoreMatch:=%s)', 'Smith, Jo', () => respelt('jsmith')],
   ['(&(:caseIgnoreMatch:=%s)(!(cn=%s)))', 'jsmith', () => respelt('jsmith')],
 ])(

@@ -60,7 +60,7 @@ describe('an OpenID provider', () => {
     expect(endsMs).toBe(Number(claims['exp']) * 1000);
   });
 
-  it('can have one role for all users', async () => {
+  it('with role_policy gives its users the ARN of that role instead of policies from their token', async () => {
     const role = sourceWith({ role_policy: 'readers' });
     expect(role.roleArn).toBe(`arn:minio:iam:::role/${createHash('sha1').update('app').digest('base64url')}`);
     expect(await role.identify(ada)).toMatchObject({ claims: { roleArn: role.roleArn }, policies: undefined });
@@ -111,7 +111,7 @@ describe('an OpenID provider', () => {
     expect(await refusal(sourceWith({ config_url: await announcing(changes) }), ada.token)).toMatch(/iss differs/);
   });
 
-  it('rejects tokens that are expired, foreign, unsigned, modified or for another audience', async () => {
+  it('rejects tokens that are expired, unsigned, modified, for an unknown signing key or for another audience', async () => {
     const [head = '', body = '', signature = ''] = ada.token.split('.');
     const changed = part({ ...claimsOf(ada.token), sub: 'root' });
     const source = sourceWith();

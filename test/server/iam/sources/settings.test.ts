@@ -1,4 +1,4 @@
-/** Settings from the environment are not checked by the admin API, so an unsafe provider must stay closed. */
+/** Settings from the environment are not checked by the admin API, so an invalid provider must stay disabled. */
 import { expect, it } from 'vitest';
 
 import { openSources } from '../../../../src/server/iam/index.js';

@@ -30,7 +30,7 @@ const withPolicy = (text = POLICY) => ({
   bucketSettings: () => Promise.resolve({ documents: new Map([['PolicyConfigJSON', Buffer.from(text)]]) } as never),
 });
 
-/** Its users are allowed whatever has this value for the condition key. */
+/** Fakes IAM so that a request is allowed only if the condition key `key` has `value`. */
 function authorityOf(key: string, value: string | undefined, more: object = {}) {
   const evaluate = vi.fn((_: Requester, { conditionValues }: AccessRequest) => ({
     decision: conditionValues(key)?.[0] === value ? 'allowed' : 'open',
@@ -202,7 +202,7 @@ describe("a background job that runs with a user's permissions", () => {
     expect(await temporary('account-disabled')).toBeUndefined();
   });
 
-  it('is authorized with tags, the prefix and the bucket policy, unless it belongs to the root user', async () => {
+  it('is subject to policy conditions on tags and prefixes and to the bucket policy, unless it belongs to the root user', async () => {
     const [user, root] = [
       (await delegateOf({}))!,
       (await delegateOf({ requester: () => ({ ...ada, isOwner: true }) }))!,

@@ -87,19 +87,19 @@ describe('the authorization of a replica write', () => {
   );
 });
 
-it('authorization refuses a replicated deletion of a version only if the deletion is denied', async () => {
+it('a replicated deletion of a version needs no Allow for s3:DeleteObjectVersion, but is refused by an explicit Deny', async () => {
   await expect(refuseVersionDeletion(denying('DeleteObjectVersion').permission, 'b', 'k', '1')).rejects.toThrow();
   await expect(refuseVersionDeletion(permissionOf({}), 'b', 'k', '1')).resolves.toBeUndefined();
 });
 
-it('authorization refuses an admin call with the effect of an action only if that is denied explicitly', async () => {
+it('an admin call that has the effect of an S3 action needs no Allow for that action, but is refused by an explicit Deny', async () => {
   await expect(refuseDenied(denying('PutObject').permission, 'PutObject', 'b', 'k')).rejects.toThrow(
     'denies s3:PutObject on b/k',
   );
   await expect(refuseDenied(permissionOf({}), 'PutObject', 'b', 'k')).resolves.toBeUndefined();
 });
 
-it('authorization shows only the lock headers that the requester may get', async () => {
+it('a response includes only the object lock headers that the requester has permission to read', async () => {
   const headers = { 'x-amz-object-lock-mode': 'GOVERNANCE', 'x-amz-object-lock-legal-hold': 'ON', etag: 'e' };
   await hideLock(permissionOf({ GetObjectLegalHold: 'allowed' }), headers);
   expect(Object.keys(headers)).toEqual(['x-amz-object-lock-legal-hold', 'etag']);

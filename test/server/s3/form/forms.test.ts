@@ -319,7 +319,7 @@ describe('a form is refused', () => {
     );
   });
 
-  it('when it is sent to a key', async () => {
+  it("when it is posted to an object's URL instead of the bucket's", async () => {
     const body = new FormData();
     body.append('file', new Blob(['1']), 'a');
     const answer = await fetch(`http://127.0.0.1:${api.port}/photos/a`, { method: 'POST', body });

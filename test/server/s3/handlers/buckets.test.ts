@@ -56,7 +56,7 @@ onEachStore((backend) => {
       expect(await codeOf(s3.send(new HeadBucketCommand({ Bucket: 'two' })))).toBe('NotFound');
     });
 
-    it('of another region are refused', async () => {
+    it('cannot be created with the location constraint of another region', async () => {
       expect(
         await codeOf(
           s3.send(
@@ -82,7 +82,7 @@ onEachStore((backend) => {
       expect(forced.status).toBe(204);
     });
 
-    it('force-delete a key and everything below it, with all versions', async () => {
+    it('let a DELETE with x-minio-force-delete remove a key and all keys below it, with all versions', async () => {
       const force = (target: string, value = 'true') =>
         request(api.port, {
           method: 'DELETE',
@@ -266,7 +266,7 @@ onEachStore((backend) => {
       expect(answer.body).toContain(`<${root} `);
     });
 
-    it('documents that a real MinIO left are shown as they are', async () => {
+    it('a stored bucket policy, such as one that MinIO wrote, is returned unchanged', async () => {
       await api.store.updateBucket('one', new Map([['PolicyConfigJSON', Buffer.from('{"Version":"2012-10-17"}')]]));
       expect(await request(api.port, { method: 'GET', target: '/one?policy', timeMs: Date.now() })).toMatchObject({
         status: 200,

@@ -1,4 +1,7 @@
-/** Deletions that a server refuses or ignores because other sites know more, and documents that would delete or grant. */
+/**
+ * Deletions that a server refuses or ignores because another site may have newer data, and invalid documents that could
+ * delete objects or grant access.
+ */
 import { randomUUID } from 'node:crypto';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 

@@ -141,7 +141,7 @@ describe('a multipart upload', () => {
   });
 });
 
-it('a copy is encrypted as requested, whatever its source, also onto itself', async () => {
+it('CopyObject encrypts the copy as the request specifies, however the source is encrypted, even if an object is copied onto itself', async () => {
   const copy = (Key: string, from: string, asked?: 'AES256' | 'aws:kms') =>
     s3.send(new CopyObjectCommand({ Bucket, Key, CopySource: `${Bucket}/${from}`, ServerSideEncryption: asked }));
   await s3.send(new PutObjectCommand({ Bucket, Key: 'plain', Body: 'hello' }));

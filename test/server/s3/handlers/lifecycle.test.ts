@@ -35,7 +35,7 @@ onEachStore((backend) => {
       };
       await put(logs);
       expect(await rules()).toEqual([logs]);
-      // mc reads no other form.
+      // mc can parse the time of the last update only in the form YYYYMMDDTHHMMSSZ.
       const answer = await request(api.port, {
         method: 'GET',
         timeMs: Date.now(),

@@ -83,7 +83,7 @@ onEachStore((backend) => {
       );
     });
 
-    it('addresses its parts by position, whatever numbers they were uploaded with', async () => {
+    it('that was completed with the part numbers 2 and 9 serves them by position, as parts 1 and 2, and also accepts part number 9', async () => {
       const Key = 'with-gaps';
       const UploadId = await create(Key);
       const part = Buffer.alloc(5 * 1024 * 1024, 'p');

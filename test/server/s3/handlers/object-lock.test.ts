@@ -130,7 +130,7 @@ it('a user who may only write objects cannot set, bypass or read locks', async (
   expect((await s3.send(new HeadObjectCommand(version))).ObjectLockRetainUntilDate).toEqual(NextYear);
 });
 
-describe('invalid lock requests are refused as by AWS', () => {
+describe('the server returns the same error as AWS for', () => {
   const rule = (inner: string): string =>
     `<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>${inner}</DefaultRetention></Rule></ObjectLockConfiguration>`;
   const retention = (mode: string, until: string): string =>
