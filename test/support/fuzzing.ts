@@ -1,6 +1,6 @@
 /** Seeded mutations of valid input, for fuzz tests. */
 
-/** mulberry32 */
+/** A seeded random number generator (the mulberry32 algorithm). */
 export function generator(seed: number): () => number {
   let state = seed;
   return () => {

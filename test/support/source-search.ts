@@ -1,4 +1,4 @@
-/** Lets a contract fail when the source gains a path that its table lacks. */
+/** Searches the source files, so that a test can fail when new code is missing from its table of cases. */
 import { readFileSync } from 'node:fs';
 
 import { sourceFiles } from '../../packaging/sources.js';

@@ -6,7 +6,7 @@ import { formPart } from './table-requests.js';
 
 export type Shapes = Readonly<Record<string, (size: number) => Buffer>>;
 
-/** As many units as fit between the head and the tail. */
+/** Builds a body of at most `size` bytes: `head`, as many repetitions of `unit` as fit, and `tail`. */
 function filled(size: number, head: string, unit: string | ((index: number) => string), tail = ''): Buffer {
   const unitAt = typeof unit === 'string' ? () => unit : unit;
   const count = Math.max(0, Math.floor((size - Buffer.byteLength(head + tail)) / Buffer.byteLength(unitAt(0))));
@@ -69,7 +69,10 @@ export const TEXT: Shapes = {
   'repeated escapes': (size) => filled(size, 'bucket=vault&key=file', `&key=%E2%82%AC${'+'.repeat(size / 10_000)}`),
 };
 
-/** The archive has the given size. Each ends in something invalid, so that it is validated but not imported. */
+/**
+ * ZIP archives of the given size. Each ends in something invalid, so that the server validates it but does not import
+ * it.
+ */
 export const ZIP: Shapes = {
   ...Object.fromEntries(
     Object.entries(JSON_SHAPES).map(([name, shape]) => [
@@ -113,7 +116,7 @@ const records = (size: number): Buffer => filled(size, '', (i) => `11 ${id(i)}=v
 const times = (count: number, bytes: Buffer): Buffer => Buffer.concat(Array.from({ length: count }, () => bytes));
 const LINK = tarEntry('2', Buffer.alloc(0));
 
-/** Compressed; the size is that of the archive inside. */
+/** Gzipped tar archives. The given size is the size before compression. */
 export const TAR: Shapes = {
   wide: (size) => gzipSync(times(size / 512, LINK)),
   deep: (size) => gzipSync(Buffer.concat([tarEntry('x', records(size / 2 - 1024)), LINK])),

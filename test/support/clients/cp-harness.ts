@@ -1,6 +1,4 @@
-/**
- * The transfer commands as processes of their own, against a server in this one.
- */
+/** Runs the transfer commands as child processes, against a server in the test's process. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +15,7 @@ export interface Ended {
   readonly code: number | null;
   readonly stdout: string;
   readonly stderr: string;
-  /** The objects of --json. */
+  /** The JSON objects that the command printed with --json. */
   readonly objects: readonly Record<string, unknown>[];
 }
 
@@ -41,7 +39,7 @@ export class Harness implements AsyncDisposable {
     });
   }
 
-  /** A server with the bucket `bkt`, known as `loc` and, as if it were another one, as `far`. */
+  /** Starts a server with the bucket `bkt`. It has two aliases, `loc` and `far`, so that it can act as two servers. */
   static async start(options?: StartServerOptions): Promise<Harness> {
     const root = mkdtempSync(join(tmpdir(), 'mts-test-transfers-'));
     const server = await startServer(options);

@@ -1,17 +1,22 @@
-/** What the status, doctor and the metric say about a server that they know as `srv`. They must agree. */
+/**
+ * Checks that `mts cluster status`, `mts doctor` and the metric `mts_health_check` agree about the health of a server,
+ * whose alias is `srv`.
+ */
 import { expect } from 'vitest';
 import type { Finding } from '../../../src/cli/doctor/index.js';
 import { doctor, mtsOn, WAIT } from './run-doctor.js';
 
 type Server = Parameters<typeof mtsOn>[0];
 
-/** The exit code and the text, on one line. */
+/** Returns the exit code and the output of `mts cluster status`, on one line. */
 export async function statusOf(server: Server): Promise<string> {
   const { code, stdout } = await mtsOn(server, ['cluster', 'status', '--insecure', 'srv']);
   return `${code} ${stdout.replace(/\s+/g, ' ')}`;
 }
 
-/** `severity check`; undefined if the metric is missing. */
+/**
+ * Returns each check that fails according to the metric, as `SEVERITY CHECK`, or undefined if the metric is missing.
+ */
 async function failingChecks(server: Server): Promise<string[] | undefined> {
   const { stdout } = await mtsOn(server, ['admin', 'prometheus', 'metrics', '--insecure', 'srv']);
   const samples = [...stdout.matchAll(/^mts_health_check\{check="([^"]+)".*severity="(\w+)"\} (\d)$/gm)];

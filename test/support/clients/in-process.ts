@@ -16,7 +16,7 @@ import { IS_SOAK } from '../soak.js';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
-/** These keep state for the life of their process. */
+/** These commands keep state for the life of their process, so they need a process of their own. */
 const NEEDS_PROCESS = ['cp', 'get', 'mirror', 'mv', 'perf', 'pipe', 'put', 'server'];
 const SIGNALS = ['SIGINT', 'SIGTERM'];
 
@@ -29,7 +29,10 @@ export interface CommandOutput {
 interface Settings {
   readonly home: string;
   readonly cwd?: string;
-  /** The test uses no directory for two scenarios, and has a process of its own, whose heap a transfer may limit. */
+  /**
+   * Runs transfer commands in the test's process too. Set it only if the test never reuses a directory for a second
+   * scenario, and does not share its process, because a transfer may limit the heap.
+   */
   readonly runsTransfers?: boolean;
   /** Standard output claims to be a terminal. */
   readonly isTty?: boolean;

@@ -3,7 +3,7 @@ import type { Locator } from 'playwright-core';
 import { expect } from 'vitest';
 
 export interface InputMethod {
-  /** A button, a link, a box, or a row of a list. */
+  /** Activates a button, a link, a checkbox, or a row of a list. */
   readonly press: (control: Locator) => Promise<void>;
   readonly write: (field: Locator, text: string) => Promise<void>;
 }

@@ -9,7 +9,7 @@ const MTS = join(import.meta.dirname, '../../../bin/run.js');
 const noConfig = (): Record<string, string> => ({ MTS_CONFIG_DIR: join(tmpdir(), 'mts-test-no-config') });
 
 export interface Ended extends CommandOutput {
-  /** The objects of --json. */
+  /** The JSON objects that the command printed with --json. */
   readonly objects: readonly Record<string, unknown>[];
 }
 

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 
 export interface Outcome {
   readonly isOk: boolean;
-  /** Both streams. */
+  /** Standard output and standard error. */
   readonly output: string;
 }
 

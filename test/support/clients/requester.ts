@@ -88,7 +88,7 @@ function signingKey(secretKey: string, scope: string): Buffer {
   return scope.split('/').reduce<Buffer | string>((key, part) => hmac(key, part), `AWS4${secretKey}`) as Buffer;
 }
 
-/** A presigned target. */
+/** Returns the path and query of a presigned URL. */
 export function presign(spec: {
   method: string;
   path: string;
@@ -167,7 +167,7 @@ export interface RawResponse {
   /** Lower-case names. */
   readonly headers: Record<string, string>;
   readonly body: string;
-  /** The error code of the document, or of the headers of a HEAD. */
+  /** The S3 error code, from the XML body or, for a HEAD request, from the headers. */
   readonly code: string | undefined;
   /** `HTTP/1.1 100 Continue` was sent first. */
   readonly wasContinued: boolean;

@@ -1,4 +1,4 @@
-/** `mts doctor`, as a process or in this one, against a server that it knows as `srv`. */
+/** Runs `mts doctor`, as a child process or in the test's process, against a server whose alias is `srv`. */
 import { execFile } from 'node:child_process';
 import { tmpdir } from 'node:os';
 import { promisify } from 'node:util';
@@ -43,7 +43,7 @@ export async function doctor(
   return { code: ended.code, findings, summary: findings.map(({ severity, check }) => `${severity} ${check}`) };
 }
 
-/** The checks without the cost of a process. */
+/** Runs the checks of `mts doctor` in the test's process, which is faster than starting the command. */
 export async function findingsOf(
   { url, accessKey = ACCESS_KEY, secretKey = SECRET_KEY }: Server,
   { timeoutMs = 60_000, ignored = [] }: Partial<ExamineOptions> = {},
@@ -56,11 +56,11 @@ export async function findingsOf(
   }
 }
 
-/** `severity check subject: problem`. */
+/** Formats a finding as `severity check subject: problem`. */
 export const lineOf = ({ severity, check, subject, problem }: Finding): string =>
   `${severity} ${check} ${subject}: ${problem}`;
 
-/** Any drive of a busy machine can be slow for a minute. */
+/** Filters out findings about slow drives, because any drive of a busy machine can be slow for a minute. */
 export const isNotSlowDrive = ({ problem }: Finding): boolean => !problem.startsWith('the drive is slow');
 
 /** Runs the command of a finding in a shell, after the definitions in `prelude`. Rejects if it fails. */

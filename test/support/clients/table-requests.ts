@@ -11,7 +11,7 @@ export interface TableRequest {
   readonly body: string | Buffer;
 }
 
-/** For handlers that parse the body before they decide. */
+/** Valid request bodies for the operations whose handlers parse the body before they allow or deny the request. */
 const BODIES: Readonly<Record<string, string>> = {
   PutObjectTagging: '<Tagging><TagSet><Tag><Key>class</Key><Value>open</Value></Tag></TagSet></Tagging>',
   PutObjectRetention:

@@ -24,7 +24,7 @@ export async function digestOf(s3: S3, bucket: string, key: string, versionId?: 
 
 export const crc32Header = (bytes: Uint8Array): string => Buffer.from(crc('crc32', bytes)).toString('base64');
 
-/** Of up to 1000 versions and delete markers. */
+/** Lists up to 1000 versions and delete markers. */
 export async function versionsIn(s3: S3, bucket: string, prefix = ''): Promise<readonly VersionEntry[]> {
   return (await s3.listVersions(bucket, { prefix })).entries;
 }

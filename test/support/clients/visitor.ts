@@ -15,7 +15,7 @@ export class Visitor {
 
   constructor(readonly url: string) {}
 
-  /** @param path below the console's calls */
+  /** @param path relative to the console's `api/` path */
   async call(path: string, { method = 'GET', body, headers = {} }: RequestOptions = {}): Promise<Response> {
     const answer = await fetch(`${this.url}${ROOT}api/${path}`, {
       method,

@@ -67,7 +67,7 @@ export class Balancer implements AsyncDisposable {
       .filter((line) => line !== '')
       .map((line) => {
         const [method = '', status, nodes = '', statuses = ''] = line.split('|');
-        // A comma stands between servers of one group, a colon between groups.
+        // nginx separates the servers of one upstream group with commas, and different groups with colons.
         return { method, status: Number(status), nodes: nodes.split(', '), statuses: statuses.split(', ') };
       });
   }

@@ -106,7 +106,7 @@ export class TestCluster implements AsyncDisposable {
     return this.options.isTls === true ? 'https' : 'http';
   }
 
-  /** Node 1, 2, ... */
+  /** Returns the node of a machine. Machines are numbered from 1. */
   node(machine: number): TestNode {
     return this.nodes[machine - 1]!;
   }
@@ -160,7 +160,7 @@ export class TestNode {
     return `${this.cluster.scheme}://${this.host}:${this.cluster.port}`;
   }
 
-  /** The output of all its runs so far, both streams. */
+  /** The standard output and standard error of all runs of this node so far. */
   get output(): string {
     return this.#output;
   }
@@ -173,14 +173,14 @@ export class TestNode {
     return this.#child !== undefined && this.#child.exitCode === null && this.#child.signalCode === null;
   }
 
-  /** Starts it without waiting. */
+  /** Starts the node's process without waiting until it is ready. */
   launch(
     more: {
       readonly args?: readonly string[];
       readonly env?: Readonly<Record<string, string>>;
       readonly before?: readonly string[];
       readonly minio?: string;
-      /** With TLS: a directory with its own certificate. */
+      /** With TLS: a certificate directory for this node alone. */
       readonly certificates?: string;
     } = {},
   ): void {
@@ -239,7 +239,7 @@ export class TestNode {
     await this.ready();
   }
 
-  /** Status of a health probe; 0 where it does not answer. */
+  /** Returns the HTTP status of a health probe, or 0 if the node does not respond. */
   health(probe: string): Promise<number> {
     const request = this.cluster.scheme === 'https' ? httpsRequest : httpRequest;
     return new Promise((resolve) => {
@@ -322,7 +322,7 @@ export class TestNode {
     for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGCONT');
   }
 
-  /** Within 100 ms, and after restarts, its wall clock is this far ahead. */
+  /** Sets the node's wall clock ahead by `aheadMs`. The offset takes effect within 100 ms and survives restarts. */
   setClock(aheadMs: number): void {
     writeFileSync(this.#clockFile, String(Math.round(aheadMs)));
   }
@@ -331,7 +331,7 @@ export class TestNode {
     return join(this.cluster.root, `clock-${this.machine}`);
   }
 
-  /** Drive 1, 2, ... */
+  /** Returns the path of a drive. Drives are numbered from 1. */
   drive(number: number): string {
     return this.drives[number - 1]!;
   }

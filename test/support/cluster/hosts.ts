@@ -1,6 +1,6 @@
 /**
- * The machines of a test cluster. Either loopback addresses of this one, or network namespaces on a bridge of their own,
- * which are machines as far as the network goes: links can be cut there.
+ * The machines of a test cluster. They are either loopback addresses of the local machine, or network namespaces on a
+ * bridge of their own. Only with namespaces can a test cut the link between two machines.
  */
 import { execFileSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
@@ -8,7 +8,7 @@ import { randomInt } from 'node:crypto';
 export interface Hosts {
   /** Address of machine 1, 2, ... */
   address(machine: number): string;
-  /** Words before a command that make it run on the machine. */
+  /** The command prefix that runs a command on the machine. */
   on(machine: number): readonly string[];
   /** Silently drops all packets between two machines, in both directions. */
   cut(a: number, b: number): void;
@@ -36,11 +36,11 @@ export class LoopbackHosts implements Hosts {
   }
 
   reconnect(): void {
-    // Nothing can be cut.
+    // Links between loopback addresses cannot be cut, so there is nothing to reconnect.
   }
 
   close(): void {
-    // Nothing was made.
+    // Loopback addresses need no cleanup.
   }
 }
 

@@ -42,7 +42,10 @@ export async function repairReplacedNode(minio?: string): Promise<void> {
     until(condition, what, { limitMs: LIMIT_MS, details: () => cluster.output });
   const defaults = join(cluster.root, 'default');
   mkdirSync(defaults);
-  /** Runs a command on the replaced machine, which has no alias. With an answer, the command has a terminal. */
+  /**
+   * Runs a command on the replaced machine, where no alias is configured. If `answer` is given, the command runs on a
+   * terminal, and `answer` is the reply to its prompt.
+   */
   const typed = (line: string, answer?: string): Promise<CommandOutput> => {
     const command = [process.execPath, MTS, ...line.split(' ')];
     const [program = '', ...words] = [

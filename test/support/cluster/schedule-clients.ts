@@ -109,7 +109,7 @@ export class ScheduleClients {
     }
   }
 
-  /** True where it was acknowledged. */
+  /** Returns true if the write was acknowledged. */
   async put(node: TestNode, bucket: BucketUnderTest, key: string, size: number): Promise<boolean> {
     const { bytes, etag } = this.#content(size, (md5) => md5);
     return this.change(node, bucket, key, { kind: 'put', value: etag, keepsOlder: bucket.keepsOlder }, async () => {
@@ -161,7 +161,7 @@ export class ScheduleClients {
     );
   }
 
-  /** True where it was answered. */
+  /** Returns the ETag, undefined if there is no object, or false if the request failed. */
   get(node: TestNode, bucket: BucketUnderTest, key: string, versionId?: string): Promise<string | undefined | false> {
     return this.read(
       node,
@@ -186,7 +186,10 @@ export class ScheduleClients {
     );
   }
 
-  /** Each key of a listing was read at some time between its start and its end. True where it was answered. */
+  /**
+   * Lists the bucket, and records a read of each key at some time between the start and the end of the listing. Returns
+   * true if the listing succeeded.
+   */
   async list(node: TestNode, bucket: BucketUnderTest): Promise<boolean> {
     const startMs = performance.now();
     try {
@@ -298,7 +301,7 @@ export class ScheduleClients {
     }
   }
 
-  /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
+  /** Records a violation unless the error is one that a client may get during faults. */
   #checkError(node: TestNode, what: string, name: string, reason: unknown, allowed: readonly string[] = []): void {
     const error = reason as S3Error;
     const status = error.$metadata?.httpStatusCode;

@@ -61,7 +61,7 @@ export class ScheduleFaults {
       readonly parity: number;
       readonly buckets: readonly string[];
       readonly keptBelow: string;
-      /** True if only clocks go wrong, so that every outage is the operator's. */
+      /** True if clock jumps are the only faults, so that only the operator's maintenance takes nodes offline. */
       readonly isMaintenance: boolean;
     },
   ) {
@@ -98,7 +98,7 @@ export class ScheduleFaults {
 
   #planned(): Fault[] {
     const { chance, options } = this;
-    // Each seed has its own mixture.
+    // Each seed gives the kinds of faults different weights.
     const weight = (): number => (chance.is(0.3) ? 0 : chance.fraction());
     const weights: Record<FaultKind, number> = {
       kill: 0.2 + weight(),
@@ -136,7 +136,7 @@ export class ScheduleFaults {
         await this.#later(downMs, () => this.cluster.nodes.forEach((one) => this.#start(one)));
         break;
       case 'successive': {
-        // The node returns only when the next is down, so that it is healed from the fewest drives.
+        // The node restarts only when the next node is down, so that it is healed from as few drives as possible.
         const next = this.cluster.node((node.machine % this.cluster.nodes.length) + 1);
         await node.kill();
         await this.#later(downMs, () => undefined);
@@ -222,7 +222,7 @@ export class ScheduleFaults {
     if (!node.isRunning) node.launch();
   }
 
-  /** After a while, or when the faults are over. */
+  /** Calls `what` after `ms` milliseconds, or earlier if the faults end. */
   async #later(ms: number, what: () => void): Promise<void> {
     for (const untilMs = performance.now() + ms; !this.#isOver && performance.now() < untilMs;) await sleep(20);
     what();

@@ -1,4 +1,7 @@
-/** A client that changes and reads the tags, legal hold and retention of one version. Each is a register of the history. */
+/**
+ * A client that changes and reads the tags, legal hold and retention of one version. The history of requests treats
+ * each of the three as a separate value.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   CreateBucketCommand,

@@ -14,7 +14,7 @@ import { ScheduleClients, type BucketUnderTest } from './schedule-clients.js';
 import { ScheduleFaults, objectFiles } from './schedule-faults.js';
 import { ScheduleMetadata } from './schedule-metadata.js';
 
-/** Of a set of six drives. */
+/** The parity of an erasure set of six drives. */
 const PARITY = 3;
 const CLIENTS = 5;
 const KEYS = ['a', 'a/b', 'c', 'deep/er/d'] as const;
@@ -151,7 +151,7 @@ async function conclude(
   return found;
 }
 
-/** Whether each request was answered. */
+/** Reads all keys through one node, and returns for each request whether it got a response. */
 function readAll(clients: ScheduleClients, machine: number): Promise<boolean[]> {
   const node = clients.nodes[machine - 1]!;
   return Promise.all(
@@ -169,7 +169,7 @@ function leftOn({ path }: InspectedDisk): string[] {
     try {
       names = readdirSync(join(path, folder), { recursive: true, encoding: 'utf8' });
     } catch (error) {
-      // Something in it was removed meanwhile, so it is still at work.
+      // A file was removed during the listing, so the server is still working on this directory.
       if (existsSync(join(path, folder))) return [`${join(path, folder)}: ${String(error)}`];
     }
     return names.filter((name) => pattern.test(name)).map((name) => join(path, folder, name));

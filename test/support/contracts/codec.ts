@@ -118,7 +118,7 @@ class Mutator {
         return concat(bytes.subarray(0, at), other.subarray(this.below(other.length + 1)));
       }
       case 2: {
-        // A length bomb: the largest count that a tag can announce.
+        // Insert a MessagePack header that announces the largest possible length.
         const tags = [0xdd, 0xdf, 0xc6, 0xdb, 0xc9];
         const bomb = Uint8Array.of(tags[this.below(tags.length)] ?? 0xdd, 0xff, 0xff, 0xff, 0xff);
         return concat(bytes.subarray(0, at), bomb, bytes.subarray(at + bomb.length));
@@ -128,7 +128,7 @@ class Mutator {
         return concat(bytes.subarray(0, at), bytes.subarray(at + length));
       }
       case 4: {
-        // Nesting without end.
+        // Insert up to 2000 levels of nested arrays or maps.
         const tag = [0x91, 0x81, 0x9f, 0x8f][this.below(4)] ?? 0x91;
         return concat(bytes.subarray(0, at), new Uint8Array(this.below(2000)).fill(tag), bytes.subarray(at));
       }

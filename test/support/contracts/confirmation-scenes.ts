@@ -1,4 +1,7 @@
-/** For each command that shows what it destroys, a scene in which more of that can appear. */
+/**
+ * Test setups for the commands that list what they will destroy and ask for confirmation. Each setup can add further
+ * items that the command would destroy.
+ */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -137,7 +140,7 @@ export async function pruneScene(): Promise<Scene> {
   };
 }
 
-/** The site `b` returns with buckets, and loses those that `a` has deleted. */
+/** Site `b` rejoins site replication with its old buckets, and loses those that site `a` has deleted meanwhile. */
 export async function joinScene(): Promise<Scene> {
   shortenTimers();
   const [a, b] = await Promise.all([Member.start('a'), Member.start('b')]);
@@ -161,7 +164,10 @@ export async function joinScene(): Promise<Scene> {
   };
 }
 
-/** The site `b` cannot reach the primary `a`. Its promotion undoes the users that `c` has copied from there. */
+/**
+ * Site `b` cannot reach the primary site `a`. Promoting `b` removes the users that site `c` has copied from `a`
+ * meanwhile.
+ */
 export async function promotionScene(): Promise<Scene> {
   shortenTimers();
   const [a, b, c] = await Promise.all([Member.start('a'), Member.start('b'), Member.start('c')]);
@@ -178,7 +184,7 @@ export async function promotionScene(): Promise<Scene> {
   };
 }
 
-/** The command replaces a damaged format.json, to which names are added. */
+/** The command replaces a damaged format.json. `add` changes that file by appending a name to it. */
 export function formatScene(wordsOf: (drives: readonly string[]) => string[]): Scene {
   const { drives } = unpackFixture('2025-xl4', folder());
   const file = formatFile(drives[0]!);

@@ -9,7 +9,7 @@ import { bytesOf, change, putOf, putWithParts, readPart, refusal } from './drive
 export function describeRepairs(current: () => Drive): void {
   describe('bitrot checks', () => {
     const frame = (text: string): Uint8Array => Buffer.concat([highwayHash256(bytesOf(text)), bytesOf(text)]);
-    /** Four frames: three pieces of four bytes, one of two. */
+    /** Four frames, each a checksum followed by data. Three have four bytes of data, and the last has two. */
     const framed = Buffer.concat(['abcd', 'efgh', 'ijkl', 'mn'].map(frame));
     const whole = { fileSizeBytes: framed.length, pieceSizeBytes: 4, firstFrame: 0, frameCount: 4 };
 
@@ -54,7 +54,7 @@ export function describeRepairs(current: () => Drive): void {
     const key = { volume: 'bucket', path: 'a/b__XLDIR__' };
     const bucket = { volume: 'bucket', path: '' };
 
-    it('are stored once for each slot and name, until they are cleared', async () => {
+    it('are stored once for each drive that missed a write and each object or bucket, until they are cleared', async () => {
       expect(await current().listMissed(10)).toEqual([]);
       await current().noteMissed([0, 3], key);
       await current().noteMissed([3], key);

@@ -37,7 +37,10 @@ export function putOf(options: Partial<ObjectVersion> = {}, text?: string): Vers
   };
 }
 
-/** Stages, in the place of what was staged for the object before, commits and settles. */
+/**
+ * Applies a change in one transaction: stage, commit and settle. It replaces any change that is already staged for the
+ * object.
+ */
 export async function change(
   drive: Drive,
   volume: string,

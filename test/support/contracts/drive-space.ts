@@ -8,7 +8,7 @@ import { bytesOf, change, putOf, putWithParts, walkAll } from './drive-samples.j
 
 export function describeSpace(current: () => Drive): void {
   describe('disk space', () => {
-    it('is measured by a walk, from any key on', async () => {
+    it('is measured during a walk over the keys of a bucket, starting after any given key', async () => {
       const keys = ['a', 'a-b', 'a/b', 'c'];
       for (const key of keys) await putWithParts(current(), 'bucket', key, 'hello');
       for (const [index, measureAfter] of ['', ...keys].entries()) {
@@ -21,7 +21,7 @@ export function describeSpace(current: () => Drive): void {
       }
     });
 
-    it('is freed by a sweep that removes the usage cache of a bucket and keeps its settings', async () => {
+    it("is freed by a cleanup that removes a bucket's usage cache but keeps its .metadata.bin", async () => {
       for (const name of ['.metadata.bin', '.usage-cache.bin'])
         await current().writeFile(SYSTEM_VOLUME, `buckets/bucket/${name}/xl.meta`, bytesOf('x'));
       let inodes = 0;

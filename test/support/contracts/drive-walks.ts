@@ -116,7 +116,7 @@ export function describeWalks(current: () => Drive): void {
       }
     });
 
-    it('return the full index or only the version headers', async () => {
+    it('return either all version metadata of each xl.meta or only its version headers, as requested', async () => {
       await fill();
       const headers = await walkAll(current(), 'bucket', { detail: 'headers' });
       const records = await walkAll(current(), 'bucket', { detail: 'records' });
@@ -150,7 +150,7 @@ export function describeWalks(current: () => Drive): void {
       }
     });
 
-    it('find no keys in impossible prefixes', async () => {
+    it('find no keys under a prefix that is not a valid path, such as ../ or a//', async () => {
       for (const prefix of ['../', 'a//', '//', './', 'nul\0/', `${'x'.repeat(300)}/`])
         expect(await walked({ prefix }), prefix).toEqual([]);
     });

@@ -1,6 +1,6 @@
 /**
- * What every drive must do, whatever lies behind it. `describeDrive` is given a factory and holds its drives to the
- * comments of src/engine/drive/drive.ts.
+ * The tests that every implementation of a drive must pass. `describeDrive` takes a factory, and checks that its drives
+ * behave as the comments in src/engine/drive/drive.ts specify.
  */
 import { randomUUID } from 'node:crypto';
 
@@ -33,7 +33,7 @@ import { describeSpace } from './drive-space.js';
 import { describeWalks } from './drive-walks.js';
 import { WAIT_MS } from '../wait.js';
 
-/** A drive on an empty, unformatted root. The tests use it one after the other. */
+/** A drive on an empty, unformatted root directory. The tests share it and run one after the other. */
 interface DriveUnderTest {
   readonly drive: Drive;
   close(): Promise<void>;
@@ -195,7 +195,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
     });
 
     describe('transactions', () => {
-      it('show nothing until the commit, then everything', async () => {
+      it('keep a staged version invisible to reads and listings until the commit', async () => {
         const put = putOf({}, 'hello');
         expect(await drive.stage('t1', 'bucket', 'a/key', put)).toEqual({ changed: true });
         await refusal(drive.readXlMeta('bucket', 'a/key', { inline: true }), 'file-not-found');
@@ -211,7 +211,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await keysOf(drive, 'bucket')).toEqual(['a/key']);
       });
 
-      it('omit the inline data if requested', async () => {
+      it('write an xl.meta that can be read without its inline data', async () => {
         await change(drive, 'bucket', 'key', putOf({}, 'x'.repeat(50_000)));
         const whole = await drive.readXlMeta('bucket', 'key', { inline: true });
         const index = await drive.readXlMeta('bucket', 'key', { inline: false });
@@ -220,7 +220,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(parseXlMetaIndex(index).versions.length).toBe(1);
       });
 
-      it('return only the newest versions and those around the requested one if an excerpt of a long history is requested', async () => {
+      it('write an xl.meta from which a partial read returns only the newest versions, the requested version and the next newer one', async () => {
         const ids = Array.from({ length: 10 }, () => randomUUID());
         for (const [index, versionId] of ids.entries())
           await change(drive, 'bucket', 'key', putOf({ versionId, modTimeNs: 10n ** 18n + BigInt(index) }, `${index}`));
@@ -230,7 +230,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect([...inline.values()].map(textOf)).toEqual(['3']);
       });
 
-      it('read an index that is longer than the first read', async () => {
+      it('write an xl.meta whose versions are all returned even if their metadata exceeds the first read from the file', async () => {
         const text = 'v'.repeat(3000);
         for (let index = 0; index < 12; index++) {
           await change(
@@ -248,7 +248,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(parseXlMetaIndex(entry!.meta!).versions.length).toBe(12);
       });
 
-      it('keep the other versions, newest first, and report the previously newest', async () => {
+      it('keep the other versions, newest first, and report the modification time of the version that was newest before', async () => {
         const ids = [randomUUID(), randomUUID(), randomUUID()];
         await change(drive, 'bucket', 'key', putOf({ versionId: ids[1]!, modTimeNs: 2000n }, 'two'));
         await change(drive, 'bucket', 'key', putOf({ versionId: ids[0]!, modTimeNs: 1000n }, 'one'));
@@ -290,7 +290,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await versionIds(drive, 'bucket', 'key')).toEqual(['null']);
       });
 
-      it('are dropped by a settle without a commit', async () => {
+      it('leave nothing on the drive if they are ended without a commit', async () => {
         const writer = drive.createPart('t1', randomUUID(), 1);
         await writer.write([bytesOf('data')]);
         await writer.close();
@@ -302,7 +302,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', '')).toEqual([]);
       });
 
-      it('use the last change if staged again', async () => {
+      it('commit only the last change if several were staged under the same transaction ID', async () => {
         await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'first'));
         await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 2n }, 'second'));
         await drive.commit('t1');
@@ -349,7 +349,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir('bucket', '')).toEqual([]);
       });
 
-      it('survive the concurrent removal of a sibling', async () => {
+      it('write an object although the only other object in its directory is removed at the same time', async () => {
         await change(drive, 'bucket', 'p/q/one', putOf({}, 'x'));
         for (let round = 0; round < 20; round++) {
           const [gone, put] = round % 2 === 0 ? ['one', 'two'] : ['two', 'one'];
@@ -361,7 +361,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         }
       });
 
-      it('do not mistake a file for a directory', async () => {
+      it('refuse a key whose parent path is a plain file', async () => {
         await drive.writeFile('bucket', 'file', bytesOf('x'));
         await refusal(drive.stage('t1', 'bucket', 'file/key', putOf({}, 'x')), 'file-access-denied');
         await refusal(drive.readXlMeta('bucket', 'file/key', { inline: true }), 'file-not-found');
@@ -426,7 +426,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await readPart(drive, 'bucket', 'key', dataDir, 20, 0, 3)).toBe('one,sharedpooled,end');
       });
 
-      it('may be empty, or dropped', async () => {
+      it('are stored if they are empty, but not if their write is aborted', async () => {
         const dataDir = randomUUID();
         await drive.createPart('t1', dataDir, 1).close();
         const dropped = drive.createPart('t1', dataDir, 2);
@@ -458,7 +458,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await refusal(readPart(drive, 'bucket', 'key', randomUUID(), 1), 'file-not-found');
       });
 
-      it('are read into memory that is not shared too', async () => {
+      it('can also be read into a buffer that is not a SharedArrayBuffer', async () => {
         const dataDir = await putWithParts(drive, 'bucket', 'key', 'hello');
         const reader = drive.openData('bucket', 'key', dataDir);
         const targets = [new Uint8Array(2), new Uint8Array(3)];
@@ -467,7 +467,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(targets.map(textOf)).toEqual(['he', 'llo']);
       });
 
-      it('return frames only if all their hashes match', async () => {
+      it('return the requested blocks only if the bitrot checksum of each block matches', async () => {
         const piece = Buffer.alloc(3000, 'piece');
         const damaged = Buffer.from(piece);
         damaged[1234]! ^= 1;
@@ -539,7 +539,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         upload = `multipart/${'0'.repeat(64)}/${randomUUID()}`;
       });
 
-      it('collect parts, the last of each number, and become an object in one step', async () => {
+      it('keep the last part uploaded under each part number, and become an object in one commit', async () => {
         const dataDir = randomUUID();
         await change(drive, SYSTEM_VOLUME, upload, putOf({ dataDir, size: 0, parts: [] }));
         for (const [number, text] of [
@@ -573,7 +573,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         expect(await drive.listDir(SYSTEM_VOLUME, 'tmp')).toEqual([]);
       });
 
-      it('keep their parts when the transaction is dropped', async () => {
+      it('keep their parts if the transaction that would complete them ends without a commit', async () => {
         const dataDir = randomUUID();
         await change(drive, SYSTEM_VOLUME, upload, putOf({ dataDir, size: 0, parts: [] }));
         const writer = drive.createPart('t1', dataDir, 1);

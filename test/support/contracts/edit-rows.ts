@@ -1,4 +1,7 @@
-/** The rows of the contract in `edits.ts`. `t` is the server and `r` a second one. `$NAME` is a value of the scene. */
+/**
+ * The test cases for `edits.ts`. In the commands, `t` is the alias of the server under test and `r` that of a second
+ * server. `$NAME` stands for a value that the test setup provides.
+ */
 export type StateName = 'iam' | 'bucket' | 'settings' | 'sites';
 
 export interface EditGroup {
@@ -170,7 +173,7 @@ export const EDIT_GROUPS: Readonly<Record<string, EditGroup>> = {
 export const READING_VERBS =
   /:(?:info|list|get|get-json|status|export|entities|history|generate|describe|verify|check)$/;
 
-/** Every other command without a row, by the reason. `TOPIC:*` is all commands of a topic. */
+/** All other commands that have no test case, grouped by the reason. `TOPIC:*` stands for all commands of a topic. */
 export const WITHOUT_ROW: Readonly<Record<string, string>> = {
   'replaces a whole document': `admin:cluster:bucket:import admin:config:import admin:config:restore alias:import alias:set
     anonymous:set-json cors:set encrypt:set ilm:rule:import legalhold:set quota:set replicate:import retention:set tag:set

@@ -1,4 +1,7 @@
-/** Contract: a command that edits something changes only the fields that it names. The server's documents are the witness. */
+/**
+ * Checks that a command that edits something changes only the fields that it names, by comparing the server's documents
+ * before and after the command.
+ */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -24,10 +27,13 @@ export interface EditedServer {
   readonly loadSettings?: () => Promise<void>;
 }
 
-/** Versions of formats, times of changes, measurements, and the signed copy of a key's fields. */
+/**
+ * Fields that comparisons ignore: format versions, modification times, measurements, and the signed copy of an access
+ * key's fields.
+ */
 const VOLATILE =
   /^(?:version|updatedAt|ExpiryUpdatedAt|claims|latency|lastOnline|isOnline|totalDowntime|offlineCount)$/;
-/** With fields for which the commands have no flags. */
+/** A lifecycle configuration that includes fields for which the commands have no flags. */
 const LIFECYCLE = Buffer.from(`<LifecycleConfiguration>
   <Rule><ID>full</ID><Status>Enabled</Status>
     <Filter><And><Prefix>a</Prefix><Tag><Key>a</Key><Value>b</Value></Tag>
@@ -43,7 +49,10 @@ const LIFECYCLE = Buffer.from(`<LifecycleConfiguration>
     <DelMarkerExpiration><Days>6</Days></DelMarkerExpiration></Rule>
 </LifecycleConfiguration>`);
 
-/** A line `.PATH.VALUE` for each value. Lists are sets, whose objects go by their names. */
+/**
+ * Flattens a document into one line `.PATH.VALUE` for each value. The order of a list is ignored, and its objects are
+ * identified by their names.
+ */
 function fieldsOf(value: unknown, path = ''): string[] {
   if (typeof value !== 'object' || value === null)
     return String(value)

@@ -19,7 +19,7 @@ export { change, openTargets, testConnection, type EventService } from '../servi
 /** Erlang and Java services take 5 to 15 s to restart. */
 const SLOW_TO_START = ['amqp', 'elasticsearch', 'kafka'];
 
-/** @param kind of its settings */
+/** @param kind the type of notification target, as its settings name it */
 export function describeEventTarget(kind: string, start: () => Promise<EventService>): void {
   describe(`events for ${kind}`, () => {
     let service: EventService;

@@ -19,7 +19,10 @@ export interface Service extends AsyncDisposable {
 interface Features {
   readonly hasTags: boolean;
   readonly hasVersions: boolean;
-  /** The versions that a listing must have, for a service whose faults show only after its first page. */
+  /**
+   * How many versions the test creates. Raise it for a service whose faults show only after the first page of a
+   * listing.
+   */
   readonly versionCount?: number;
 }
 

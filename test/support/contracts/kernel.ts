@@ -9,7 +9,7 @@ const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
 export interface BodyUnderTest {
   codec(dataShards: number, parityShards: number): Codec;
-  /** Memory for one shard; each body is tried with shards in its own memory and elsewhere. */
+  /** Allocates memory for one shard. Each implementation is tested with shards in its own memory and elsewhere. */
   allocate(size: number): Uint8Array;
   /** Ends the use of all memory that was allocated. */
   release(): void;
@@ -34,12 +34,12 @@ const vectors: readonly (readonly [number, number, string, string])[] = [
   ],
 ];
 
-/** All shapes of 1 to 16 shards. */
+/** All combinations of data and parity shards with a total of 1 to 16. */
 const shapes: readonly (readonly [number, number])[] = Array.from({ length: 16 }, (_, n) =>
   Array.from({ length: n + 1 }, (_, m) => [n + 1 - m, m] as const),
 ).flat();
 
-/** Lengths on both sides of what bodies work in: vectors of 16, tiles of 4 KiB, windows of 16 KiB. */
+/** Shard lengths just below and above the units that the implementations process: 16 bytes, 4 KiB and 16 KiB. */
 const lengths = fc.oneof(
   fc.integer({ min: 0, max: 70 }),
   fc.integer({ min: 4080, max: 4130 }),
@@ -146,7 +146,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it.each([5, 100, 40_000])('rebuilds shards of %i bytes over their source buffers', (length) => {
+  it.each([5, 100, 40_000])('rebuilds shards of %i bytes in place, overwriting its input buffers', (length) => {
     withBody((body) => {
       const codec = body.codec(4, 3);
       const data = [1, 2, 3, 4].map((seed) => location(body, noise(length, seed)));
@@ -157,7 +157,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it('rebuilds any shards of 2+2 over their sources or elsewhere, and changes no other byte', () => {
+  it('rebuilds any of 2 data and 2 parity shards, in place or into other buffers, and writes nothing outside the shards', () => {
     const order = fc.shuffledSubarray([0, 1, 2, 3], { minLength: 4 });
     fc.assert(
       fc.property(lengths, order, fc.constantFrom(1, 2), fc.boolean(), (length, indexes, count, isInPlace) => {
@@ -205,7 +205,7 @@ export function testErasureBody(open: () => BodyUnderTest): void {
     });
   });
 
-  it('has nothing to do without parity', () => {
+  it('leaves the data unchanged and reports it as valid if there are no parity shards', () => {
     withBody((body) => {
       const codec = body.codec(1, 0);
       const data = location(body, noise(50, 1));

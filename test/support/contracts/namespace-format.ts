@@ -7,7 +7,7 @@ import { change, openTargets, type EventService } from './event-target.js';
 /** What such a target keeps, by `bucket/key`. */
 export type NamespaceRows = ReadonlyMap<string, readonly EventRecord[]>;
 
-/** Resolves when the target has them all. */
+/** Publishes the events, and resolves when the target has received all of them. */
 export async function publishAll(
   kind: string,
   settings: EventService['settings'],

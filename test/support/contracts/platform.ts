@@ -128,7 +128,7 @@ export function testPlatform(host: Host): void {
     expect(filesIn(host.at('stale'))).toEqual(filesIn(host.at('cased')));
   });
 
-  it('saves no key outside the target directory or under another name', async () => {
+  it('refuses to download a key to a path outside the target directory or under an altered file name', async () => {
     const escaping = ['../up', 'a/../../up', '/root'];
     using odd = await serveKeys([...escaping, '..\\up', ...NOT_ON_WINDOWS, 'plain']);
     await mts('alias', 'set', '--api', 'S3v4', 'odd', odd.url, ACCESS_KEY, SECRET_KEY);
@@ -168,7 +168,7 @@ export function testPlatform(host: Host): void {
       expect(await objectsIn(s3, 'tree\\')).toEqual({});
     });
 
-    it('replaces a read-only file, and keeps a file that stays open', async () => {
+    it('replaces a read-only file on download, but fails on a file that another program keeps open and leaves it unchanged', async () => {
       const output = await host.script(`fs.mkdirSync('held');
         fs.writeFileSync('held/locked', 'old', { mode: 0o444 });
         mts(['cp', 'srv/files/pipe/a', 'held/locked']);

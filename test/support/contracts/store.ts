@@ -1,6 +1,6 @@
 /**
- * What every ObjectStore must do, whatever lies behind it, by the comments of src/engine/store/types.ts.
- * `describeReads` is for all, also those that refuse changes; `describeStore` for those that take them.
+ * The tests that every ObjectStore must pass, as the comments in src/engine/store/types.ts specify. `describeReads`
+ * applies to all stores, including read-only ones. `describeStore` applies to those that accept writes.
  */
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 
@@ -198,7 +198,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         await refusal(store.deleteBucket(BUCKET, { force: false }), 'bucket-not-found');
       });
 
-      it('store their documents until these are replaced or cleared', async () => {
+      it('store their configuration, such as a bucket policy, until it is replaced or cleared', async () => {
         const document = async (): Promise<string> =>
           Buffer.from((await store.bucketSettings(BUCKET)).documents.get('PolicyConfigJSON') ?? []).toString();
         for (const text of ['{"a":1}', '{"b":2}', '']) {
@@ -211,7 +211,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
     });
 
     describe('a PUT', () => {
-      it('calls its finalizer after the last byte, and stores the metadata that the finalizer adds', async () => {
+      it('calls its finalize callback after the last byte, and stores the metadata that the callback adds', async () => {
         const bytes = content(200_000);
         const info = await put('key', bytes, {
           metaUser: new Map([['x-amz-meta-a', '1']]),
@@ -227,7 +227,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect(Buffer.from(found.metaSys.get('x-minio-internal-crc')!).toString()).toBe('kept');
       });
 
-      it('changes nothing if its size is wrong, or its finalizer or precondition throws', async () => {
+      it('changes nothing if its declared size is wrong, or its finalize or precondition callback throws', async () => {
         const old = content(100, 9);
         await put('key', old);
         const refused = new StorageError('precondition-failed', 'no');
@@ -244,7 +244,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await bytesOf(store, 'key')).equals(old)).toBe(true);
       });
 
-      it('passes the latest object to its precondition, and none behind a delete marker', async () => {
+      it('passes the current object to its precondition callback, or undefined if the key is new or has a delete marker', async () => {
         const seen: (number | undefined)[] = [];
         const precondition = (current: ObjectInfo | undefined): void => void seen.push(current?.size);
         await put('key', content(5), { precondition });
@@ -301,7 +301,7 @@ export function describeStore(name: string, make: () => Promise<StoreUnderTest>)
         expect((await put('key', content(1))).versionId).not.toBe('null');
       });
 
-      it('from before a key was excluded stay hidden when it is deleted', async () => {
+      it('written before their key was excluded from versioning are kept behind a delete marker when the key is deleted', async () => {
         await setVersioning('enabled');
         const { versionId } = await put('tmp/key', content(1));
         const rule = versioningDocument({ status: 'Enabled', excludedPrefixes: ['tmp/'], excludesFolders: false });

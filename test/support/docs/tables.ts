@@ -112,7 +112,7 @@ function metricRows(version: 'v2' | 'v3'): Rows {
   return rows.sort(([a = ''], [b = '']) => Number(a > b) - Number(a < b));
 }
 
-/** `GET /BUCKET/KEY?attributes` */
+/** Formats the request of an operation, for example `GET /BUCKET/KEY?attributes`. */
 function requestOf({ level, method, query = [], equals, header }: (typeof operations)[number]): string {
   const path = { service: '/', bucket: '/BUCKET', object: '/BUCKET/KEY' }[level];
   const parameters = [...query, ...(equals === undefined ? [] : [equals.join('=')])].join('&');

@@ -14,7 +14,8 @@ import { request } from '../clients/requester.js';
 import { startNamedCluster, STORE_KEYS, STORE_URL } from './named-cluster.js';
 import { saveScreenshots } from './screenshot.js';
 
-// The script starts again beside the cluster, in namespaces whose processes all end with it.
+// The script runs itself again with `--inside`, in new namespaces that also hold the cluster. All processes in them end
+// when the script does.
 if (!process.argv.includes('--inside')) {
   const script = `ip link set lo up; mount -t tmpfs tmpfs /mnt || exit
     mkdir /mnt/.bin; ln -s '${MTS}' /mnt/.bin/mts; export HOME=/mnt PATH=/mnt/.bin:$PATH MINIO_SCANNER_CYCLE=20s

@@ -10,7 +10,7 @@ import { until } from '../wait.js';
 const ROOT = join(import.meta.dirname, '../../..');
 const BLOCK = /^( *)```(sh|console)\n([^]*?)^ *```/gm;
 const END = /\0(\d+)\0/;
-/** These reports depend on timing, so only most of their words must recur. */
+/** The output of these commands depends on timing, so only 80 % of the documented words must appear in it. */
 const VARYING = /^mts (?:cluster (?:status|space)|dashboard|doctor|heal|ready)/;
 
 const SET_UP = `exec 2>&1; ip link set lo up; mount -t tmpfs -o size=100G tmpfs /mnt || exit
@@ -24,7 +24,7 @@ screen_of() {
 }
 `;
 
-/** Without numbers, times and IDs. */
+/** Returns the words of a text, without numbers, times and IDs. */
 const wordsOf = (text: string): string[] =>
   text.replace(/\b[\da-f-]{32,}\b|[\d.]+ ?[KMG]?i?B(?:\/s)?/g, '').match(/\b[A-Za-z]{2,}\b/g) ?? [];
 

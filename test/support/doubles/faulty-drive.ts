@@ -55,18 +55,21 @@ export type FaultyCall =
   | 'closePart'
   | 'readData';
 
-/** What a call does instead of, or beside, what it should. */
+/** A fault that is injected into a drive call. */
 type Fault =
   /** Rejects; nothing reaches the drive below. */
   | { readonly fail: DriveErrorCode }
-  /** The drive below does it, and then the answer is lost. */
+  /** The wrapped drive carries out the call, but the caller gets this error as if the response were lost. */
   | { readonly loseAnswer: DriveErrorCode }
   | { readonly delayMs: number }
   /** Answers only after `release()`. */
   | { readonly hang: true }
   /** Flips bit 0 of the byte at this place (modulo the length) in what is read, silently. */
   | { readonly flipByte: number }
-  /** What is read ends this many bytes early: short for readFile and readXlMeta, `frame-corrupt` for data. */
+  /**
+   * Truncates a read by this many bytes. readFile and readXlMeta return fewer bytes, and reads of object data fail with
+   * `frame-corrupt`.
+   */
   | { readonly cut: number };
 
 interface Rule {

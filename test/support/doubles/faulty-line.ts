@@ -8,7 +8,7 @@ export interface FaultyLine {
   /** Accepts all data and forwards none. */
   isBlack: boolean;
   delayMs: number;
-  /** What the dialing side sent, all connections after each other. */
+  /** The bytes that the connecting node has sent, over all its connections in order. */
   readonly received: Buffer[];
   close(): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** Tokens for tests that take the place of a locker. */
+/** Stand-ins for held locks, for tests that call code that requires a lock without acquiring one. */
 import { Held, unshared } from '../../../src/engine/cluster/locks/held.js';
 
 export const SETUP = unshared('the test is the only writer');

@@ -5,7 +5,7 @@ import { LocalDrive } from '../../../src/engine/drive/index.js';
 
 const THREADS = 2;
 
-/** The product's method, which the test setup replaces. */
+/** The original `DriveThreads.start`, which the test setup replaces. */
 export const startOnOwnThread: DriveThreads['start'] = Reflect.get(DriveThreads.prototype, 'start');
 
 let threads: DriveThreads | undefined;
@@ -13,7 +13,7 @@ let threads: DriveThreads | undefined;
 export const startOnKeptThread: DriveThreads['start'] = (data) => {
   if (threads === undefined) {
     threads = new DriveThreads(THREADS);
-    // A thread ends with its last drive.
+    // A thread ends when its last drive closes, so give each thread a dummy drive that never closes.
     for (let i = 0; i < THREADS; i++)
       startOnOwnThread.call(threads, { root: '/nonexistent', arena: arenaMemory(), isReadOnly: true }).unref();
   }

@@ -19,7 +19,7 @@ const DENIED = refusal(403, 'not authorized: insufficient permissions');
 
 export class KesServer implements AsyncDisposable {
   readonly keys = new Map<string, Buffer>();
-  /** `generate/my-key`. */
+  /** The calls received so far, for example `generate/my-key`. */
   readonly calls: string[] = [];
   connections = 0;
   /** Calls that the policy of the client forbids. */

@@ -9,7 +9,7 @@ import {
   type LockVoter,
 } from '../../../src/engine/cluster/index.js';
 
-/** As long as a call may take on the wire. */
+/** The timeout of a call between two nodes. */
 const DEADLINE_MS = 2000;
 
 export class LockNode {
@@ -36,7 +36,7 @@ export class LockNode {
     this.group = new LockGroup({ owner: this.owner, votersOf: () => voters, voters, clock, random: net.random });
   }
 
-  /** As kill -9 ends a process. */
+  /** Stops the node abruptly, like kill -9. */
   kill(): void {
     this.isAlive = false;
     this.group.close();
@@ -60,7 +60,7 @@ export class LockNet {
   start(name: string): LockNode {
     const node = new LockNode(this, name, ++this.#incarnation);
     this.nodes.set(name, node);
-    // As when their connection is established.
+    // Renew the locks between the new node and the others, as real nodes do when they connect.
     for (const other of this.nodes.values()) {
       if (!other.isAlive) continue;
       other.group.renewAt(name);

@@ -1,4 +1,4 @@
-/** The real documents module over a map. */
+/** The real `Documents` class, on a store that keeps its files in a Map. */
 import { LocalLocker, type Locker } from '../../../src/engine/cluster/index.js';
 import { Documents, type ObjectStore } from '../../../src/engine/store/index.js';
 import { StorageError } from '../../../src/shared/base/index.js';

@@ -24,7 +24,7 @@ import type { RemoteLocation } from '../../../src/cli/operations/transfer/locati
 
 export const s3Error = (status: number, Code: string): S3Error => new S3Error(status, { Code, Message: Code } as never);
 
-/** Has what a transfer uses of an HTTP response. */
+/** A response body with only the properties that transfers use. */
 export const responseBody = (chunks: Iterable<Buffer> | AsyncIterable<Buffer>, headers = {}): ObjectBody['body'] =>
   Object.assign(Readable.from(chunks), { headers, socket: {} }) as unknown as ObjectBody['body'];
 
@@ -41,7 +41,7 @@ export interface Stored {
 
 type Listing = NonNullable<Parameters<S3['listObjects']>[1]>;
 
-/** Fails as a rejection, as a request does. */
+/** Runs `work` asynchronously, so that an exception becomes a rejection, as with a real request. */
 const later = <T>(work: () => T): Promise<T> => Promise.resolve().then(work);
 
 async function bytesOf(body: S3Body): Promise<Buffer> {
@@ -56,7 +56,7 @@ export class MemoryS3 {
   /** By `BUCKET/KEY`, newest first. */
   readonly objects = new Map<string, Stored[]>();
   readonly uploads = new Map<string, { key: string; headers: Stored['headers']; parts: Map<number, Buffer> }>();
-  /** Of all responses. Each holds a connection until it is destroyed. */
+  /** The bodies of all responses. A real body would hold a connection until it is destroyed. */
   readonly bodies = new Set<Readable>();
   readonly support = new Support();
   hasVerifiedChunks = false;
@@ -68,7 +68,7 @@ export class MemoryS3 {
     this.alias = { url: `https://${name}.invalid` };
   }
 
-  /** `path`: `BUCKET/KEY`, or less. */
+  /** @param path `BUCKET/KEY`, `BUCKET` or the empty string */
   at(path: string): RemoteLocation {
     const [bucket = '', key = ''] = path.split(/\/(.*)/s);
     return { kind: 'remote', text: `${this.name}/${path}`, alias: this.name, s3: this as unknown as S3, bucket, key };

@@ -51,7 +51,7 @@ export class MemoryStore implements store.ObjectStore {
   };
   readonly buckets = new Map<string, Bucket>();
 
-  /** @param nowMs the time that locks go by */
+  /** @param nowMs the clock against which object lock retention is checked */
   constructor(private readonly nowMs: () => number = Date.now) {}
   #lastNs = 1_767_225_600_000_000_000n;
   #count = 0;

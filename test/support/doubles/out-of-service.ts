@@ -5,7 +5,7 @@ import { serverInfoOf } from './deployments.js';
 
 export interface NodeCondition {
   readonly isDown?: boolean;
-  /** Set if the node is cordoned; negative if its time has ended. */
+  /** The hours until the node's cordon expires, negative if it has expired. Undefined if the node is not cordoned. */
   readonly hoursLeft?: number | undefined;
 }
 
@@ -22,7 +22,7 @@ const RESOURCES = {
 
 export const TAKEN_OFFLINE: Partial<WireDrive> = { state: 'offline', mts: { takenOffline: ANNOUNCEMENT } };
 
-/** The conditions and changes apply to the nodes and drives of the same index, counted through the nodes. */
+/** `nodes[i]` applies to node i, and `drives[i]` to drive i. Drives are numbered consecutively across all nodes. */
 export function serviceInfo(
   nodes: readonly NodeCondition[] = [],
   drives: readonly Partial<WireDrive>[] = [],

@@ -80,7 +80,7 @@ export const BACKBLAZE_B2: Provider = {
   },
 };
 
-/** It ignores the header with the tags, and has neither their requests nor DeleteObjects. */
+/** Google Cloud Storage ignores the tagging header, and supports neither tagging requests nor DeleteObjects. */
 export const GOOGLE: Provider = {
   server: 'UploadServer',
   refusal(asked) {

@@ -20,7 +20,7 @@ import {
 
 export const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
 
-/** `internal({ a: 'b' })` has `x-minio-internal-a`. */
+/** Builds internal metadata. For example, `internal({ a: 'b' })` sets `x-minio-internal-a` to `b`. */
 export const internal = (values: Readonly<Record<string, string>>): Map<string, Uint8Array> =>
   new Map(Object.entries(values).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]));
 
@@ -85,7 +85,7 @@ export class ScriptedDrive {
     this.state = held === 'offline' ? 'offline' : 'online';
   }
 
-  /** Calls of the method wait until the result is called. */
+  /** Blocks calls of the method until the returned function is called. */
   pause(method: string): () => void {
     let resume = (): void => {};
     this.#paused.set(method, new Promise((resolve) => (resume = resolve)));

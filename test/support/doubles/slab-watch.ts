@@ -1,6 +1,6 @@
 import { Arena } from '../../../src/shared/erasure/index.js';
 
-/** Counts the slabs of the arena that are in use. */
+/** Counts the buffers (slabs) that are in use from the shared memory pool (`Arena`). */
 export function watchSlabs(): Disposable & { held: number; peak: number } {
   // eslint-disable-next-line @typescript-eslint/unbound-method -- called on the arena below
   const { tryAcquire } = Arena.prototype;

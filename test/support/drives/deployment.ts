@@ -55,7 +55,7 @@ export class FixtureDeployment implements AsyncDisposable {
     );
     formats.forEach((format, i) => this.drives[i]!.attach(format.driveId));
     const layouts = [...new Map(formats.map((format) => [JSON.stringify(format.sets), format.sets])).values()];
-    // Releases before 2018-08 gave a deployment none.
+    // MinIO releases before 2018-08 wrote no deployment ID.
     const id = formats[0]!.deploymentId || '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
     this.deployment = {
       id,

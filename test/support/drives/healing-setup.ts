@@ -22,7 +22,7 @@ export function healingOf(testSet: TestSet): StoreHealing {
     const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
     return volumes.filter(({ name }) => isBucketName(name));
   };
-  // No document is kept.
+  // Discard every document that the healing service stores.
   const files = new Map<string, Uint8Array>();
   const objects = memoryDocuments(files, { onAccess: () => files.clear() });
   const notices = new DamageNotices();
@@ -46,8 +46,8 @@ export async function wanting(healing: StoreHealing): Promise<HealItem[]> {
 }
 
 /**
- * Counts the heal journal entries of all drives, or those for one drive. On a busy machine, other drives may have been
- * late too.
+ * Counts the heal journal entries for all drives, or only for the drive in `slot`. Pass `slot` for an exact count,
+ * because on a busy machine other drives may have missed writes too.
  */
 export async function journalEntries(testSet: TestSet, slot?: number): Promise<number> {
   const lists = await Promise.all(testSet.drives.map((drive) => drive.listMissed(1000)));

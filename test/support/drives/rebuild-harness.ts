@@ -6,7 +6,7 @@ import { prepareRebuild, type RebuildPlan } from '../../../src/cli/offline/index
 import { sealChunks, writeZip } from '../../../src/shared/encoding/index.js';
 import type { Reply } from '../doubles/fake-server.js';
 
-/** Of all erasure generations, 4 to 16 drives in one set, in several, in two pools. */
+/** Fixtures of every generation of the erasure format, with one set of 4 to 16 drives, several sets, or two pools. */
 export const FIXTURES = [
   '2017-xl4',
   '2017-xl6',

@@ -86,8 +86,8 @@ export function scrambleDrives(drives: readonly string[], seed: number): string[
 }
 
 /**
- * Has `rescue format` make a new deployment of drives that lost their identities, and gives them names in the order that it found.
- * @returns what a server is started with, an argument for each pool
+ * Runs `rescue format` to create a new deployment from drives that lost their format.json, and renames the drives in
+ * the order that the command found. Returns the server's drive arguments, one for each pool.
  */
 export function restoreFormats(found: readonly string[], into: string): string[] {
   const output = execFileSync(process.execPath, [MTS, 'rescue', 'format', '--yes', '--json', ...found], {

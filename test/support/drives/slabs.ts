@@ -18,10 +18,10 @@ function takeAll(take: () => Slab | undefined): Disposable {
   return { [Symbol.dispose]: () => slabs.forEach((slab) => slab.release()) };
 }
 
-/** Has the effect of hung drives. */
+/** Takes all free buffers of the process's memory pool, as hung drives would. */
 export const fillArena = (): Disposable => takeAll(() => processArena().tryAcquire(1));
 
-/** Has the effect of many paused downloads. */
+/** Pins as much transfer memory as is allowed, as many paused downloads would. */
 export const pinAll = (): Disposable =>
   takeAll(() => {
     const lease = transferMemory.take('test', 1);

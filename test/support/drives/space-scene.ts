@@ -74,7 +74,7 @@ export class SpaceScene {
     return runMts(words, { MC_HOST_srv: this.#url.replace('//', `//${ACCESS_KEY}:${SECRET_KEY}@`) });
   }
 
-  /** Waits for a count of all drives that began after this time. */
+  /** Waits until `mts cluster space` reports a measurement of all drives that began at or after `sinceMs`. */
   counted(targets: readonly string[], sinceMs = 0): Promise<Counted> {
     let last = '';
     const look = async (): Promise<Counted | false> => {
@@ -86,7 +86,7 @@ export class SpaceScene {
     return until(look, 'a complete count', { details: () => last });
   }
 
-  /** The result of the last pass. */
+  /** Runs `mts cluster space --reclaim`, and returns the result of its last pass. */
   async reclaim(...flags: readonly string[]): Promise<ReclaimResult> {
     const { objects, stdout } = await this.mts('cluster', 'space', '--json', '--reclaim', ...flags, 'srv');
     const result = objects.findLast((object) => 'dryRun' in object);
@@ -156,7 +156,10 @@ export class SpaceScene {
     for (const drive of drives) mkdirSync(join(drive, '.minio.sys/multipart', 'e'.repeat(64)), { recursive: true });
   }
 
-  /** Runs `work` while clients overwrite a key with an orphan, add keys below it, and begin uploads. */
+  /**
+   * Runs `work` while clients overwrite a key that has orphaned data, add keys below that key, and begin multipart
+   * uploads.
+   */
   async underUploads<T>(work: () => Promise<T>): Promise<T> {
     let isDone = false;
     const repeat = async (write: () => Promise<void>): Promise<void> => {

@@ -145,7 +145,7 @@ export async function readAll(
   return Buffer.concat(chunks);
 }
 
-/** Entries of the drives' work areas: nothing may be left there. */
+/** Lists the entries in `.minio.sys/tmp` of all drives. Operations must leave nothing there. */
 export function leftovers(testSet: Pick<TestSet, 'paths'>): string[] {
   return testSet.paths.flatMap((path) =>
     readdirSync(join(path, '.minio.sys/tmp'))

@@ -33,7 +33,7 @@ interface Sending {
 const times = <T>(count: number, make: (index: number) => T): T[] => Array.from({ length: count }, (_, i) => make(i));
 
 export class Burst {
-  /** By kind of request. */
+  /** The number of successful requests of each kind. */
   readonly succeeded = new Map<string, number>();
   /** The objects whose writes were acknowledged. */
   readonly #written = new Map<string, Buffer>();
@@ -67,7 +67,7 @@ export class Burst {
     const { random } = this;
     // Most idle connections come first, because a busy Node.js accepts only one connection per turn of its event loop.
     await Promise.all(this.urls.flatMap((url) => times(random.between(500, 1100), () => this.#openIdle(url))));
-    // A node has accepted them all when it responds on a later one.
+    // When a node responds on a later connection, it has accepted all the idle ones.
     for (const url of this.urls) await this.#get(url, '/note', NOTE);
     const kinds = Object.entries(this.#kinds());
     const plan = kinds.flatMap(([kind, [count, work]]) =>
@@ -102,7 +102,7 @@ export class Burst {
     for (const [key, bytes] of this.#written) await this.#get(random.pick(urls), key, bytes);
   }
 
-  /** The largest number of each kind, and what it does. */
+  /** For each kind of request: the largest number of clients, and the function that each client runs. */
   #kinds(): Record<string, readonly [count: number, work: (client: Client) => Promise<unknown>]> {
     return {
       idle: [40, ({ url }) => this.#openIdle(url)],
@@ -160,7 +160,7 @@ export class Burst {
     // The pause comes near the end of the second block, when the part files are open.
     const body = random.bytes(2 * MIB);
     let at = body.length - random.between(10_000, 100_000);
-    // Most clients give up, which keeps the test short. Their charges must be released too.
+    // Most clients give up, which keeps the test short. The server must release what it reserved for them too.
     const gaveUp = random.chance(0.75) ? new Error('gave up') : undefined;
     const put = this.#put(url, key, body, (sent) => {
       // A trickle keeps the server from closing the connection, however long the burst takes.

@@ -87,7 +87,7 @@ function copyContext(repository: string, target: string): void {
     });
 }
 
-/** This machine's system, in an empty directory. */
+/** Creates a base image from this machine's system directories. `directory` must be empty. */
 export async function baseImage(directory: string, { hasNode }: { readonly hasNode: boolean }): Promise<Image> {
   const skeleton = [
     `mkdir -p mount skeleton && cd skeleton && mkdir -p ${BASE_DIRECTORIES.join(' ')} proc opt run tmp root`,
@@ -242,7 +242,7 @@ export class Container implements AsyncDisposable {
     this.#closed = once(this.#child, 'close');
   }
 
-  /** Of the container's process 1. */
+  /** The host's process ID for the container's process 1. */
   get pid(): string {
     const pid = String(this.#child.pid);
     if (this.#child.exitCode !== null) throw new Error(`the container has exited:\n${this.output}`);

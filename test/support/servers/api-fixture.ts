@@ -44,7 +44,7 @@ interface ApiOptions {
   readonly look?: Identities['look'];
   /** The external identity providers. Default: none. */
   readonly sources?: SourceSettings;
-  /** By the real clock, not always at NOW_MS. */
+  /** Uses the real clock instead of the fixed time NOW_MS. */
   readonly realTime?: boolean;
 }
 

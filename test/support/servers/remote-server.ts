@@ -31,7 +31,10 @@ export class RemoteSetup implements AsyncDisposable {
     return (await promisify(execFile)(process.execPath, [MTS, ...command.split(' ')], options)).stdout;
   }
 
-  /** Leaves the directory `tree`, with the file `small`, and the bucket `far/files`. */
+  /**
+   * Checks put, mirror and cp. Later checks use what it leaves behind: the directory `tree`, with the file `small`, and
+   * the bucket `far/files`.
+   */
   async checkTransfers(): Promise<void> {
     const files = { large: randomBytes(11 << 20), small: randomBytes(9), 'é +%/empty': Buffer.alloc(0) };
     mkdirSync(join(this.folder, 'tree/é +%'), { recursive: true });

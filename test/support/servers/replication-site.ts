@@ -184,7 +184,10 @@ export interface Contents {
   readonly tags?: Record<string, string>;
 }
 
-/** What becomes of a request: a status to refuse it with, a broken connection before or after the server, or a wait. */
+/**
+ * What the proxy does with a request: forward it, refuse it with a status, break the connection before or after the
+ * server has received it, or wait for a promise.
+ */
 export type Disposition = 'pass' | 'cut' | 'lose-response' | 'slow-down' | number | Promise<unknown>;
 
 const SLOW_DOWN = '<Error><Code>SlowDown</Code><Message>Please reduce your request rate.</Message></Error>';

@@ -1,4 +1,7 @@
-/** A server on the drives of a fixture, in this process where that will do: many tests need one each. */
+/**
+ * Starts a server on the drives of a fixture. It runs in the test's process if possible, because many tests need a
+ * server each.
+ */
 import type { S3Client } from '@aws-sdk/client-s3';
 import { startServer } from '../../../src/server/main/index.js';
 import type { Fixture } from '../fixtures/fixture.js';
@@ -10,7 +13,7 @@ export async function serve(
   { readOnly = false } = {},
 ): Promise<{ readonly s3: S3Client } & AsyncDisposable> {
   const { accessKey, secretKey } = manifest.credentials;
-  // Keys of a KMS and sizes of sets are set in the environment.
+  // KMS keys and erasure set sizes are set by environment variables, so such fixtures need a process of their own.
   const server =
     Object.keys(manifest.env).length === 0
       ? await startServer({ drives: layout, accessKey, secretKey, readOnly })

@@ -51,7 +51,7 @@ interface Launch {
   readonly certificates?: string;
   /** Further command-line flags. */
   readonly flags?: readonly string[];
-  /** `cluster/read` is for a server that starts without taking writes. */
+  /** The health probe to wait for. Use `cluster/read` for a server that starts without accepting writes. */
   readonly probe?: 'cluster' | 'cluster/read';
   /** Starts a reverse proxy for the server's port. `url` is then that of the proxy. */
   readonly proxy?: ReverseProxy | undefined;

@@ -90,7 +90,7 @@ export class OpenSearch extends ServiceProcess implements EventService {
     return answer.json();
   }
 
-  /** In the order in which they came. */
+  /** Returns the documents of the index, in the order in which they were written. */
   async documents(index: string): Promise<readonly Found[]> {
     await this.query('POST', `/${index}/_refresh`);
     const found = await this.query('GET', `/${index}/_search?size=10000&sort=_seq_no`);

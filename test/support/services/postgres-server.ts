@@ -86,7 +86,7 @@ export class PostgresServer extends ServiceProcess implements EventService {
   }
 
   async received(): Promise<readonly EventRecord[]> {
-    // In the order in which they came.
+    // Sorting by transaction ID returns the events in the order in which they were written.
     const rows = await this.query<{ event_data: Kept }>('SELECT event_data FROM events ORDER BY xmin::text::bigint');
     return rows.flatMap(({ event_data: { Records } }) => Records);
   }

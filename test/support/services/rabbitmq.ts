@@ -107,7 +107,7 @@ load_definitions = ${folder}/definitions.json
   }
 
   override async listen(): Promise<void> {
-    // Erlang would start one of its own, and leave it behind.
+    // Start epmd here. Otherwise Erlang would start one itself, and leave it running after the test.
     this.#names ??= spawn('epmd', { env: { ...process.env, ...this.#namesAt }, stdio: 'ignore' });
     await super.listen();
   }

@@ -19,7 +19,7 @@ export class SshServer implements AsyncDisposable {
   readonly key: string;
   /** A key that it does not accept. */
   readonly foreignKey: string;
-  /** Names its host key. */
+  /** The path of a known_hosts file with this server's host key. */
   readonly knownHosts: string;
   readonly #child: ChildProcess;
   #log = '';
@@ -53,7 +53,7 @@ export class SshServer implements AsyncDisposable {
         '',
       ].join('\n'),
     );
-    // Root's sshd wants an empty folder to confine itself to, which the service would have made.
+    // As root, sshd needs an empty directory for privilege separation. The system's ssh service normally creates it.
     if (process.getuid?.() === 0) mkdirSync('/run/sshd', { recursive: true, mode: 0o755 });
     const words = [
       ...(password === undefined ? [] : withPassword(folder, this.user, password)),

@@ -5,7 +5,10 @@ import bundles from '../../../bin/bundles.js';
 import { ALL_STEPS, build } from '../../../packaging/steps.js';
 import { runsProgram } from './source-scan.js';
 
-/** Another Node.js may have built the bundles. An installation has code caches for the one that runs it. */
+/**
+ * Adds the V8 code caches for the running Node.js, as an installation has them. Another version of Node.js may have
+ * built the bundles.
+ */
 function addCodeCaches(): void {
   for (const name of bundles.CACHED) {
     const file = `dist/bundles/${name}.js${bundles.CACHE_SUFFIX}`;

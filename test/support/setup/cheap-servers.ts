@@ -11,7 +11,7 @@ import { IS_SOAK } from '../soak.js';
 /** Tests of the threads themselves, and of drives that hang. */
 const OWN_THREADS = /\/test\/engine\/drive\/local\/|\/hanging|\/stalls\.|\/start-server\./;
 
-// Files share a process, so each one sets both values.
+// Test files share a process, so both values are set again for each file.
 if (!IS_SOAK) {
   const file = expect.getState().testPath ?? '';
   sealDefaults.kind = file.includes('/shared/encoding/') ? 'argon2id-aes' : 'pbkdf2-aes';

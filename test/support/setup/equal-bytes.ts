@@ -1,4 +1,7 @@
-/** Vitest compares bytes one by one, as properties: four seconds for a megabyte. */
+/**
+ * Compares byte arrays with `Buffer.compare`. Vitest would compare each byte as a property, which takes four seconds
+ * for a megabyte.
+ */
 import { expect } from 'vitest';
 
 expect.addEqualityTesters([

@@ -10,7 +10,7 @@ it.each([
   // Its tag comes from test/support/servers/api-fixture.ts.
   { file: 'server/s3/handlers/buckets.test.ts', withTag: true, withoutTag: true },
 ])(
-  'the source scan predicts whether a filter for or against a tag can select a test in $file',
+  'scanning the source of $file predicts whether a run that includes or excludes a tag can select any of its tests',
   ({ file, withTag, withoutTag }) => {
     const path = join(import.meta.dirname, '../..', file);
     expect(maySelect(path, [TAG], (tags) => tags.includes(TAG))).toBe(withTag);

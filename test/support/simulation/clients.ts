@@ -72,7 +72,7 @@ export class Clients {
     await Promise.all(Array.from({ length: workload.clients }, () => this.#run(workload)));
   }
 
-  /** Every request that fails during `work` is wrong. */
+  /** Runs `work`, and records every request that fails meanwhile as a violation. */
   async withoutFailures(situation: string, work: () => Promise<unknown>): Promise<void> {
     this.#situation = situation;
     await work();
@@ -393,7 +393,7 @@ export class Clients {
     return undefined;
   }
 
-  /** `version`: the value of the version that was asked for; else the latest was. */
+  /** @param version the ETag of the requested version, or undefined for a read of the latest version */
   async read(
     process: NodeProcess,
     name: string,
@@ -428,7 +428,7 @@ export class Clients {
     } else this.#finalize('read', name, reply.error, process);
   }
 
-  /** Errors that a client may get while things are broken; any other is a mistake of the server's. */
+  /** Records a violation unless the error is one that a client may get during faults. */
   #finalize(what: string, name: string, error: unknown, process: NodeProcess): void {
     if (error instanceof Error && error.message === 'not serving') return;
     // A server finishes its requests before it stops, which a simulated node does not.

@@ -26,13 +26,13 @@ export class Cluster {
   readonly processes = new Map<string, NodeProcess>();
   /** By node: how far its clock has jumped. */
   readonly clockJumpsMs = new Map<string, number>();
-  /** What must never be logged. */
+  /** The messages that nodes have logged although they never should. */
   readonly forbiddenLogs: string[] = [];
   /** Called when a process ends, for callers that wait for its responses. */
   onEnd: (process: NodeProcess) => void = () => {};
   /** The setting of the STANDARD storage class for nodes that start, such as `EC:2`. */
   standardClass: string | undefined;
-  /** Nodes with several pools always run jobs. */
+  /** Makes nodes run background jobs even with one pool. With several pools, they always do. */
   runsJobs = false;
   /** Replaces `args` for nodes that start, which then check and record their pools as a server does. */
   typed: { readonly args: readonly string[]; readonly setDriveCount: string | undefined } | undefined;

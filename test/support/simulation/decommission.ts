@@ -15,19 +15,26 @@ export class Decommission {
     this.pool = cluster.world.chance.integer(0, 1);
   }
 
-  /** Asks any node to start it. That is refused while it runs, and may fail because of other faults. */
+  /**
+   * Asks any node to start the decommission. The request is refused if one is running, and may fail because of other
+   * faults.
+   */
   async start(): Promise<void> {
     await this.#ask((moves) => moves.startDecommission([this.pool], 'operator'));
   }
 
-  /** After the faults: starts it again if they made it fail, and waits for it. Returns what is wrong. */
+  /**
+   * Call this after the faults. Restarts the decommission if they made it fail, waits until it is complete, and returns
+   * the problems found.
+   */
   async finish(): Promise<string[]> {
     const { world } = this.cluster;
     for (const endMs = world.nowMs + LIMIT_MS; world.nowMs < endMs; await this.clients.sleep(1000)) {
       const status = (await this.#ask((moves) => moves.status()))?.[this.pool];
       if (status === undefined || status.job?.state === 'running') continue;
       if (status.decommission.isComplete) return [];
-      // As a server does periodically: a node may have died between recording the state and the job.
+      // A node may have died after marking the pool as decommissioning but before recording the job. A server checks
+      // for this periodically, so do the same.
       await this.#ask((moves) => moves.adopt({ retriesFailed: false }));
       await this.start();
     }

@@ -1,6 +1,7 @@
 /**
- * A simulated disk with a file system like XFS: changes of folders are journaled in one order, contents of files go to the disk when
- * they are synced or whenever. A power cut keeps a part of the journal's end and any of the contents that were not synced.
+ * A simulated disk with a file system like XFS. Directory changes are journaled in order. File contents reach the disk
+ * when they are synced, or at any earlier time. A power failure may lose the end of the journal, and any contents that
+ * were not synced.
  */
 import type { Chance } from './world.js';
 
@@ -128,7 +129,7 @@ export class Disk {
       const whole = chance.is(0.3) ? 0 : chance.integer(0, unsynced.length);
       unsynced.forEach(({ position, bytes }, index) => {
         if (index < whole) put(file, bytes, position);
-        // A write that was under way: some of its sectors. Those after it may have overtaken it.
+        // Only some sectors of the write in progress reach the disk. Later writes may have reached it first.
         else if (index === whole && chance.is(0.5))
           put(file, bytes.subarray(0, 512 * chance.integer(0, Math.ceil(bytes.length / 512))), position);
         else if (chance.is(0.1)) put(file, bytes, position);
@@ -140,7 +141,7 @@ export class Disk {
     this.fuse = undefined;
   }
 
-  /** As `rm -rf` of all that is in it, or a new disk in its place. */
+  /** Empties the disk, like `rm -rf` of its contents or a replacement with a new disk. */
   wipe(): void {
     this.root = new Inode('folder');
     this.#journal.length = 0;

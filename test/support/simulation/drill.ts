@@ -130,7 +130,7 @@ class Drill {
     return store.put(bucket, key, body(new Uint8Array(size)), { metaUser: new Map(), finalize: () => ({ etag: 'e' }) });
   }
 
-  /** Few changes, so that the probe depends on each kind. */
+  /** Makes only a few random changes, so that a probe that overlooks one kind of change is noticed. */
   async #change(node: string): Promise<void> {
     const { chance } = this.cluster.world;
     const changes: ((store: Store, text: string) => Promise<unknown>)[] = [
@@ -221,7 +221,7 @@ class Drill {
     if (damaged === undefined) cluster.kill(victim, { losesPower: chance.is(0.5) });
     await this.#clients.sleep(3000);
     flip();
-    // A lost version blocks no maintenance. It is healed once a status finds it readable again.
+    // A lost version does not block maintenance. It is healed once listing the lost versions finds it readable again.
     await this.#ask(cluster.serving[0]!.name, (store) => store.healing.losses.list(''));
     cluster.start(victim);
   }

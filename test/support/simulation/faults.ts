@@ -48,7 +48,7 @@ export class Faults {
     private readonly meanPauseMs: number,
     /** Only with two pools. */
     readonly decommission: Decommission | undefined,
-    /** `maintenance`: only clocks go wrong, so that every outage is the operator's. */
+    /** With `maintenance`, clock jumps are the only faults, so that only the operator takes nodes offline. */
     operator: 'none' | 'maintenance' | 'beside-faults',
   ) {
     const { chance } = cluster.world;
@@ -60,7 +60,7 @@ export class Faults {
       kind === 'clock-jump' ||
       (operator !== 'maintenance' &&
         (2 * defaultParity(setSize) === setSize || DESTRUCTIVE.includes(kind) === destroys || kind === 'slow-network'));
-    // Each seed has its own mixture.
+    // Each seed gives the kinds of faults different weights.
     const weights = KINDS.map((kind) => [kind, !isAllowed(kind) || chance.is(0.4) ? 0 : chance.fraction()]);
     this.#weights = Object.fromEntries(weights) as Record<(typeof KINDS)[number], number>;
   }
@@ -152,7 +152,7 @@ export class Faults {
         break;
       }
       case 'successive-outages': {
-        // Each node returns only when the next is down, so that it is healed from the fewest drives.
+        // Each node restarts only when the next node is down, so that it is healed from as few drives as possible.
         const outage = (at: number, left: number): void => {
           const down = cluster.names[at % cluster.names.length]!;
           cluster.kill(down);
@@ -237,7 +237,7 @@ export class Faults {
       }
       case 'wipe': {
         const owner = cluster.names.find((one) => cluster.disksOf(one).includes(this.victim))!;
-        // Under the running server, or while it is down.
+        // The drive is wiped either while its server runs or while it is down.
         if (chance.is(0.5)) {
           cluster.kill(owner);
           later(downMs, () => cluster.start(owner));

@@ -25,7 +25,7 @@ export class FileSystems {
     this.disks.set(disk.path, disk);
   }
 
-  /** Each disk is where the other was from now on; what is open stays open. */
+  /** Swaps the mount points of two disks. Open files stay open. */
   swap(one: string, other: string): void {
     const [first, second] = [this.disks.get(one)!, this.disks.get(other)!];
     this.disks.set(one, second).set(other, first);

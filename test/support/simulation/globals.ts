@@ -34,7 +34,7 @@ export function installGlobals(world: World, files: FileSystems): () => void {
   const restores = [
     replace(Arena.prototype, slabs.arena),
     replace(TransferMemory.prototype, slabs.memory),
-    // Pools outlive a run, so their timers would depend on the run before.
+    // Memory pools outlive a run, so their idle timers would make one run depend on the previous one.
     replace(IdleRelease.prototype, { touch: () => undefined }),
     replace(globalThis, {
       setTimeout: (callback: (...args: unknown[]) => void, delayMs = 0, ...args: unknown[]) =>

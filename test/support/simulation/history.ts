@@ -1,10 +1,10 @@
 /**
- * What clients requested and received, and whether one order of it explains every answer: for each key, linearizability of a
- * register whose versions may pile up.
+ * Records the clients' requests and responses, and checks for each key that they are linearizable: one order of the
+ * operations must explain every response. A key may have several versions.
  *
- * A change that was answered with an error, or not at all, is open: some drives may have it. From some time after its start it may be
- * seen or not, from read to read, until a later change is acknowledged; and never again once a change is acknowledged that began after
- * the error was heard.
+ * A change that got an error or no response has an unknown outcome, because some drives may have it. After it has
+ * started, each read may or may not see it, until a later change is acknowledged. No read may see it once a change is
+ * acknowledged that began after the client received the error.
  */
 
 /** `value`: the etag of an object's bytes, which are unique. */
@@ -21,7 +21,7 @@ export interface Operation {
   readonly key: string;
   readonly effect: Effect;
   readonly startMs: number;
-  /** Infinity where the outcome is open. */
+  /** Infinity if the outcome is unknown. */
   readonly endMs: number;
   /** When the client got the error that left the outcome unknown. */
   readonly openMs?: number;
@@ -162,7 +162,7 @@ export function isLinearizable(all: readonly Operation[]): 'yes' | 'no' | 'unkno
   };
   const search = (state: State): boolean => {
     if (++steps > STEPS_MAX) return false;
-    // Reads that fit change nothing, so they come at once.
+    // A read that matches the current state changes nothing, so it is placed next without trying other orders.
     const taken: number[] = [];
     for (let again = true; again;) {
       again = false;

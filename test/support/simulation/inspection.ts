@@ -11,7 +11,10 @@ import { encodeInline } from '../../../src/engine/store/encode/inline-shards.js'
 /** A drive's files, as they are. */
 export interface InspectedDisk {
   readonly path: string;
-  /** Absolute paths. A full disk cannot record what is to be deleted, so a power failure can bring these back for good. */
+  /**
+   * The absolute paths of files that were deleted while the disk was full. A full disk cannot record pending deletions,
+   * so a power failure can restore these files permanently.
+   */
   readonly unlinkedWhileFull?: ReadonlySet<string>;
   /** All files, with their paths below the drive, which begin with `/`. */
   files(): Iterable<readonly [path: string, file: { readonly bytes: Uint8Array }]>;
@@ -60,7 +63,7 @@ export function inspect(inspected: Inspected): string[] {
   return found;
 }
 
-/** `below`: keys that begin with this one and a `/`, without it. */
+/** @param below the other keys that begin with this key and a `/`, each without this key at its start */
 function inspectObject(
   { disks, contents }: Inspected,
   isOrphan: (path: string, disk: InspectedDisk) => boolean,

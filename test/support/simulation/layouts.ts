@@ -16,7 +16,7 @@ const NARROW: readonly ClusterShape[] = [
   { nodes: 1, drivesPerNode: 4 },
   { nodes: 1, drivesPerNode: 5 },
 ];
-/** 12+4. */
+/** Layouts with 12 data and 4 parity shards. */
 const WIDE: readonly ClusterShape[] = [
   { nodes: 1, drivesPerNode: 16 },
   { nodes: 4, drivesPerNode: 4 },

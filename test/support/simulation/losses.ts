@@ -86,7 +86,10 @@ class LossDrill {
     await Promise.all(cluster.serving.map((one) => this.#clients.ask(one, (store) => store.healing.recordParity())));
   }
 
-  /** A power cut interrupts the job. Afterwards, the status must promise the current parity. */
+  /**
+   * Runs a parity upgrade, and interrupts it with a power failure. Afterwards, the status must report the current
+   * parity.
+   */
   async #upgradeParity(): Promise<void> {
     const { cluster } = this;
     const { id } = await this.#ask(async (store) => (await store.pools.moves()).upgradeParity({}, 'root'));
@@ -176,7 +179,7 @@ class LossDrill {
     await this.#damage(() => this.#someDisks(count).forEach(damage), { needsDeepHeal: true });
   }
 
-  /** Returns the names on the list once healing has ended. */
+  /** Causes damage, waits until healing has ended, and returns the names on the server's list of lost versions. */
   async #damage(cause: () => void, { needsDeepHeal = false } = {}): Promise<Set<string>> {
     let traced: Acknowledged[] = [];
     await this.#restart(() => {
@@ -247,7 +250,7 @@ class LossDrill {
     await this.#clients.sleep(cluster.world.chance.between(2500, 4000));
   }
 
-  /** No rebuild and no missed write remains, so no loss blocks maintenance. */
+  /** Waits until no rebuild and no missed write remains. Lost versions must not keep the cluster from being healthy. */
   #healingEnds(): Promise<void> {
     return this.#until('healing ends', async () => (await this.#status()).health === 'healthy');
   }

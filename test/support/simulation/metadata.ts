@@ -1,7 +1,7 @@
 /**
- * Clients that change metadata: the tags, legal hold and retention of versions that stay, a bucket's tags, and a system
- * document, as IAM and settings are stored. Each is a register of the history, so an acknowledged change that is undone
- * is a contradiction.
+ * Clients that change metadata: the tags, legal hold and retention of versions that are never deleted, a bucket's tags,
+ * and a system document like those that store IAM and settings. The history (history.ts) checks each like an object's
+ * key, so it detects an acknowledged change that is later undone.
  */
 import { Documents, type Store } from '../../../src/engine/store/index.js';
 import type { BucketUnderTest, Clients } from './clients.js';
@@ -16,7 +16,7 @@ const RETAINED_MS = 2_208_988_800_000;
 
 interface Register {
   readonly name: string;
-  /** The value for a change, which has a number of its own. undefined removes it. */
+  /** Returns the value to write for the change with this unique number. Undefined removes the value. */
   readonly next: (number: number) => string | undefined;
   readonly write: (store: Store, value: string | undefined) => Promise<unknown>;
   readonly read: (store: Store) => Promise<string | undefined>;

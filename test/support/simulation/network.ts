@@ -1,6 +1,6 @@
 /**
- * Peers over a simulated network: what production's nodes say to each other through `Peer` and `PeerService`, with the values and
- * errors of the real wire, over connections that are slow, cut, or at whose other end a process died.
+ * A simulated network between nodes. It carries the production calls of `Peer` and `PeerService`, with the same values
+ * and errors as a real connection. A connection can be slow or cut, and the process at its other end can die.
  */
 import type {
   Caller,
@@ -39,7 +39,7 @@ export class SimulatedService implements PeerService {
 export class Network {
   /** The process that listens at each node. */
   readonly services = new Map<string, SimulatedService>();
-  /** `from to`: what is sent that way does not arrive. */
+  /** The directions in which messages do not arrive, each as `FROM TO`. */
   readonly cuts = new Set<string>();
   /** The messages that are held at a cut, in order. */
   readonly #parked: { readonly way: string; readonly arrive: () => void }[] = [];
@@ -163,7 +163,7 @@ class Connection {
     });
   }
 
-  /** The dialer's side ends; the other side hears of it if it can. */
+  /** Closes the side that opened the connection. The other side is notified if it is reachable. */
   closeDialer(why: string): void {
     if (!this.isDialerOpen) return;
     this.isDialerOpen = false;

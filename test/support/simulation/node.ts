@@ -197,7 +197,10 @@ export class NodeProcess {
     return clusterHealth(await this.#health!.gather());
   }
 
-  /** The time after SIGTERM in which a node finishes its requests, and still serves its drives to the others. */
+  /**
+   * Enters the phase after SIGTERM in which a node finishes its requests, and still serves its drives to the other
+   * nodes.
+   */
   drain(): void {
     this.isDraining = true;
     this.#health?.leave();

@@ -51,7 +51,8 @@ export class Operator {
     }
     await clients.sleep(chance.between(100, 1200));
     cluster.start(name);
-    // Like a readiness probe. Whether the next node may stop is for that node's probe to say.
+    // Wait only until this node serves, like a readiness probe. The next node's maintenance probe decides when that
+    // node may stop.
     while (cluster.process(name)?.isServing !== true && !isOver()) await clients.sleep(20);
   }
 }

@@ -19,7 +19,7 @@ interface Layout {
   readonly setSize: number;
 }
 
-/** Nodes, and drives of each. */
+/** Layouts, each as the number of nodes and the number of drives per node. */
 const SMALL = [[1, 1], [1, 1], [1, 2], [1, 2], [1, 3], [1, 4], [2, 1]] as const; // prettier-ignore
 /** These take several times as long. */
 const LARGE = [[1, 5], [1, 6], [2, 2], [2, 4], [3, 1], [3, 2], [4, 1]] as const; // prettier-ignore
@@ -146,14 +146,14 @@ class ResizeDrill {
       const disk = diskOf(chance.pick(['original', 'added']));
       disk.fault = chance.pick(['failing', 'gone']);
       await this.#clients.sleep(chance.between(20, chance.pick([200, 2500])));
-      // Only where half of the shards are parity does every acknowledged write have one to spare.
+      // Only if half of the shards are parity can every acknowledged write lose one more shard.
       if (Object.values(this.#layouts).every(({ setSize }) => setSize % 2 === 0)) disk.wipe();
       disk.fault = undefined;
     }
     await this.#allServe();
   }
 
-  /** A server with only one of the layouts must refuse to start, or have everything. */
+  /** A server that is started with only the old or only the new drives must either refuse to start or have all data. */
   async #tryAlone(): Promise<void> {
     const { cluster } = this;
     this.#restart(this.#chance.pick(['original', 'added']));
@@ -165,7 +165,10 @@ class ResizeDrill {
     await this.#allServe();
   }
 
-  /** Space is freed only if the resize asks for it, or reports the disk. */
+  /**
+   * Receives a message of the resize. The operator frees space on the full disk only if the message mentions a lack of
+   * space, or reports that disk as offline.
+   */
   #hear(message: string): void {
     this.cluster.world.note(`the operator is told: ${message}`);
     if (this.#full !== undefined && new RegExp(`space|full|${this.#full.path}\\S* is offline`).test(message))
@@ -177,7 +180,8 @@ class ResizeDrill {
       const plan = await this.#plan();
       if (plan?.stage === 'moved') return true;
       const job = await this.#ask(async ({ jobs }) => (await jobs.list())[0]);
-      // As a server does periodically: a node may have died between recording the state and the job.
+      // A node may have died after recording the state of the move but before recording its job. A server checks for
+      // this periodically, so do the same.
       if (plan?.stage === 'moving' && plan.jobId === undefined)
         await this.#moves((moves) => moves.adopt({ retriesFailed: false }));
       if (plan?.stage !== 'moving') await this.#plan({ starts: true });

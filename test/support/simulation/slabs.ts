@@ -4,7 +4,10 @@ import { Arena, type Slab } from '../../../src/shared/erasure/arena.js';
 import { TransferMemory } from '../../../src/shared/erasure/transfer-memory.js';
 import type { SimulatedProcess, World } from './world.js';
 
-/** Replacements for the methods of both classes, and a function that releases all slabs that are still held. */
+/**
+ * Returns replacements for the methods of `Arena` and `TransferMemory`, and a function that releases all buffers
+ * (slabs) that are still held.
+ */
 export function watchSlabs(world: World): {
   readonly arena: Pick<Arena, 'tryAcquire'>;
   readonly memory: Partial<TransferMemory>;

@@ -1,4 +1,7 @@
-/** The thread of a simulated drive: production's calls, each batch of which takes its time to get there and back. */
+/**
+ * The thread of a simulated drive. It runs the production code, and delays each batch of calls and its results by
+ * simulated time.
+ */
 import { AlignedMemory } from '../../../src/engine/drive/thread/parts/aligned-memory.js';
 import { Responder } from '../../../src/engine/drive/thread/responder.js';
 import type { ResponseBatch, RequestBatch, ThreadData } from '../../../src/engine/drive/messages.js';

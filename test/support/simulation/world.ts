@@ -59,7 +59,7 @@ export class World {
     return this.#eventCount;
   }
 
-  /** The same for two runs in which the same happened. */
+  /** A hash of the run's events. It is equal for two runs with the same events. */
   get traceHash(): string {
     return `${(this.#traceA >>> 0).toString(16)}${(this.#traceB >>> 0).toString(16)}`;
   }
@@ -113,7 +113,10 @@ export class World {
     }
   }
 
-  /** Goes on until the condition is met, the time is over, or (unless it is endless) nothing is left to happen. True where it is met. */
+  /**
+   * Runs events until `isDone` returns true, `limitMs` has passed, or no event is left (unless `isEndless` is set).
+   * Resolves to true if the condition was met.
+   */
   run(isDone: () => boolean, limitMs: number, { isEndless = false } = {}): Promise<boolean> {
     return new Promise((resolve, reject) => {
       let isOver = false;

@@ -14,7 +14,7 @@ function alternatives(pattern: string): string[] {
   return choices.split('|').flatMap((choice) => alternatives(pattern.replace(group, choice)));
 }
 
-it.each(Object.entries(AREAS))('the area %s names existing sources and tests', (_name, area) => {
+it.each(Object.entries(AREAS))('the mutation testing area %s lists only existing files', (_name, area) => {
   const patterns = alternatives(area.sources.source).map((text) => new RegExp(text));
   expect(patterns.filter((pattern) => !sources.some((file) => pattern.test(file)))).toEqual([]);
   const prefixes = STAGES.flatMap((stage) => area[stage]?.split(' ') ?? []);

@@ -79,12 +79,14 @@ async function tryEach(
   for (const mutant of mutants.filter(isAlive)) {
     const reaching = control.reaching(mutant.id);
     if (reaching.length === 0) continue;
-    // Quick tests cost less than the second control run that a selection of them needs.
+    // Running only some of the tests would need another run without mutants for comparison. For quick tests, it is
+    // cheaper to run all of them up to the last one that reaches the mutant.
     const tests = isQuick ? control.tests.slice(0, control.tests.indexOf(reaching.at(-1)!) + 1) : reaching;
     mutant.state = 'SURVIVED';
     let run = await runner.run(file, [mutant.id], limitMs, tests);
     if (run.outcome === 'passed') continue;
-    // A busy machine, or a test that needs an earlier one, must not count as a kill.
+    // A failure that is caused by a busy machine, or by omitting an earlier test, must not count as detecting the
+    // mutant.
     const upToFailure = tests.slice(0, tests.indexOf(run.failed?.id ?? '') + 1 || undefined);
     const isControlled = upToFailure.every((test, index) => test === control.tests[index]);
     if (run.outcome === 'timeout' || !(isControlled || passing.has(upToFailure.join()))) {
@@ -103,7 +105,10 @@ async function tryWholeFile(file: TestSpecification, mutants: readonly Sampled[]
     console.log(`IGNORED   ${file.moduleId} fails without a mutant`);
 }
 
-/** Few mutants that survive the quick tests fail a given slow one, so they run together until a test fails. */
+/**
+ * Activates all surviving mutants together until a test fails. This saves time, because few mutants that survive the
+ * quick tests fail a given slow test.
+ */
 async function tryTogether(file: TestSpecification, mutants: readonly Sampled[]): Promise<void> {
   for (let rest: readonly string[] | undefined; rest?.length !== 0 && mutants.some(isAlive);) {
     const alive = mutants.filter(isAlive);

@@ -27,7 +27,7 @@ export interface Cell extends Operation {
   readonly fault: Fault;
 }
 
-/** What the seed chooses, unless the fault does. */
+/** The options of a case. The seed chooses those that the fault does not set. */
 export interface Options {
   /** The command names a directory or prefix, instead of each file. */
   readonly isRecursive: boolean;
@@ -50,11 +50,13 @@ export interface Case extends Cell, Options {
 
 export interface Fault {
   readonly name: string;
-  /** The sizes at which the fault meets the operation; false if it does not apply. */
+  /** The file sizes with which this fault is tested for the operation, or false if the fault does not apply to it. */
   sizes(operation: Operation): readonly Size[] | false;
   /** Large files cost too much for CI, except on this route of `cp`, `mv` and `mirror`, or with this other command. */
   readonly largeInCi?: Route | Command;
-  /** Other faults reach most of the same code, so CI runs one of the smaller cases instead of every eighth. */
+  /**
+   * Other faults reach most of the same code, so CI runs only one of this fault's smaller cases instead of every 28th.
+   */
   readonly isMinor?: boolean;
   /** A round runs each of `cp`, `mv` and `mirror` on every route, instead of one of them in turn. */
   readonly isForEachCommand?: boolean;

@@ -3,7 +3,7 @@ import { isLarge, type Case } from './case.js';
 import { FROM, TO, type Subject } from './model.js';
 import type { Scene } from './scene.js';
 
-/** `subjects` are those that are still in the source. */
+/** @param subjects the files or objects to transfer that are still in the source */
 export function argumentsOf(scene: Scene, subjects: readonly Subject[]): string[] {
   const { spec, source, target, random } = scene;
   const names = subjects.map((subject) => source.argument(subject.source));
@@ -25,7 +25,7 @@ export function argumentsOf(scene: Scene, subjects: readonly Subject[]): string[
       if (isOverwriting(spec)) flags.push('--overwrite');
       return ['mirror', ...flags, source.argument(FROM), target.argument(TO)];
     case 'rm':
-      // Without a slash, the name is also a prefix of the bystander's.
+      // Without a trailing slash, the name is also a prefix of a similarly named file that must not be removed.
       return spec.isRecursive ? ['rm', '-r', '--force', ...flags, source.argument(FROM)] : ['rm', ...flags, ...names];
     case 'pipe':
       if (spec.size === 'large') flags.push('--part-size', random.fork('parts').pick(['5MiB', '5242881']));

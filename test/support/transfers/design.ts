@@ -1,6 +1,7 @@
 /**
- * Maps seeds to cases. Each round of consecutive seeds is a covering design: every fault meets every route to which it
- * applies, at each of its sizes. `cp`, `mv` and `mirror` take turns, and the seed chooses everything else.
+ * Maps seeds to test cases. Each round of consecutive seeds combines every fault with every route (such as upload or
+ * download) to which it applies, at each of its file sizes. `cp`, `mv` and `mirror` take turns, and the seed chooses
+ * everything else.
  */
 import { copies, isLarge, type Case, type Cell, type Command, type Operation, type Options } from './case.js';
 import type { Route, Size } from './case.js';
@@ -38,7 +39,7 @@ const GROUPS: readonly (readonly Operation[])[] = [
   ].map((operation) => [operation]),
 ];
 
-/** The cells that CI runs come first. */
+/** Returns one round's combinations of fault, operation and size. Those that CI runs come first. */
 function roundOf(round: number): { cells: Cell[]; ciCount: number } {
   const cells = FAULTS.flatMap((fault) => {
     let turn = new Random(fault.name).between(0, 3) + round;

@@ -139,7 +139,10 @@ async function checkVersions(scene: Scene, before: readonly Version[]): Promise<
   }
 }
 
-/** The kernel closes what a process leaves, so a leak shows as a number that grows with the number of files. */
+/**
+ * Checks for leaked connections and file descriptors. The kernel closes them when the process exits, so a leak shows
+ * only as a peak that grows with the number of files.
+ */
 function checkHandles({ spec, proxies, peakOpenFiles, problems }: Scene): void {
   if (spec.size !== 'many') return;
   const connections = Math.max(0, ...proxies.map(({ peakConnections }) => peakConnections));

@@ -1,4 +1,4 @@
-/** What the test has written, and from that, what a command may leave. */
+/** Records the files that the test has written, and derives the states in which a command may leave them. */
 import { gzipSync } from 'node:zlib';
 import { copies, hasRemoteSource, prints, type Case } from './case.js';
 import type { Random } from './random.js';

@@ -95,6 +95,9 @@ export const ADMIN_ROUTES = TABLE.trim()
     };
   });
 
-/** Their actions depend on whose credentials or which job they concern; the tests of those calls cover them. */
+/**
+ * Routes whose required actions depend on whose credentials or which job the request concerns. The tests of those calls
+ * cover them.
+ */
 export const DEPENDENT_ROUTES =
   /^(?:accountinfo|mts\/(?:permissions|folders|jobs.*)|revoke-tokens\/|.*(?:service-account|access-key).*)$/;

@@ -5,9 +5,9 @@ import { S3 } from '../policy/oracle.js';
 export interface Policies {
   readonly user: readonly ReferenceStatement[];
   readonly group: readonly ReferenceStatement[];
-  /** Of the user's access key and temporary credentials. */
+  /** The session policy of the user's access key and temporary credentials. */
   readonly session: readonly ReferenceStatement[];
-  /** Of the bucket `docs`. */
+  /** The bucket policy of `docs`. */
   readonly bucket: readonly ReferenceStatement[];
 }
 

@@ -23,9 +23,12 @@ export interface Call {
   /** The fields of a form upload, which replace the headers. */
   readonly form?: Readonly<Record<string, string>>;
   readonly needs: readonly Need[];
-  /** Without one of the needs, the response may succeed but lacks this text. */
+  /**
+   * Text that the response contains only if the requester has every permission in `needs`. Otherwise the request may
+   * still succeed, but without this text.
+   */
   readonly reveals?: string;
-  /** One of the needs suffices. */
+  /** Any one of the permissions in `needs` suffices. */
   readonly isAny?: boolean;
   /** The root user first creates an upload with these headers. Its ID replaces `UPLOAD` in the target. */
   readonly upload?: Readonly<Record<string, string>>;
@@ -59,7 +62,7 @@ const onBucket =
   ({ bucket }) => ({
     method,
     target: `/${bucket}${query && '?'}${query}`,
-    // An authorized request then fails without an effect.
+    // With a malformed body, an authorized request fails without changing anything.
     ...(method === 'PUT' && { body: 'malformed' }),
     needs: [need(names, { bucket, key: '' }, context)],
   });
@@ -133,7 +136,7 @@ const listing = (query: string, names: string, prefix: string): Build =>
 
 interface ObjectOptions extends Pick<Call, 'headers' | 'body' | 'upload' | 'isRetained'> {
   readonly context?: Context;
-  /** The actions have the key s3:ExistingObjectTag. */
+  /** True if the operation's actions support the condition key s3:ExistingObjectTag. */
   readonly seesTags?: boolean;
   readonly isOfVersion?: boolean;
 }

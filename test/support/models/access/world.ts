@@ -161,7 +161,7 @@ export class World {
   }
 }
 
-/** A policy needs a statement. */
+/** A statement that grants nothing the tests request. It stands in for an empty policy, which is invalid. */
 export const NOTHING: ReferenceStatement = {
   Effect: 'Allow',
   Action: ['s3:GetObject'],

@@ -1,4 +1,4 @@
-/** What a bucket keeps, modelled as simply as possible: the reference for a store, or of a server. */
+/** The simplest possible model of a bucket's contents. Tests compare a store or a server with it. */
 import type { LegalHold, Retention, Tag, Versioning } from '../../../../src/shared/bucket/index.js';
 import type { ManualClock } from '../../doubles/manual-clock.js';
 
@@ -48,7 +48,10 @@ export class Model {
     this.keys.set(key, this.versionsOf(key).filter(isKept));
   }
 
-  /** A clock that is ahead ends no retention. */
+  /**
+   * Retention ends only when both the clock and the true time have passed it, so a clock that is ahead cannot end it
+   * early.
+   */
   isRetained({ retention }: ModelVersion, mayBypass: boolean): boolean {
     const nowMs = Math.min(this.clock.now(), this.clock.rightMs);
     return retention !== undefined && retention.untilMs >= nowMs && !(retention.mode === 'GOVERNANCE' && mayBypass);
@@ -63,7 +66,7 @@ export class Model {
     this.keys.set(key, [version, ...this.versionsOf(key).filter(({ id }) => id !== version.id)]);
   }
 
-  /** What is new is never older than what is there, even where the clock was set back. */
+  /** The time of a new version. It is never before that of an existing version, even if the clock was set back. */
   #newMs(): number {
     return (this.#newestMs = Math.max(this.#newestMs, this.clock.now()));
   }

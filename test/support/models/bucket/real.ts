@@ -1,4 +1,7 @@
-/** What a sequence of steps is applied to: a bucket of a store (store-bucket.ts), or of a server beside MinIO. */
+/**
+ * The interface of the real bucket that a sequence of test steps runs on. It is either a bucket of a store
+ * (store-bucket.ts) or a bucket of a server that is compared with MinIO.
+ */
 import type { LegalHold, LifecycleRule, Retention, Tag, Versioning } from '../../../../src/shared/bucket/index.js';
 
 export interface KeptVersion {
@@ -10,7 +13,7 @@ export interface KeptVersion {
   readonly legalHold?: LegalHold | undefined;
 }
 
-/** `locked` where a lock forbids it. */
+/** `locked` means that object lock forbids the operation. */
 export type ModelResponse = 'done' | 'locked';
 
 export interface RealBucket {

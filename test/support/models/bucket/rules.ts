@@ -40,7 +40,7 @@ export function rulesOf(days: fc.Arbitrary<number>): fc.Arbitrary<LifecycleRule[
   return fc.array(rule, { minLength: 1, maxLength: 2 }).map((rules) => rules.map((one, i) => ({ ...one, id: `${i}` })));
 }
 
-/** The same rules for what begins with a prefix. */
+/** Returns the same rules, restricted to the keys below `prefix`. */
 export function below(prefix: string, rules: readonly LifecycleRule[]): LifecycleRule[] {
   return rules.map((rule) => ({ ...rule, filter: { ...rule.filter, prefix: prefix + (rule.filter.prefix ?? '') } }));
 }

@@ -1,6 +1,7 @@
 /**
- * What can happen to a bucket and its model alike. A new kind of step is one more function here and a row in `steps`: it asks the bucket,
- * compares the answer with what the model expects, and changes the model.
+ * The operations that are applied to both a real bucket and its model. To add one, write a function here and add a row
+ * to `steps`. The function sends the request to the bucket, compares the response with what the model expects, and
+ * updates the model.
  */
 import fc from 'fast-check';
 import { expect } from 'vitest';
@@ -120,7 +121,9 @@ const expire = rulesOf(days).map((rules) =>
 
 const pass = days.map((many) => step(`${many} days pass`, (model) => Promise.resolve(model.clock.pass(many * DAY_MS))));
 
-/** What is written gets the time of a clock that is wrong by so many days. */
+/**
+ * A step that sets the clock wrong by one of the given numbers of days. Later writes get their time from that clock.
+ */
 const setClock = (...offs: readonly number[]): fc.Arbitrary<Step> =>
   fc
     .constantFrom(...offs)

@@ -130,7 +130,7 @@ const CONDITIONS: readonly (readonly [key: string, operators: string[], values: 
 
 export interface Policies {
   readonly identity: readonly ReferenceStatement[];
-  /** Of the bucket `docs`. */
+  /** The bucket policy of `docs`. */
   readonly bucket: readonly ReferenceStatement[];
 }
 

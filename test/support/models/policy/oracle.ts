@@ -22,14 +22,14 @@ export interface Need {
   readonly awsActions: readonly string[];
   readonly bucket: string;
   readonly key: string;
-  /** The object whose ACL a bucket action stands for. */
+  /** For an object ACL request, which is authorized with a bucket action: the key of the object. */
   readonly aclKey?: string;
   readonly context: Context;
 }
 
 type Statements = readonly ReferenceStatement[];
 
-/** An Allow for an action in the list also grants the action that names the list. */
+/** Maps an action to other actions whose Allow also grants it. */
 const GRANTED_BY: Readonly<Record<string, readonly string[]>> = {
   's3:GetObject': ['s3:GetObjectVersion'],
   's3:ListBucketVersions': ['s3:ListBucket'],
@@ -54,7 +54,7 @@ function isOnResource(statement: ReferenceStatement, { action, bucket, key, aclK
 /** AWS's decision, with the intended differences that grant more. */
 export function awsAllows(statements: Statements, need: Need): boolean {
   const { action, awsActions, context } = need;
-  // A Deny of the action that stands in for AWS's applies too.
+  // If MinIO checks another action than AWS does, a Deny of MinIO's action applies too.
   return [...awsActions, ...(action === 's3:HeadBucket' ? [] : [action])].every((needed) =>
     isAllowed(statements, (statement) => {
       const others = statement.Action ? [action, ...((statement.Effect === 'Allow' && GRANTED_BY[action]) || [])] : [];

@@ -92,7 +92,10 @@ function isInNetwork(address: string, network: string): boolean {
   return bitsOf(address).startsWith(bitsOf(base).slice(0, bits));
 }
 
-/** The conditions in the terms that the reference evaluator knows, or undefined if one of the others is not met. */
+/**
+ * Rewrites the conditions into operators that the reference evaluator knows. IP address conditions are evaluated here:
+ * the result is undefined if one of them is not met.
+ */
 function plainConditions({ Effect, Condition = {} }: ReferenceStatement, context: Context): Conditions[] | undefined {
   const plain: Conditions[] = [];
   for (const [operator, keys] of Object.entries(Condition))

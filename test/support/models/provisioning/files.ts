@@ -80,7 +80,10 @@ function settingsOf(random: Random, name: string, isMts: boolean): Entry {
   return { ...settings, objectLock: { ObjectLockEnabled: 'Enabled', ...(random.chance(0.7) && { Rule }) } };
 }
 
-/** A valid file for a server in this state. Some files change little, because few changes need no hold. */
+/**
+ * Generates a valid file for a server in this state. Some files change little, so that the tests also cover changes
+ * that are applied without a temporary deny-all policy (a hold).
+ */
 export function generateFile(random: Random, state: State, isMts: boolean): State {
   const file = emptyState();
   const share = random.pick([0.3, 0.6, 0.9]);
@@ -171,7 +174,10 @@ export function applied(before: State, file: State, prunes: boolean): State {
 
 type Credentials = readonly [accessKey: string, secretKey: string];
 
-/** Whether credentials may read a key. An empty access key is anonymous. MinIO applies bucket policies only to those. */
+/**
+ * Whether the credentials may read an object. An empty access key means an anonymous request. MinIO applies bucket
+ * policies only to anonymous requests.
+ */
 export function mayRead(state: State, [accessKey, secretKey]: Credentials, key: string, isMts: boolean): boolean {
   const effects = (...holders: readonly (Entry | undefined)[]): string[] =>
     holders
@@ -199,7 +205,7 @@ export function mayRead(state: State, [accessKey, secretKey]: Credentials, key: 
 
 export type Probe = readonly [Credentials, key: string];
 
-/** Every key with every pair of credentials of these states. */
+/** Returns every combination of an object key with credentials that exist in one of these states. */
 export function probesOf(...states: readonly State[]): Probe[] {
   const accounts = states.flatMap(({ users, accessKeys }) => Object.entries({ ...users, ...accessKeys }));
   const all = new Map(

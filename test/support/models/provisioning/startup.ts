@@ -1,4 +1,7 @@
-/** A model of `mts apply` and of a start with a provisioning file, in which every grant is a fact. It shares no code with mts. */
+/**
+ * A model of `mts apply` and of a server start with a provisioning file. It represents each grant as a statement that
+ * is true or false, such as `ann in team` (see `FACTS`). It shares no code with mts.
+ */
 
 export const USERS = ['ann', 'bob'] as const;
 /** The access key belongs to ann. */
@@ -29,7 +32,10 @@ export interface Content {
   readonly tag: string;
 }
 
-/** What the server refuses: an unknown policy of a holder, an unknown member or tier, a late expiration, and encryption. */
+/**
+ * Mistakes in a file that the server refuses: an unknown policy for a user or group, an unknown member or tier, an
+ * access key that expires too late, and bucket encryption.
+ */
 export const FLAWS = [...USERS, 'team', 'member', 'tier', 'expiration', 'encryption'] as const;
 
 const subjectOf = (fact: string): string => fact.split(' ')[0]!;
@@ -142,7 +148,9 @@ export class Model {
     return [...new Set(names.map((name) => (name === 'anonymous' ? 'data' : name)))].sort();
   }
 
-  /** The file without what a start declines and what the server refuses. */
+  /**
+   * Returns the part of the file that takes effect at server start, without the changes that are skipped or refused.
+   */
   accepted(file: Content): Content {
     const secrets = new Map<string, string>();
     for (const account of ACCOUNTS) {
@@ -152,7 +160,8 @@ export class Model {
       const isImpossible = account === KEY && !current && (!secrets.has('ann') || file.flaws.has('expiration'));
       if (secret !== undefined && !isImpossible) secrets.set(account, secret);
     }
-    // The unknown policy of a list may be meant as a Deny, so that list only takes away.
+    // An unknown policy in the list of a user or group may be meant as a Deny. Such a list therefore only removes
+    // permissions, and grants none.
     const isWithheld = (fact: string): boolean =>
       file.flaws.has(subjectOf(fact)) &&
       / (has|lacks) /.test(fact) &&

@@ -129,7 +129,8 @@ function afterCopy(kind: Change, sizes: Fault['sizes']): Fault {
     mustSucceed: false,
     arm: (scene) => {
       scene.rules.push((exchange) => {
-        // As MinIO does. Only a request just before the DELETE protects the new object.
+        // Ignore If-Match on DELETE, as MinIO does. Only a check just before the DELETE can then protect the new
+        // object.
         if (exchange.kind === 'delete') return { editRequest: (_, headers) => delete headers['if-match'] };
         const subject = scene.subjectOf(exchange);
         const isLast = scene.spec.route === 'download' ? exchange.kind === 'get' : isCommit(exchange);
@@ -187,7 +188,7 @@ export const CHANGE_FAULTS: readonly Fault[] = [
           subject.isSelected = false;
         }
       };
-      // The listings that only look for a name have one entry.
+      // Skip listings with max-keys=1, which only check whether a name exists.
       scene.rules.push(
         ({ kind, query }) =>
           kind === 'list' && query['max-keys'] !== '1' && scene.isFirst(kind) && { beforeResponse: rewriteAll },

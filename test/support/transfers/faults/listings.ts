@@ -7,7 +7,10 @@ import { errorResponse } from './moments.js';
 
 const TOKEN = 'continuation-token';
 
-/** `mirror` on two routes that list a source and one that lists a target, and the other recursive commands on one. */
+/**
+ * The operations that get listing faults: `mirror` on two routes that list a source and on one that lists a target, and
+ * `mv` and `rm` on the download route.
+ */
 const lists = ({ command, route }: Operation): boolean =>
   command === 'mirror'
     ? ['download', 'relay', 'upload'].includes(route)

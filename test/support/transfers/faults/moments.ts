@@ -23,8 +23,8 @@ export function anywhere(scene: Scene, { key }: Exchange): BodyFault['at'] {
 }
 
 /**
- * Runs `action` while the largest subject is incomplete. The rest of the command proceeds first, so that a large transfer
- * has finished parts. `damage` applies to the held request afterwards.
+ * Runs `action` while the transfer of the largest file is incomplete. The rest of the command proceeds first, so that a
+ * large transfer has finished parts. `damage` applies to the held request afterwards.
  */
 export function midway(scene: Scene, action: () => Promise<void>, damage?: 'cut'): void {
   const { spec, largest, random } = scene;

@@ -46,7 +46,7 @@ function corruptDownload(layout: Layout, sizes: readonly Size[]): Fault {
 /** Longer than the retries of a single request. */
 const OUTAGE_MS = 7000;
 
-/** Begins at a request for an object, once the server has responded to another request. */
+/** An outage that begins at a request for an object, once the server has responded to another request. */
 function outage(name: string, isRefusing: boolean): Fault {
   return {
     name,
@@ -128,7 +128,8 @@ export const NETWORK_FAULTS: readonly Fault[] = [
       copies(cell) && random.chance(0.4) ? { flags: ['--no-overwrite'], hasOldTarget: false } : {},
     mustSucceed: true,
     arm: (scene) => {
-      // Not that of CreateMultipartUpload: the client would never learn the ID of the upload.
+      // The response to CreateMultipartUpload is never dropped, because the client would then never learn the upload
+      // ID.
       scene.rules.push(
         (exchange) =>
           (isUpload(exchange) || isCommit(exchange) || isRemoval(exchange)) &&

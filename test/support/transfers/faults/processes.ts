@@ -9,7 +9,10 @@ import { Directory, MIB } from '../stores.js';
 import { change } from './changes.js';
 import { midway } from './moments.js';
 
-/** Each process in such a namespace has the same ID, as in containers. */
+/**
+ * A command prefix that gives each command its own PID namespace, so that all have the same process ID, as in
+ * containers.
+ */
 const CONTAINER = ['unshare', '--pid', '--fork', '--kill-child'];
 /** A second command may wait for the first, which therefore continues after this time. */
 const RIVAL_WAIT_MS = 5000;

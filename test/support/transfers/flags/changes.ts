@@ -12,7 +12,10 @@ interface Effect {
   readonly changed: readonly string[];
 }
 
-/** The model. The names in `blocked` cannot be written, or with --backup-dir cannot be backed up. */
+/**
+ * Computes the expected effect of the command. The names in `blocked` cannot be written, or with --backup-dir cannot be
+ * backed up.
+ */
 function effectOf(
   { spec: { command }, filter }: Trees,
   args: readonly string[],
@@ -81,7 +84,7 @@ export async function checkChanges(trees: Trees): Promise<void> {
   const run = (words: readonly string[]): Promise<Outcome> =>
     args.includes('--copy-links') ? trees.withLinks(() => trees.run(words)) : trees.run(words);
   const check = ({ status, summary, cli }: Outcome, { counts }: Effect): void => {
-    // Cycles count as skipped.
+    // Cycles of symbolic links count as skipped.
     const skipped = args.includes('--copy-links') ? summary['skipped'] : counts.skipped;
     expect({ status, ...summary }, String(cli)).toMatchObject({
       status: Math.min(1, counts.failed),
@@ -94,7 +97,7 @@ export async function checkChanges(trees: Trees): Promise<void> {
   const written = isBackup ? 'old' : 'copy';
   const passesDirectories =
     target instanceof Directory && (args.includes('--no-overwrite') || args.includes('--remove'));
-  // A backup takes another name if a directory has its own.
+  // A directory cannot block a backup, because the backup then gets another name.
   const mayBlock = isBackup ? !(target instanceof Directory) : spec.command !== 'rm' && !passesDirectories;
   const blocked = effectOf(trees, args, before, [])
     .changed.filter((name) => !(`${written}/${name}` in before) && (!isBackup || `copy/${name}` in before))

@@ -81,7 +81,7 @@ export class Trees implements AsyncDisposable {
 
   async state(): Promise<State> {
     const entries = [...(await this.source.snapshot()), ...(await this.target.snapshot())];
-    // A further backup of a name has a time and a digest in its own.
+    // A second backup of the same file has a time and a digest in its name. Remove both for the comparison.
     return Object.fromEntries(
       entries.map(([name, content]) => [name.replace(/\.~\d{8}T\d{6}Z-\w{8}~$/, '.~'), describe(content)]),
     );
