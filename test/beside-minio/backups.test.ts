@@ -1,5 +1,5 @@
 /**
- * Copies and histories with MinIO as the target.
+ * Runs the shared backup tests of test/support/backups with MinIO as the target.
  * @module-tag exhaustive
  */
 import { afterAll, beforeAll, describe } from 'vitest';

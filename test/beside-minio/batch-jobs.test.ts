@@ -34,7 +34,7 @@ interface Server {
 const folder = temporaryFolder('batch-jobs');
 let mts: Server;
 let minio: Server;
-/** The other server of every job. */
+/** The remote server of every batch job. */
 let other: Server;
 
 async function start(name: string, launch: { program?: string }): Promise<Server> {
@@ -127,7 +127,7 @@ async function play(server: Server, seed: number, scenario: Scenario): Promise<R
   const rounds: Round[] = [];
   const settle = async (): Promise<void> => {
     if (kind !== 'expire') return;
-    // Both servers replicate in the background. This write follows what they have queued.
+    // Both servers replicate in the background. This write is queued after their pending replications.
     await apply(source, [{ action: 'put', key: 'z', body: 'one', label: 'red', checksum: undefined }]);
     const ids = idsOf(await contentsOf(source));
     await expect.poll(async () => idsOf(await contentsOf(target)), SOON).toEqual(expect.arrayContaining(ids));
@@ -147,8 +147,9 @@ const idsOf = (contents: Contents): string[] =>
   Object.entries(contents).flatMap(([key, versions]) => versions.map(({ id }) => `${key} ${id}`));
 
 /**
- * Without IDs, and without what MinIO gets wrong: it repeats unchanged objects, removes the delete markers of an earlier
- * push, and drops tags in a pull. Markers and tags are compared with the source instead.
+ * The versions of each key, without version IDs and without the parts that MinIO gets wrong: MinIO copies unchanged
+ * objects again, removes the delete markers of an earlier push, and drops tags in a pull. Delete markers and tags are
+ * compared with the source instead.
  */
 function histories(contents: Contents, depth = Infinity): Record<string, string[]> {
   return Object.fromEntries(

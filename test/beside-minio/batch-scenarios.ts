@@ -50,7 +50,7 @@ const scenario = fc.record({
   /** Written before versioning is enabled. */
   earlyOnSource: writes(2),
   earlyOnTarget: writes(0),
-  /** The job runs after each. */
+  /** Rounds of writes to the source. The batch job runs after each round. */
   rounds: fc.array(writes(4), { minLength: 2, maxLength: 3 }),
 });
 
@@ -73,7 +73,7 @@ export function scenarioOf(seed: number): Scenario {
     isTargetVersioned: isTargetVersioned || kind === 'expire' || (type === 'minio' && sourceVersioning !== 'never'),
     // MinIO inverts the filters of a pull, and with a filter it pushes noncurrent versions over the current one.
     filter: kind === 'push' && type === 'minio' ? filter : {},
-    // MinIO's pull finds nothing below a slash, and its expire job matches names with the slash.
+    // With a leading slash in the prefix, MinIO's pull finds nothing, and its expire job matches names with the slash.
     prefix: prefix === '/logs/' && kind !== 'push' ? 'logs/' : prefix,
   };
 }
@@ -111,7 +111,7 @@ export interface Stored {
   readonly checksum?: string | undefined;
 }
 
-/** By key, newest first. */
+/** The versions of each key, newest first. */
 export type Contents = Record<string, Stored[]>;
 
 export async function contentsOf({ s3, name: Bucket }: Bucket, Prefix = ''): Promise<Contents> {

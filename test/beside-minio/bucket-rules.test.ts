@@ -1,4 +1,4 @@
-/** Locks and rules that one server set are in force under the other. */
+/** Object locks and bucket rules that were set under mts are enforced by MinIO on the same drives, and vice versa. */
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 

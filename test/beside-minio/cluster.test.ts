@@ -15,7 +15,7 @@ import { until } from '../support/wait.js';
 
 const SCHEDULES = [401, 402, 403, 404, 405, 406];
 const OBJECTS = 1500;
-/** From nothing to several stripes; most are kept inside their metadata. */
+/** Sizes range from empty to over one erasure block. Most objects are small enough to be stored inline in xl.meta. */
 const bodyOf = (index: number): Buffer =>
   Buffer.alloc(index % 50 === 0 ? 1_200_000 + index : (index * 37) % 5000, `${index}.`);
 const keyOf = (index: number): string => `${index % 40}/${index}`;

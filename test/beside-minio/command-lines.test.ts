@@ -1,6 +1,6 @@
 // @module-tag exhaustive
 /**
- * mc and mts do the same command lines, each on a real MinIO of its own, and mc once more on a server of mts:
+ * mc and mts run the same command lines, each against its own real MinIO. mc also runs them against an mts server:
  *
  *     MTS_MINIO=/path/to/minio MTS_MC=/path/to/mc npx vitest run --project beside-minio test/beside-minio/command-lines.test.ts
  */

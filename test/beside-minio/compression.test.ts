@@ -35,7 +35,7 @@ interface Expected {
   readonly etag: string | undefined;
 }
 
-/** Lines that differ, and in large ones a stretch that does not shrink. */
+/** Compressible text of varied lines. Above 2 MiB, it includes a stretch of random, incompressible bytes. */
 function textOf(size: number, seed: string): Buffer {
   const line = (i: number): string => `${seed} ${(i * 7919) % 10_007}: this is what happened then, in so many words\n`;
   const lines = Buffer.from(Array.from({ length: 2000 }, (_, i) => line(i)).join(''));
@@ -133,7 +133,7 @@ it("MinIO and mts read, copy and resume each other's compressed data, and MinIO 
     expect(looked.filter(({ before }) => before.color !== 'green')).toEqual([]);
     if (turn < 2) await write(s3, expected, `turn ${turn}`);
 
-    // One upload of each server and kind, which the other goes on with and completes.
+    // Each server starts one multipart upload of each kind, which the other server continues and completes.
     for (const kind of Object.keys(KINDS) as Kind[]) {
       const Key = `shared ${turn - (turn % 2)} ${kind}.txt`;
       if (turn % 2 === 0) {

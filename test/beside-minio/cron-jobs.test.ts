@@ -17,7 +17,7 @@ const OLD = [
 ];
 const NEW = ['dumps/2020-01-03/db.sql', 'dumps/2020-01-04/db.sql', 'daily/shop_03.dump', 'site/img/new.png'];
 
-/** Each runs under `bash -e` with a bucket in $B. The directory `files` has an old and a new file. */
+/** Each job runs under `bash -e` with a bucket in $B. The directory `files` has an old and a new file. */
 const JOBS: Readonly<Record<string, string>> = {
   'takes a snapshot of a mirror, and keeps the last two entries of a JSON listing': `
     mc mirror --quiet --overwrite --remove $B/site $B/latest

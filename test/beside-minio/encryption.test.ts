@@ -125,7 +125,7 @@ it.skipIf(KES === undefined)(
 );
 
 async function takeTurns(keys: Readonly<Record<string, string>>): Promise<void> {
-  // The certificate is not made for the address.
+  // The test certificate does not match the servers' address.
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
   onTestFinished(() => void vi.unstubAllEnvs());
   using folder = temporaryFolder('sealed');

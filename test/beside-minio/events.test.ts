@@ -18,7 +18,7 @@ import { startMinio, startMts } from './servers.js';
 const BUCKET = 'watched';
 const ARN = 'arn:minio:sqs::primary:webhook';
 
-it("MinIO and mts take over each other's notification rules and events", async () => {
+it('MinIO and mts each send events according to the notification rules that the other stored on the same drives', async () => {
   using folder = temporaryFolder('events-beside-minio');
   await using web = await WebhookReceiver.start();
   const deployment = {
@@ -57,7 +57,7 @@ it("MinIO and mts take over each other's notification rules and events", async (
       }),
     );
 
-  // A target takes effect after a restart.
+  // A new notification target takes effect only after a restart.
   const first = await startMts(deployment);
   await first.mts(
     'admin',

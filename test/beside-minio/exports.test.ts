@@ -86,7 +86,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
     }
   });
 
-  it('exchanges its configuration with mts, except settings that it lacks', async () => {
+  it('exchanges configuration exports with mts, and the import of a setting that MinIO lacks is refused', async () => {
     const of = ({ s3 }: TestSite): Configuration => new Configuration(s3);
     // MinIO shows the region only after a restart, and old releases are healthy before they have loaded it.
     const restart = async (site: TestSite): Promise<void> => {
@@ -119,7 +119,7 @@ describe.each(RELEASES)('MinIO $date', ({ program, date }) => {
     });
 
   if (date < '2024')
-    it('is sent no lifecycle rule whose size condition it would ignore', async () => {
+    it('does not receive a bucket import that has a lifecycle rule with a size condition, which this release would ignore', async () => {
       await next.s3.createBucket('sized');
       const filter = '<And><Prefix>a</Prefix><ObjectSizeLessThan>9</ObjectSizeLessThan></And>';
       await next.setSetting('lifecycle', lifecycle(filter), 'sized');

@@ -51,7 +51,7 @@ function* missingFlags(words: readonly string[], env: NodeJS.ProcessEnv): Genera
   for (const flag of flags) if (!flagsOf(command).includes(flag)) yield [[...words], flag];
 }
 
-test("each of mc's flags is defined, or refused with the reason", () => {
+test('mts defines each flag of mc, or refuses the flag with a documented reason', () => {
   using home = temporaryFolder('flags');
   const env = { PATH: process.env['PATH'], HOME: home.toString() };
   const manual = read('docs/mc-compatibility.md').split('\n');

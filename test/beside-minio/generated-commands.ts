@@ -38,7 +38,7 @@ function tree(pick: Pick): TreeFile[] {
   }));
 }
 
-/** Every line of one scenario works on the result of the line before it. */
+/** Each command line of a scenario works on the result of the previous command line. */
 function linesOf(kind: Kind, files: readonly TreeFile[], pick: Pick): string[][] {
   const file = (): string => pick(files).name;
   const folder = (): string => pick(['keep', 'keep/', 'daily', 'daily/']);

@@ -1,4 +1,7 @@
-/** Users, groups, policies and access keys that one server makes, and what they may do under the other on the same drives. */
+/**
+ * Users, groups, policies and access keys that one server creates, and their permissions when the other server serves
+ * the same drives.
+ */
 import { join } from 'node:path';
 import {
   CreateBucketCommand,

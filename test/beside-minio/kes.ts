@@ -16,7 +16,7 @@ export interface RealKes extends AsyncDisposable {
   readonly env: Readonly<Record<string, string>>;
 }
 
-/** Keeps its keys in the folder. */
+/** Starts a KES server that stores its keys in `folder`. */
 export async function startKes(program: string, folder: string): Promise<RealKes> {
   const port = await reservePort();
   const at = (name: string): string => join(folder, name);
@@ -30,7 +30,7 @@ export async function startKes(program: string, folder: string): Promise<RealKes
     tls: { cert: at('kes.crt'), key: at('kes.key') },
     keystore: { fs: { path: at('keys') } },
   };
-  // JSON is YAML.
+  // JSON is valid YAML, so KES can read this file.
   writeFileSync(at('kes.yml'), JSON.stringify(config));
   const child = spawn(program, ['server', '--config', at('kes.yml')], { stdio: 'ignore' });
   while (!(await isListening(port))) await sleep(50);

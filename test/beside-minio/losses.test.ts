@@ -1,6 +1,6 @@
 /**
- * MinIO lives on the drives first, through outages, kills and a full disk. The list of losses must then be exact, and a
- * resize must end with every other version intact.
+ * MinIO serves the drives first, through outages, kills and a full disk. `mts cluster losses` must then list exactly
+ * the unreadable versions, and a resize must end with every other version intact.
  */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
@@ -60,7 +60,10 @@ async function resizeStep(server: ServerProcess, words: string): Promise<ResizeO
 }
 
 class History {
-  /** By `BUCKET/KEY`: the current versions that MinIO has acknowledged. A key leaves it when a change is sent. */
+  /**
+   * By `BUCKET/KEY`: the current versions that MinIO has acknowledged. An entry is removed as soon as a request that
+   * changes its key is sent.
+   */
   readonly acknowledged = new Map<string, Version>();
   /** By `BUCKET/KEY VERSION`: the data of the acknowledged versions, including the noncurrent ones. */
   readonly contents = new Map<string, { readonly version: Version; readonly body: Buffer }>();
@@ -186,7 +189,7 @@ it.each(SEEDS)(
       writeFileSync(join(drive, victims[1]!, 'xl.meta'), 'damaged');
     }
 
-    /** Checks the list, then follows its advice. */
+    /** Checks the output of `cluster losses`, then uploads each lost object again and acknowledges the loss. */
     const settleLosses = async (server: ServerProcess): Promise<void> => {
       const listed = await runOn(server, 'cluster losses --keys a');
       const client = clientOf(server);
@@ -209,7 +212,7 @@ it.each(SEEDS)(
       }
     };
 
-    // With an even seed, the move is the first to meet what MinIO left behind.
+    // With an even seed, the resize moves the data without a prior heal, so it meets the damage that MinIO left.
     const healsFirst = seed % 2 === 1;
     using newFolder = temporaryFolder('minio-losses-new');
     const target = join(String(newFolder), `n{1...${history.pick([4, 6])}}`);
@@ -225,7 +228,7 @@ it.each(SEEDS)(
     const fillDisk = (): boolean =>
       spawnSync('mount', ['-o', `remount,size=${usedBytes() + 16_384}`, disk]).status === 0;
     if (seed % 4 < 2) await until(fillDisk);
-    // A refusal has to name its remedy.
+    // If the resize refuses to start, its message must say how to fix the problem.
     const start = `--start --allow-lower-tolerance a ${target}`;
     const { problems = [] } = await resizeStep(mts, start);
     if (problems.length > 0) {
@@ -243,7 +246,7 @@ it.each(SEEDS)(
       return stageOf();
     };
     if (!healsFirst) {
-      // No plan reads the data. The move stops for the damaged versions, and lists them.
+      // Planning a resize does not read object data. The move then fails on the damaged versions, and lists them.
       expect(await move()).toBe('failed');
       await settleLosses(both);
     }

@@ -113,12 +113,15 @@ export class MessyDeployment {
     }
   }
 
-  /** Accepts the two kinds of writes that MinIO undoes by itself, of which the guide warns. */
+  /**
+   * Updates `expected` for the two kinds of writes that MinIO undoes by itself: tag changes and re-created folder
+   * objects. The migration guide warns of both.
+   */
   async adoptLosses(minio: Member): Promise<void> {
     if (this.#replacedOnMinio.size + this.#foldersDeletedOnMinio.size === 0) return;
     for (const [path, found] of await this.read(minio)) {
       const expected = this.expected.get(path);
-      // When MinIO has replicated a version, it stores the tags that the version had at the start.
+      // After replicating a version, MinIO stores the tags that the version had when its replication began.
       if (expected && found && this.#replacedOnMinio.get(path)?.includes(found.tag)) expected.tag = found.tag;
       if (found === undefined && this.#foldersDeletedOnMinio.has(path)) this.expected.set(path, undefined);
     }
@@ -126,7 +129,7 @@ export class MessyDeployment {
     this.#foldersDeletedOnMinio.clear();
   }
 
-  /** What a site holds itself, in the form of `expected`. */
+  /** Reads the objects that a site stores itself, without proxying to its peer, in the form of `expected`. */
   async read(site: Member): Promise<MessyDeployment['expected']> {
     const found: MessyDeployment['expected'] = new Map();
     for (const path of this.expected.keys()) {

@@ -18,7 +18,7 @@ export const STEPS = new Map(
   }),
 );
 
-/** Follows the remedies of `verify` that pipe one command into another. */
+/** Runs the fixes suggested by `verify` that pipe one mts command into another. */
 export async function followPipes(remedies: string, aliases: Record<string, string>): Promise<void> {
   for (const [, from = '', to = ''] of remedies.matchAll(/run "mts (.+) \| mts (.+)"/g)) {
     const { stdout } = await runMts(from.split(' '), aliases);

@@ -13,7 +13,10 @@ import { MINIO } from './servers.js';
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(1, 20) }, (_, index) => FIRST_SEED + index);
 const COMPARISONS_MAX = 6;
-/** Each step begins with a burst. Slower writes continue until it ends, or until its first comparison does. */
+/**
+ * Each step of the guide begins with a burst of this many writes. Slower writes continue until the step ends, or until
+ * its first run of `verify` ends.
+ */
 const BURST_WRITES = 15;
 
 class Operator {
@@ -101,7 +104,8 @@ it.concurrent.each(SEEDS)(
       await expectEverything(old);
       await deployment.changeUser(old);
       await underWrites(old, '4. Compare');
-      // A removal of tags that were set on mts needs a repair, and may have come after the comparison of its key.
+      // Removing tags that were set on mts needs a repair. Such a removal may have come after its key was compared, so
+      // compare again.
       await operator.follow('4. Compare');
       await expectEverything(next);
       await vi.waitFor(

@@ -58,7 +58,7 @@ it.each([false, true])(
   },
 );
 
-it('mirror replaces a directory with a file only once its objects are removed, because the file would hide them', async () => {
+it('after the directory a became a file, mirror copies the file only once the objects below a/ are removed, because MinIO would no longer list them', async () => {
   using programs = new Programs({ m: address() });
   await programs.shell('mkdir -p docs/a; echo x | tee docs/a/b docs/a.txt');
   for (const line of ['mb m/reversed', 'mirror docs m/reversed']) await programs.ok(`mts ${line}`);
@@ -76,14 +76,17 @@ it('mirror replaces a directory with a file only once its objects are removed, b
 it.each([
   ['a', 'a/b'],
   ['c/d', 'c'],
-])('mv keeps its source if the key %s exists, and MinIO would not list it beside %s', async (present, key) => {
-  using programs = new Programs({ m: address() });
-  await programs.shell('echo x > file');
-  for (const line of ['mb --ignore-existing m/moved', `cp file m/moved/${present}`]) await programs.ok(`mts ${line}`);
-  await programs.shell(`mkdir -p "tree/$(dirname ${key})"; mv file tree/${key}`);
-  expect(await programs.run('mts', 'mv', '-r', 'tree/', 'm/moved/')).toMatchObject({ code: 1 });
-  expect(await programs.shell(`cat tree/${key}`)).toBe('x\n');
-});
+])(
+  'mv fails and keeps its source file if the key %s exists and the target key is %s, because MinIO would not list both',
+  async (present, key) => {
+    using programs = new Programs({ m: address() });
+    await programs.shell('echo x > file');
+    for (const line of ['mb --ignore-existing m/moved', `cp file m/moved/${present}`]) await programs.ok(`mts ${line}`);
+    await programs.shell(`mkdir -p "tree/$(dirname ${key})"; mv file tree/${key}`);
+    expect(await programs.run('mts', 'mv', '-r', 'tree/', 'm/moved/')).toMatchObject({ code: 1 });
+    expect(await programs.shell(`cat tree/${key}`)).toBe('x\n');
+  },
+);
 
 it('mirror can create small, multipart and folder objects on MinIO with If-None-Match, also over a delete marker', async () => {
   using programs = new Programs({ m: address() });

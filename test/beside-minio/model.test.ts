@@ -1,7 +1,7 @@
 // @module-tag exhaustive
 /**
- * The random steps that a bucket of mts and its model agree on (test/engine/store/model), sent to MinIO and to mts by
- * S3.
+ * Sends the random steps of the bucket model tests (test/engine/store/model) to MinIO and to mts through the S3 API,
+ * and compares each server with the model.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -95,11 +95,14 @@ for (const { name, tags, env, launch, steps } of [
     session.close();
   });
 
-/** Object lock does not go with such rules. */
+/** Whether a rule expires all versions of a key. Such rules are incompatible with object lock. */
 const takesAll = ({ expiration, deleteMarkerDays }: LifecycleRule): boolean =>
   expiration?.allVersions !== undefined || deleteMarkerDays !== undefined;
 
-/** Of several expirations that are due, MinIO applies that of the last rule. The model prefers the one of all versions. */
+/**
+ * If several expirations are due, MinIO applies the last rule, whereas the model prefers a rule that expires all
+ * versions. Sorting those rules last makes the two agree.
+ */
 const allVersionsLast = (rules: readonly LifecycleRule[]): LifecycleRule[] =>
   rules.toSorted((a, b) => Number(a.expiration?.allVersions === true) - Number(b.expiration?.allVersions === true));
 

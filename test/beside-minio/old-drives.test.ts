@@ -28,25 +28,28 @@ const OLD = [
 ];
 
 describe.each(OLD)('drives of %s', (name) => {
-  it.each([4, 8])('converted to %i are served completely by MinIO, and the source is unchanged', async (count) => {
-    using folder = temporaryFolder('converted');
-    const source = unpackFixture(name, folder.toString(), { isWhole: true });
-    const [times, before] = [writeTimes(source), source.drives.map(snapshotOf)];
-    const target = join(folder.toString(), `new{1...${count}}`);
-    const { status, stderr } = spawnSync(process.execPath, [MTS, 'convert', '--to', target, ...source.layout], {
-      encoding: 'utf8',
-    });
-    expect(status, stderr).toBe(0);
-    source.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
+  it.each([4, 8])(
+    'are served completely by MinIO after mts convert copies them to %i new drives, and the source is unchanged',
+    async (count) => {
+      using folder = temporaryFolder('converted');
+      const source = unpackFixture(name, folder.toString(), { isWhole: true });
+      const [times, before] = [writeTimes(source), source.drives.map(snapshotOf)];
+      const target = join(folder.toString(), `new{1...${count}}`);
+      const { status, stderr } = spawnSync(process.execPath, [MTS, 'convert', '--to', target, ...source.layout], {
+        encoding: 'utf8',
+      });
+      expect(status, stderr).toBe(0);
+      source.drives.forEach((drive, i) => expect(snapshotOf(drive)).toEqual(before[i]));
 
-    const converted = { manifest: { ...source.manifest, env: {} }, layout: [target] };
-    await using minio = await startMinio(converted);
-    await expectServed(minio, converted, times);
-    expect(
-      lookAtObjects(minio, converted.manifest.credentials).filter(({ before: { color } }) => color !== 'green'),
-    ).toEqual([]);
-    console.log(`${name}, ${count} drives: ${countVersions(converted)} versions`);
-  });
+      const converted = { manifest: { ...source.manifest, env: {} }, layout: [target] };
+      await using minio = await startMinio(converted);
+      await expectServed(minio, converted, times);
+      expect(
+        lookAtObjects(minio, converted.manifest.credentials).filter(({ before: { color } }) => color !== 'green'),
+      ).toEqual([]);
+      console.log(`${name}, ${count} drives: ${countVersions(converted)} versions`);
+    },
+  );
 });
 
 describe.each([

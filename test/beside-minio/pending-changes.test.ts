@@ -1,4 +1,4 @@
-/** A revocation holds although MinIO shows, or sends to its peers, an older state than it has stored. */
+/** Revoked access stays revoked although MinIO shows, or sends to its peers, an older state than it has stored. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -16,7 +16,7 @@ async function mts({ alias }: TestSite, ...words: readonly string[]): Promise<vo
 }
 
 it(
-  'mts apply on a MinIO site gets the policies of a disabled user or group to the peer site, also when it is enabled again',
+  'mts apply on a MinIO site ensures that a policy change of a disabled user or group reaches the peer site, also when the user or group is enabled again',
   TIMEOUT,
   async () => {
     using folder = temporaryFolder('pending-changes');
@@ -44,10 +44,11 @@ it(
     await apply('disabled', 'wide');
     const other = await a.addUser('other', 'wide');
     await a.iam.users.setStatus(other.accessKey, 'disabled');
-    // A run that is interrupted during its wait leaves this state. Both commands then wait for the same healing.
+    // A command that is interrupted while it waits for the peer site leaves this state. Both commands below then wait
+    // for the same site replication heal.
     for (const { accessKey } of [user, other])
       await a.iam.importEntry('user_mappings', accessKey, { version: 1, policy: 'narrow' });
-    // One of them runs as a process, which must stay alive during the wait.
+    // One of the two commands runs as a process, which must stay alive while it waits.
     const seen = await Promise.all([
       apply('disabled', 'narrow').then(async () => (await b.iam.users.info(user.accessKey)).policyName),
       mts(a, 'admin', 'user', 'enable', 'a', other.accessKey).then(() => b.permissions(other)),

@@ -28,7 +28,7 @@ const ENV = {
   MINIO_COMPRESSION_ALLOW_ENCRYPTION: 'on',
   MINIO_COMPRESSION_EXTENSIONS: '.txt',
 };
-/** Under load, a job with this share is slow enough to be killed midway. */
+/** Under load, a decommission or rebalance with this MTS_JOB_SHARE is slow enough to be killed midway. */
 const SLOW = { MTS_JOB_SHARE: '1' };
 
 const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
@@ -278,7 +278,7 @@ async function startWebhook(): Promise<{ url: string; keys: string[]; accept: ()
 }
 
 it(
-  'the first pool is decommissioned; mts and MinIO then serve everything without it',
+  'after the first pool is decommissioned, mts and MinIO serve all data without that pool',
   { timeout: 400_000, tags: ['exhaustive'] },
   async () => {
     await using site = new Site(await reservePort());

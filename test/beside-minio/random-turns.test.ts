@@ -26,7 +26,10 @@ import { put, type Written } from './writing.js';
 const TURNS = scaled(4, 6);
 const OPERATIONS = scaled(12, 30);
 const KEYS = ['a', 'b', 'c', 'folder/d', 'folder/below/e'];
-/** Empty, always inline, inline only without versioning, part files, two blocks. */
+/**
+ * The sizes cover objects that are empty, always inline, inline only without versioning, stored in part files, and two
+ * erasure blocks long.
+ */
 const SIZES = [0, 1, 3000, 100_000, 200_000, 700_000, 1_100_000];
 
 /** Random operations, and the record of what they must have left. */

@@ -71,7 +71,10 @@ async function putParts(s3: S3, Key: string, options: WriteOptions): Promise<voi
   await s3.completeMultipartUpload({ ...upload, MultipartUpload: { Parts } });
 }
 
-/** Everything that must be equal on both sides. By a listing, because MinIO forwards reads of what it lacks. */
+/**
+ * Everything that must be equal on both servers. Starts from a listing, because MinIO proxies reads of objects that it
+ * lacks to the other server.
+ */
 async function contents(s3: S3): Promise<object[]> {
   const { Versions = [], DeleteMarkers = [] } = await s3.listObjectVersions({ Bucket });
   const found: object[] = DeleteMarkers.map(({ Key, VersionId, LastModified }) => ({ Key, VersionId, LastModified }));
@@ -109,7 +112,7 @@ async function statuses(s3: S3): Promise<(string | undefined)[]> {
 it.each(IS_SOAK ? ['MinIO', 'mts'] : ['MinIO'])(
   'bucket replication from %s delivers versions, encrypted objects, metadata changes and deletions to the other server',
   async (sender) => {
-    // For the readiness probe of the servers. SSE-C needs TLS.
+    // SSE-C needs TLS, so the servers' readiness probe must accept the test certificate.
     vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0');
     onTestFinished(() => void vi.unstubAllEnvs());
     using folder = temporaryFolder('replication');

@@ -24,7 +24,7 @@ const Bucket = 'kept';
 
 const md5 = (bytes: Uint8Array): string => createHash('md5').update(bytes).digest('hex');
 
-/** The commands of a section, or those for a row of the table. */
+/** The commands of a section of the resizing guide, or those for a row of its table of layouts. */
 function scriptOf(title: string): string {
   const section = GUIDE.split(/^## /m).find((part) => part.startsWith(title));
   if (section !== undefined) return [...section.matchAll(/```sh\n([^]*?)```/g)].map(([, code]) => code).join('');
@@ -136,7 +136,7 @@ class Machines {
   }
 }
 
-/** The command that stays with the operator. */
+/** The `mts cluster resize` process, which keeps running and prints the next step for the operator. */
 class Waiter {
   output = '';
   #child: ChildProcess | undefined;
@@ -148,7 +148,7 @@ class Waiter {
     onTestFinished(() => void this.#child?.kill('SIGKILL'));
   }
 
-  /** Kills the command if it is running. */
+  /** Starts the command, and first kills its previous process if that is still running. */
   startAgain(): void {
     this.#child?.kill('SIGKILL');
     const child = (this.#child = spawnMts(this.words, this.machines.alias));
@@ -239,13 +239,13 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   const commands = commandsOf(scriptOf(title)).map((words) =>
     words.map((word) => (word === 'local' ? 'srv' : machines.translate(word))),
   );
-  // The machines have the same lines.
+  // All machines use the same `mts server` command lines, so the set removes the duplicates.
   const starts = new Set(commands.flatMap(([name, ...args]) => (name === 'server' ? args.join(' ') : [])));
   const [first = [], both = [], last = []] = [...starts].map((line) => line.split(' '));
   const resizes = commands.filter(([name]) => name !== 'server');
   expect([starts.size, resizes.length]).toEqual([3, 1]);
   const [oldDisks, newDisks] = [machines.disks(first), machines.disks(last)];
-  // The drives of a single machine are MinIO's.
+  // If the old deployment is a single machine, MinIO writes its drives.
   await machines.restart(first, first.length === 1 ? MINIO : undefined);
   await fill(machines, oldDisks[0]!);
   const before = await snapshot(machines.client());
@@ -263,7 +263,7 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
     (request, response) => void text(request).then((body) => response.end(void (events += body))),
   );
   onTestFinished(() => void target.close());
-  // The command is killed and started again at each step.
+  // The resize command is killed and started again at each step.
   const waiter = new Waiter(resizes[0]!, machines);
   const lineOf = (args: readonly string[]): string => `mts server ${args.join(' ')}\n`;
   waiter.startAgain();
@@ -288,7 +288,7 @@ async function follow(title: string, parity: number, diskMib: number): Promise<v
   expect(await machines.mts('cluster', 'resize', 'srv', ...last)).toContain('has this layout');
   await machines.client().completeMultipartUpload({ ...upload, MultipartUpload: { Parts: [{ PartNumber: 1, ETag }] } });
   await until(() => events.includes('events/queued'));
-  // Until the next scan, the status can promise less.
+  // Until the next scan, the status can report fewer tolerated drive failures than the parity allows.
   const status = JSON.parse(await machines.mts('cluster', 'status', '--json', 'srv')) as { readFailuresLeft: number };
   expect(status.readFailuresLeft).toBeLessThanOrEqual(parity);
 

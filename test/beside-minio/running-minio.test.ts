@@ -18,7 +18,7 @@ const folder = temporaryFolder('running-minio');
 const at = (name: string): string => join(folder.toString(), name);
 const children: ChildProcess[] = [];
 
-/** Without this capability, root sees the command line and the mounts of MinIO only, as another user does. */
+/** Without CAP_SYS_PTRACE, root sees only the command line and the mounts of MinIO's process, as another user does. */
 const AS_ANOTHER_USER = ['setpriv', '--bounding-set=-sys_ptrace'];
 
 afterAll(async () => {
@@ -54,7 +54,7 @@ async function serve(drives: readonly string[], readOnly = false): Promise<void>
   await (await startServer({ drives, readOnly })).close();
 }
 
-/** The banner, or the error. */
+/** Returns the startup banner of the mts server, or its error message. */
 async function serveAsAnotherUser(drive: string): Promise<string> {
   const { child, ended } = start([...AS_ANOTHER_USER, process.execPath, MTS, 'server', '--address=127.0.0.1:0', drive]);
   return ended().finally(() => child.kill('SIGKILL'));

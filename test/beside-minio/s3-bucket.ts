@@ -7,8 +7,8 @@ import type { ManualClock } from '../support/doubles/manual-clock.js';
 import type { ModelResponse, KeptVersion, RealBucket } from '../support/models/bucket/real.js';
 
 /**
- * The objects below a prefix of a server's bucket. With a clock, writes get its time, which MinIO lets administrators
- * set.
+ * The objects below a prefix of a server's bucket. If a clock is given, each write takes its modification time from
+ * that clock, which MinIO allows for administrators.
  */
 export class S3Bucket implements RealBucket {
   /** The time of the last write. */
@@ -99,7 +99,7 @@ export class S3Bucket implements RealBucket {
     return { kind: 'remote', text: '', alias: '', s3, bucket, key: prefix + key, versionId };
   }
 
-  /** What is new is newer than what is there, even where the clock was set back. */
+  /** Returns a time later than that of the last write, even if the clock was set back. */
   #nextNs(): bigint {
     const nowNs = BigInt(this.clock?.now() ?? 0) * 1_000_000n;
     return nowNs > this.#lastNs ? nowNs : this.#lastNs + 1n;
@@ -117,7 +117,7 @@ async function answerOf(work: Promise<unknown>): Promise<ModelResponse> {
     await work;
     return 'done';
   } catch (error) {
-    // MinIO returns the first code, and mts and Amazon the second.
+    // MinIO returns InvalidRequest, whereas mts and Amazon S3 return AccessDenied.
     if (isS3Error(error, 'InvalidRequest', 'AccessDenied')) return 'locked';
     throw error;
   }

@@ -65,7 +65,7 @@ export async function serialize(
   const kept = Object.entries(headers)
     .map(([name, value]): [string, string] => [name.toLowerCase(), value])
     .filter(([name]) => !NOT_OF_THE_OPERATION.test(name) && !(edit && name.includes('checksum')));
-  // Older releases of MinIO require it for documents.
+  // Older releases of MinIO require Content-MD5 for requests that send a document.
   if (body) kept.push(['content-md5', createHash('md5').update(body).digest('base64')]);
   return { method, path, query, headers: Object.fromEntries(kept), body };
 }

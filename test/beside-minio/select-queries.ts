@@ -22,7 +22,7 @@ const timeText = fc
       new Date(Date.UTC(year, month, day, 0, 0, second)).toISOString().slice(0, 19) + zone,
   );
 
-/** Odd quarters are exact in binary and never look like integers. */
+/** Numbers that end in .25 or .75 are exact in binary and never look like integers. */
 const fraction = int(-200, 200).map((n) => n / 2 + 0.25);
 
 export const row: fc.Arbitrary<Row> = fc.record({
@@ -106,7 +106,7 @@ export function queries(format: Format, sample: Row): fc.Arbitrary<string> {
   return fc.oneof(
     { weight: 5, arbitrary: sql`SELECT ${columns} FROM S3Object s WHERE ${condition(2)}${oneOf('', '', ' LIMIT 5')}` },
     sql`SELECT ${aggregates} FROM S3Object s WHERE ${condition(1)}`,
-    // At least one record matches, because the sum of none differs.
+    // At least one record must match, because MinIO and mts return different results for a SUM over no records.
     sql`SELECT SUM(${number}), COUNT(*) FROM S3Object s WHERE ${condition(1)} OR s.b = ${oneOf(sample['b'] as number)}`,
   );
 }

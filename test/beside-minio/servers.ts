@@ -1,10 +1,10 @@
-/** A real MinIO and mts, in turns on the same drives. */
+/** Starts a real MinIO and mts alternately on the same drives. */
 import { spawnSync } from 'node:child_process';
 import { ServerProcess, MTS } from '../support/servers/server-process.js';
 import type { Fixture } from '../support/fixtures/fixture.js';
 import { clientOf, expectEverything } from '../support/fixtures/served.js';
 
-/** Path of its binary: see vitest.config.ts. */
+/** The path of the MinIO binary. See vitest.config.ts. */
 export const MINIO = process.env['MTS_MINIO'] ?? '';
 
 type Deployment = Pick<Fixture, 'manifest' | 'layout'>;
@@ -20,7 +20,7 @@ export function startMts(deployment: Deployment): Promise<ServerProcess> {
 }
 
 export function startMinio(deployment: Deployment): Promise<ServerProcess> {
-  // Without MINIO_CI_CD it refuses drives of the root device.
+  // Without MINIO_CI_CD, MinIO refuses drives on the root device.
   return ServerProcess.start(deployment.layout, { ...environment(deployment), MINIO_CI_CD: '1' }, { program: MINIO });
 }
 

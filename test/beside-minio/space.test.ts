@@ -25,7 +25,7 @@ const used = (drives: readonly string[]): { bytes: number; inodes: number } =>
     );
 
 it.each(sampled<FileSystem>(['ext4'], ['xfs']))(
-  'explains and reclaims the space that MinIO left on %s',
+  'cluster space accounts for and reclaims the disk space that a killed MinIO left in use on %s',
   { tags: ['soak'] },
   async (type) => {
     const root = temporaryFolder('space');

@@ -29,13 +29,13 @@ const KEY = { accessKey: 'limited', secretKey: 'limited-secret' };
 
 type Holder = 'policy' | 'bucket' | 'key';
 
-/** The named policy and the bucket of a case have its name. */
+/** The IAM policy and the bucket of a case are both named after the case's `name`. */
 interface Case {
   readonly name: string;
   readonly holder: Holder;
   readonly isApplied: boolean;
   readonly statements: readonly ReferenceStatement[];
-  /** Undefined if both outcomes are correct. */
+  /** Undefined if it is correct both to accept and to refuse the policy. */
   readonly isAccepted?: boolean;
 }
 
@@ -45,7 +45,7 @@ const listsIf = (operator: string, key: string, ...values: string[]): ReferenceS
   Condition: { [operator]: { [key]: values } },
 });
 
-/** MinIO refuses or changes each of these if it gets them as they are. */
+/** MinIO refuses or changes each of these policies if it is sent unmodified. */
 const KNOWN: readonly (readonly [Holder, isAccepted: boolean, ...ReferenceStatement[]])[] = [
   ['policy', true, LISTS],
   ['bucket', true, listsIf('IpAddress', 'aws:SourceIp', '2001:db8:1:2::7')],

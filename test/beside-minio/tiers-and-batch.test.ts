@@ -148,7 +148,7 @@ it(
     for (const [key, bytes, headers] of SAMPLES) await put('tiered', key, bytes, headers);
     await expect.poll(isSettled, SOON).toBe(true);
 
-    // The tier has stored an upload, and is sending a restore, when the server dies.
+    // When the server is killed, the tier has just stored a transitioned object, and is sending the data for a restore.
     const hold = link.hold(
       ({ method, url = '' }) => method === 'PUT' || (method === 'GET' && !url.includes('list-type')),
     );

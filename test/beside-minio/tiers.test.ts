@@ -1,5 +1,5 @@
 // @module-tag exhaustive
-/** What a MinIO with a KMS moved to another MinIO is read by mts. */
+/** mts reads the objects that a MinIO with a KMS has transitioned to a tier on another MinIO. */
 import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { join } from 'node:path';

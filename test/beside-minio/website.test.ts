@@ -9,7 +9,7 @@ import { WAIT_MS } from '../support/wait.js';
 const send = ({ port }: ServerProcess, method: string, target: string, more = {}): Promise<RawResponse> =>
   request(port, { method, target, accessKey: ACCESS_KEY, secretKey: SECRET_KEY, timeMs: Date.now(), ...more });
 
-it('MinIO serves a bucket that is a website, and the setting is still there afterwards', async () => {
+it('MinIO serves a bucket to which mts added a website configuration, and mts still finds that configuration afterwards', async () => {
   using folder = temporaryFolder('website');
   const drives = [join(folder.toString(), 'd{1...4}')];
   await using mts = await ServerProcess.start(drives);
@@ -20,7 +20,7 @@ it('MinIO serves a bucket that is a website, and the setting is still there afte
   await mts.end();
 
   await using minio = await ServerProcess.start(drives, { MINIO_CI_CD: '1' }, { program: MINIO });
-  // The policy is in the same file as the website.
+  // The bucket policy is stored in the same file as the website configuration, so this shows that MinIO reads it.
   await expect.poll(async () => (await fetch(`${minio.url}/site/old`)).text(), { timeout: WAIT_MS }).toBe('moved');
   await minio.end();
 

@@ -93,7 +93,10 @@ async function putParts(s3: S3Client, Bucket: string, Key: string, seed: string)
   };
 }
 
-/** Writes every form to a new bucket, and overwrites, versions and a marker to the buckets that all turns share. */
+/**
+ * Writes objects in every on-disk form to a new bucket. Also writes overwrites, versions and a delete marker to the
+ * buckets that both servers share.
+ */
 export async function write(s3: S3Client, written: Written, turn: number): Promise<void> {
   const [bucket, writer] = [`turn-${turn}`, `turn ${turn}`];
   const objects: Record<string, FixtureVersion[]> = {};
@@ -112,7 +115,7 @@ export async function write(s3: S3Client, written: Written, turn: number): Promi
       new PutBucketVersioningCommand({ Bucket: 'versions', VersioningConfiguration: { Status: 'Enabled' } }),
     );
   }
-  // From inline data to part files, and back.
+  // The overwrites change one object from inline data to part files, and the other from part files to inline data.
   const sizes = turn % 2 === 0 ? [20, 2 * MIB] : [2 * MIB, 20];
   for (const [i, size] of sizes.entries())
     written['shared'].objects[`over ${i}`] = [await put(s3, 'shared', `over ${i}`, size, writer)];

@@ -7,7 +7,7 @@ import { frameOf } from '../../../src/cli/dashboard/frame.js';
 import { dashboard } from '../../support/doubles/dashboard-states.js';
 
 describe('the components', () => {
-  it('render the frame as it was laid out', () => {
+  it('render the header, the panels and the key hints on the lines that the layout gave them', () => {
     const text = renderToString(
       createElement(Dashboard, {
         frame: frameOf(dashboard()),

@@ -77,7 +77,7 @@ describe('the screen of a cluster', () => {
     expect(textOf({ columns: 140, drives: { 1: healing } })).toMatch(/◐ m1:9000\/export2 ██░░░░░░ 25% 3m 0s left/);
   });
 
-  it('draws a map of many drives where lines for all of them do not fit', () => {
+  it('draws the drives as a compact map if there is no space for one line per drive', () => {
     const state = dashboard();
     const [set] = state.value.cluster?.sets ?? [];
     const drives = Array.from({ length: 16 }, (_, slot) => ({

@@ -27,7 +27,7 @@ describe('a line', () => {
     expect(plainText(spread(line('left'), line('right'), 5))).toBe('left ');
   });
 
-  it('never lets a name move the cursor or change colours', () => {
+  it('replaces control characters, so that a displayed name cannot move the cursor or change colours', () => {
     expect(paintLine(line('evil\u001b[2J\u009b31m\nname\u202e'), { hasColour: true, hasUnicode: true })).toBe(
       'evil·[2J·31m·name·',
     );

@@ -30,7 +30,7 @@ const valueOf = (...changes: Parameters<typeof serviceInfo>): Partial<DashboardV
   clients: [client],
 });
 
-/** A string is a key. */
+/** Applies the actions in order. A string stands for a key press. */
 function run(
   start: State,
   ...actions: readonly (string | Action)[]
@@ -58,7 +58,7 @@ describe.each([
   ['jobs', { job: 'rebalance-1' }, /Job rebalance-1[^]*versions +5\.0\/s[^]*\$ mts admin jobs status prod rebalance-1/],
   ['buckets', { bucket: 'photos' }, /Bucket photos[^]*size +2\.9 MiB/],
   ['clients', { user: HOSTILE }, /Client eve·\[2J·[^]*requests +12\/s[^]*--user 'eve·\[2J·\$\(x\)' prod/],
-] as const)('the page of one of the %s', (panel, subject, content) => {
+] as const)('the detail page of an entry in the %s panel', (panel, subject, content) => {
   it('opens with Enter, shows its figures and history, and closes with Escape', () => {
     const opened = run(on(panel), 'enter');
     expect(opened.text).toMatch(content);
@@ -100,7 +100,7 @@ it('the list of nodes shows their CPU, memory and network at 80 x 24', () => {
   expect(run(on('nodes')).text).toMatch(/Nodes \(3\): CPU, memory, network[^]*store-01 2\/2 12% 40% 3\.0KiB\/s/);
 });
 
-describe('a change in the dashboard', () => {
+describe('a dashboard action that changes a drive, node or job', () => {
   const out = valueOf([{ hoursLeft: 1 }], [TAKEN_OFFLINE]);
   const dialog = (stage: Dialog['stage']): Action => ({
     kind: 'dialog',

@@ -51,7 +51,7 @@ describe("the dashboard's keys", () => {
     expect(chosenId('nodes', after(['tab', 'ctrl-d', 'ctrl-d']))).toBe('m3:9000');
   });
 
-  it('move in the map by its lines and cells', () => {
+  it('move the selection in the map of drives by line and by cell', () => {
     const state = dashboard();
     const [set] = state.value.cluster?.sets ?? [];
     const drives = Array.from({ length: 16 }, (_, slot) => ({ ...set!.drives[0]!, slot }));
@@ -62,7 +62,7 @@ describe("the dashboard's keys", () => {
         cluster: { ...state.value.cluster!, sets: [0, 1].map((index) => ({ ...set!, set: index, size: 16, drives })) },
       },
     };
-    // Each set has one line.
+    // Each erasure set is one line of the map.
     expect(chosenId('drives', press(many, 'right', 'right', 'down').state)).toBe('drive 0 1 1');
     expect(chosenId('drives', press(many, 'down', 'w', 'up').state)).toBe('drive 0 0 0');
     expect(chosenId('drives', press(many, 'G', 'left').state)).toBe('drive 0 0 15');
@@ -148,7 +148,7 @@ describe('a heal in the dashboard', () => {
     ]);
   });
 
-  it('needs a selection that can be healed', () => {
+  it('is not offered, and a notice says what to select, if the selection cannot be healed', () => {
     expect(after(['tab', 'h'])).toMatchObject({
       question: undefined,
       notice: expect.stringContaining('Select a drive') as string,

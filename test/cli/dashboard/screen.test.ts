@@ -16,7 +16,7 @@ class Written {
 }
 
 describe('the screen', () => {
-  it('writes nothing for an unchanged frame, and all of it after a resize', () => {
+  it('writes nothing for an unchanged frame, and the whole frame after a resize of the terminal', () => {
     const stream = new Written();
     const screen = new Screen(stream);
     screen.open();

@@ -64,7 +64,7 @@ it.each([
   ['some-writes', 's3:PutObject', CONDITION, 'warning', 'writes under conditions'],
   ['wildcard', 's3:*', {}, 'critical', 'writes'],
 ])(
-  'doctor reports the policy %s, with a command that closes the bucket',
+  'doctor reports a bucket policy that allows anonymous access (bucket %s), with a command that removes the access',
   async (bucket, Action, more, severity, access) => {
     const statement = { Effect: 'Allow', Principal: '*', Action, Resource: `arn:aws:s3:::${bucket}/*`, ...more };
     const body = Buffer.from(JSON.stringify({ Version: '2012-10-17', Statement: [statement] }));
@@ -82,7 +82,7 @@ it.each([
   },
 );
 
-it('doctor reports a check that the user may not run', async () => {
+it('doctor reports a check as unknown if the user lacks the permission to run it', async () => {
   const monitor = { accessKey: 'monitor', secretKey: 'monitor-secret' };
   const { users, policies } = new Identities(s3);
   await users.add(monitor.accessKey, monitor.secretKey);

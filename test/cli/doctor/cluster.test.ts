@@ -10,7 +10,7 @@ import { faultyLine } from '../../support/doubles/faulty-line.js';
 import { otherRelease } from '../../support/servers/other-release.js';
 import { doctor, findingsOf, lineOf, mtsOn, runFix, START_MS, WAIT } from '../../support/clients/run-doctor.js';
 
-/** The temporary directory may be on a disk that is nearly full. */
+/** These checks are ignored, because the temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
 
 const preloading = (script: string): Record<string, string> => ({

@@ -36,7 +36,7 @@ it.each([
   ['another key of the same name', kmsKey('key', 2)],
   ['no key', ''],
 ])(
-  'doctor reports users, settings and objects that cannot be decrypted with %s, until a start with the right key',
+  'doctor reports users, settings and objects that cannot be decrypted with %s, until the server is started with the right KMS key',
   async (_, key) => {
     using folder = temporaryFolder('decryption');
     await serve(String(folder), kmsKey('key', 1), async (site) => {

@@ -85,7 +85,7 @@ it('the remedy of the drives check works when a disk is not mounted', async () =
   const status = /^1 DEGRADED (?!.*(unformatted|MINIO_CI_CD)).*drive3 is not mounted\..* `mount \S+drive3`/;
   const finding = await expectProblem(server, 'critical drives', status);
   expect((await mtsOn(server, ['cluster', 'status', '--all', 'srv'])).stdout).not.toMatch(/unformatted|MINIO_CI_CD/);
-  // The function stands in for the drive's line in /etc/fstab.
+  // The shell function `mount` stands in for the drive's line in /etc/fstab.
   await runFix(server, finding, { cwd: root, prelude: 'mount() { command mount --move aside "$1"; }' });
   await expectHealthy(server);
 });
@@ -165,7 +165,7 @@ it('the remedies of the file-system and drives checks work when a drive on merge
     subject: drive(4),
     advice: expect.stringContaining(`mts drive offline srv ${drive(4)}`) as unknown,
   });
-  // A loop device has no SMART data, so the function only checks that the command names a device.
+  // A loop device has no SMART data, so the stand-in for `smartctl` only checks that the command names a device.
   await runFix(server, slow, { prelude: 'smartctl() { test -b "$2"; }' });
   await server.mts('admin', 'heal', '-r', '--scan', 'deep', 'srv');
   await replaceDisk(drive(4));

@@ -1,5 +1,5 @@
 /**
- * The findings for drives that are directories, which any user can cause.
+ * The findings of `mts doctor` for drives that are plain directories. These tests need no root privileges.
  * @module-tag long
  */
 import { cpSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,10 @@ import { findingsOf, isNotSlowDrive, KEYS, lineOf, runFix, WAIT } from '../../su
 const folder = temporaryFolder('doctor-drives');
 afterAll(() => folder[Symbol.dispose]());
 
-/** The drives share a disk, which may be nearly full, and a scan during an outage is a stalled job. */
+/**
+ * These checks are ignored: the drives share a disk, which may be nearly full, and a scan during an outage is reported
+ * as a stalled job.
+ */
 const ignored = ['space', 'inodes', 'shared-disk', 'jobs'] as const;
 
 const drivesNamed = (name: string, count: number): string[] =>
@@ -90,7 +93,7 @@ it(
     const drives = drivesNamed('healing', 4);
     const [replaced = '', first = '', second = ''] = drives;
     let isInterrupted = false;
-    // The heal would end at once, so its sources are unplugged as it begins.
+    // The heal would end at once, so two of the drives that it reads from are unplugged as it begins.
     const info = (message: string): void => {
       if (isInterrupted || !message.startsWith('healing drive')) return;
       isInterrupted = true;
@@ -124,7 +127,7 @@ it('doctor reports a drive that lacks recent writes', async () => {
   rmSync(drives[0]!);
   plugIn(drives[0]!);
 
-  // A server that may write would heal the drive before the check.
+  // The server is read-only, because otherwise it would heal the drive before the check.
   await using readOnly = await startServer({ ...KEYS, drives, readOnly: true });
   await reports(readOnly, `warning drives ${drives[0]}: the drive is healing`);
   const finding = (await findings(readOnly)).find(({ subject }) => subject === drives[0])!;

@@ -71,7 +71,7 @@ async function serve(listener: RequestListener): Promise<string> {
   return `http://127.0.0.1:${(other.address() as AddressInfo).port}`;
 }
 
-it('doctor reports a public bucket although the policy of another is denied', async () => {
+it('doctor reports a public bucket even if it is denied access to the policy of another bucket', async () => {
   expect((await findingsOf({ url: server.url, ...LIMITED })).map(lineOf)).toEqual(
     expect.arrayContaining([
       PUBLIC,
@@ -185,6 +185,6 @@ it('admin profile saves the profile even if a node is offline, names that node, 
   expect(ended.code).toBe(1);
 });
 
-it('names the permission that a valid metrics token lacks', async () => {
+it('a metrics request of a user without admin:Prometheus fails with an error that names this permission', async () => {
   await expect(adminOf(server.url, LIMITED).metrics('cluster')).rejects.toThrow('admin:Prometheus');
 });

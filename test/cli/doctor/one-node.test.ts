@@ -35,7 +35,7 @@ const mount = (path: string): void =>
 let server: ServerProcess;
 let loop: LoopDrive;
 
-/** A scan that happens to meet a damaged object is a failed job. */
+/** Ignores the jobs check, because a scan that happens to meet a damaged object is reported as a failed job. */
 const summary = async (): Promise<string[]> =>
   (await findingsOf(server, { ignored: ['jobs'] })).map(({ severity, check }) => `${severity} ${check}`);
 const becomes = (...findings: string[]): Promise<void> => expect.poll(summary, WAIT).toEqual(findings);
@@ -64,12 +64,12 @@ afterAll(async () => {
 });
 
 describe('doctor, for a server on four file systems,', () => {
-  it('has no finding, and prints nothing with --quiet', async () => {
+  it('has no finding while the server is healthy, and then prints nothing with --quiet', async () => {
     await becomes();
     expect(await mtsOn(server, ['doctor', '-q', '--timeout', '60', 'srv'])).toMatchObject({ code: 0, stdout: '' });
   });
 
-  it('reports public buckets, with a command that closes them', async () => {
+  it('reports public buckets, with a command that makes them private', async () => {
     await server.mts('anonymous', 'set', 'download', 'srv/files/web/');
     expect(await doctor(server)).toMatchObject({ code: 1, summary: ['warning public-buckets'] });
     await server.mts('anonymous', 'set', 'upload', "srv/files/it's/");
@@ -207,7 +207,7 @@ describe('doctor, for a server on four file systems,', () => {
   });
 });
 
-/** The temporary directory may be on a disk that is nearly full. */
+/** These checks are ignored, because the temporary directory may be on a disk that is nearly full. */
 const ANY_DISK = ['--ignore', 'space,inodes'];
 
 it('doctor reports default credentials until they are rotated, and drives that share a disk until each has its own', async () => {
@@ -347,7 +347,7 @@ it('doctor reports a replication target that rejects changes, and an offline tie
   await expect.poll(() => versionsIn(remote, 'files'), WAIT).toHaveLength(1);
 });
 
-it('doctor reports an isolated server until a start with --end-isolation', async () => {
+it('doctor reports a server that was started with --isolated, until it is started with --end-isolation', async () => {
   const drives = [join(root, 'isolated')];
   await (await startServer({ ...KEYS, drives })).close();
   await using isolated = await ServerProcess.start(drives, {}, { flags: ['--isolated'] });

@@ -80,7 +80,7 @@ it('doctor names the policies that grant less on mts than on MinIO, and its reme
     const prelude = 'rm -f policy.json; vi() { grep -q shop/ "$1" && cp corrected "$1"; }';
     await runFix(operator, finding, { prelude, cwd });
   }
-  // The functions redirect the command from /etc/default/mts to this file, and leave the restart to the test.
+  // The shell functions below make the remedy edit this file instead of /etc/default/mts, and skip its restart.
   const settings = join(cwd, 'mts');
   writeFileSync(settings, 'MTS_POLICY_EVALUATION=minio\n');
   const prelude = 'sed() { command sed "$1" "$2" "${3##*/}"; }; systemctl() { :; }';

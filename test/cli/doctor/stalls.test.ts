@@ -37,13 +37,13 @@ afterAll(async () => {
   await Promise.all([server.close(), remote.close()]);
 });
 
-/** `severity check: problem`. A server that is too busy for a short timeout gives none. */
+/** Returns each finding as `severity check: problem`, or no findings if the server is too busy for a short timeout. */
 async function findings(timeoutMs = 60_000, url = server.url, ignored: Check[] = []): Promise<string[]> {
   const found = await findingsOf({ url }, { timeoutMs, ignored }).catch((): Finding[] => []);
   return found.map(({ severity, check, problem }) => `${severity} ${check}: ${problem}`);
 }
 
-/** The temporary directory may be on a disk that is nearly full. */
+/** These checks are ignored, because the temporary directory may be on a disk that is nearly full. */
 const ANY_DISK: Check[] = ['space', 'inodes'];
 
 /** Runs the commands of the jobs' and sites' findings. Other remedies could change this machine, such as its clock. */
@@ -57,7 +57,7 @@ const expectNoFinding = (on: RunningServer): Promise<void> =>
 
 const matching = (pattern: RegExp): unknown => expect.stringMatching(pattern);
 
-/** Until the end of the test. Timers are not affected. */
+/** Moves `Date` forward until the end of the test. Timers are not affected. */
 function advanceClock(minutes: number): void {
   if (!vi.isFakeTimers()) {
     vi.useFakeTimers({ toFake: ['Date'], shouldAdvanceTime: true });
@@ -112,7 +112,7 @@ it('doctor reports a tier, a job and a replication target that hang, until the n
   await expect.poll(hold.count, WAIT).toBeGreaterThanOrEqual(2);
   await expect.poll(() => findings(2000), WAIT).toContainEqual(matching(/^warning tiers: the tier is slow/));
 
-  // Every attempt moves the clock, because the job may not have recorded its last progress before the first.
+  // Each poll advances the clock, because the job may record more progress after the first advance.
   const later = (): Promise<string[]> => (advanceClock(8), findings(60_000, server.url, ['tiers']));
   await expect
     .poll(later, WAIT)
@@ -146,7 +146,7 @@ it('doctor reports a job that waits for an offline tier, until the tier is start
 });
 
 it(
-  'doctor reports a site that lacks changes of the primary, until that site is started',
+  'doctor reports an offline site that lacks changes of the primary site, until the offline site is started again',
   { tags: ['soak'] },
   async () => {
     using folder = temporaryFolder('doctor-site');

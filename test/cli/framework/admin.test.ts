@@ -235,7 +235,7 @@ describe('a trace', () => {
     },
   };
 
-  it('is a line for each request', () => {
+  it('prints one line for each request', () => {
     expect(traceText(line, paint)).toMatch(
       /^2026-05-04T\d\d:\d\d:00\.626 \[404 Not Found\] s3\.HeadBucket m1:9000\/b1\/ 127\.0\.0\.1 {2}191µs {2}⇣ {2}169µs {2}↑ 77 B ↓ 0 B$/,
     );
@@ -299,7 +299,7 @@ it('admin logs prints a plain message on one line, and an error as a block with 
   ).toBe('API: SYSTEM.storage\nError: drive gone\n  drive: /d1\n  1: file:1');
 });
 
-it('a scrape configuration names job, token and target', () => {
+it('the generated Prometheus scrape configuration contains the job name, the bearer token and the target', () => {
   expect(
     scrapeYaml({
       ...chooseMetrics('node', { 'api-version': 'v2' }),

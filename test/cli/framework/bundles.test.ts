@@ -18,7 +18,7 @@ function install(folder: string): (...args: string[]) => Promise<{ stdout: strin
     promisify(execFile)(process.execPath, ['bin/run.js', ...args], { cwd: folder, env: { HOME: folder } });
 }
 
-it('the bundled CLI runs a command from its bundle, also with global flags first and a single dash', async () => {
+it("the bundled CLI runs a command from that command's own bundle, also if global flags come first or a long flag has a single dash", async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
   await mts('cp', '-q', 'files/a.txt', 'files/b.txt');
@@ -43,7 +43,7 @@ it('the bundled CLI copies a small file without compiling WebAssembly', async ()
   await expect(copy(1024 * 1024)).rejects.toThrow(/compiled/);
 });
 
-it('the bundled CLI names missing arguments without the main bundle', async () => {
+it('the bundled CLI prints the usage of a command that lacks arguments without loading the main bundle', async () => {
   using folder = temporaryFolder('bundles');
   const mts = install(String(folder));
   for (const name of ['cp', 'mirror', 'mb'])

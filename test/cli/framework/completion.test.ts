@@ -42,7 +42,7 @@ describe('shell completion', () => {
     ['mts admin info lo', { kind: 'alias', begun: 'lo' }],
     ['mts alias remove lo', { kind: 'alias', begun: 'lo' }],
     ['mts admin user svcacct list lo', { kind: 'alias', begun: 'lo' }],
-  ])('of "%s" offers paths', (line, location) => {
+  ])('of "%s" offers paths or aliases, according to the argument being typed', (line, location) => {
     expect(at(line)).toEqual(location);
   });
 
@@ -60,7 +60,7 @@ describe('shell completion', () => {
   });
 
   it.each(['mts node cordon --for 2h ', 'mts admin user add prod ', 'mts admin group add prod '])(
-    'of "%s" asks no server',
+    'of "%s" offers aliases, and requests no names from a server',
     (line) => expect(at(line).kind).toBe('alias'),
   );
 });

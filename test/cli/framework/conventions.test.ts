@@ -14,7 +14,7 @@ import { runMts } from '../../support/clients/mts.js';
 import { readCommands } from '../../support/docs/commands.js';
 import { temporaryFolder } from '../../support/folders.js';
 
-/** Each of these was checked to change nothing on its server. */
+/** The read-only report commands. Each was checked to change nothing on its server. */
 const REPORTS =
   `admin:accesskey:list admin:config:export admin:config:get admin:config:history admin:decommission:status
   admin:group:list admin:heal admin:info admin:jobs:list admin:kms:key:list admin:kms:key:status admin:logs
@@ -25,9 +25,9 @@ const REPORTS =
   event:dead-letter:list export format:inspect idp:ldap:accesskey:list idp:ldap:info idp:ldap:list idp:ldap:policy:entities
   idp:openid:accesskey:list idp:openid:info idp:openid:list ilm:tier:info ilm:tier:list ping ready`.split(/\s+/);
 
-/** These take more than the alias to run, or run until they are interrupted. */
+/** These report commands need more arguments than the alias, or run until they are interrupted. */
 const NOT_RUN = ['dashboard', 'ping', 'ready'];
-/** Requests that only read, although their method is POST. */
+/** Matches the requests that only read: GET, HEAD, and the POST that returns the heal status. */
 const READING = /^(GET|HEAD) |^POST \S*\/background-heal\/status/;
 
 const commands = readCommands();
@@ -35,7 +35,7 @@ const wordsOf = (id: string): string[] => id.split(':');
 
 const home = temporaryFolder('conventions');
 let [url, host, requests] = ['', '', [] as string[]];
-// A failed command can leave requests on their way, so each test has its own server.
+// A failed command can leave requests in flight, so each test has its own server.
 beforeEach(async () => {
   const own: string[] = (requests = []);
   const server = createServer((request, response) => {
@@ -172,11 +172,14 @@ describe('the default alias', () => {
     expect(requests).not.toEqual([]);
   });
 
-  it.each(['other', 'only/bucket', '.'])('is not replaced by the only alias if MTS_ALIAS is %s', async (value) => {
-    const { code, stderr } = await mts(['admin', 'heal'], { MC_HOST_only: host, MTS_ALIAS: value });
-    expect([code, requests]).toEqual([1, []]);
-    expect(stderr).toContain(`\`${value}\` in MTS_ALIAS is not an alias.`);
-  });
+  it.each(['other', 'only/bucket', '.'])(
+    'does not fall back to the only configured alias if MTS_ALIAS is %s, which is not an alias; the command fails instead',
+    async (value) => {
+      const { code, stderr } = await mts(['admin', 'heal'], { MC_HOST_only: host, MTS_ALIAS: value });
+      expect([code, requests]).toEqual([1, []]);
+      expect(stderr).toContain(`\`${value}\` in MTS_ALIAS is not an alias.`);
+    },
+  );
 
   it('is never a preset alias of mc or mts, unless the user has changed that preset', async () => {
     using folder = temporaryFolder('conventions');

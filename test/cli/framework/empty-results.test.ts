@@ -1,4 +1,4 @@
-/** An empty result is said on a terminal, and a pipe gets what mc would print. */
+/** On a terminal, a message says that the result is empty. A pipe gets what mc would print. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { spaceText } from '../../../src/cli/views/admin/space.js';

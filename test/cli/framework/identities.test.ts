@@ -22,7 +22,7 @@ const NOW_MS = Date.parse('2026-05-04T12:00:00Z');
 const key = { parentUser: 'alice', accountStatus: 'on', impliedPolicy: true, policy: '' } as const;
 
 describe('access keys', () => {
-  it('show their expiry, or none', () => {
+  it('are listed with their expiry time, or as never expiring', () => {
     const listed = { ...key, accessKey: 'K1', expiration: '1970-01-01T00:00:00Z' };
     const ending = { ...key, accessKey: 'K2', expiration: '2026-05-06T13:00:00Z' };
     expect(serviceAccountTable([listed, ending]).split('\n').slice(1)).toEqual([

@@ -29,7 +29,10 @@ it('processing a listing runs the requests concurrently, and reports them in the
 it.each([
   ['request', { failsAt: 20 }],
   ['listing', { listingFailsAt: 20 }],
-])('processing a listing stops after a failed %s, and still reports every change', async (message, failure) => {
-  const { error, changed } = await run(failure);
-  expect([error, changed.length < 40]).toEqual([message, true]);
-});
+])(
+  'processing a listing stops after a failed %s, and still reports every change that was already made',
+  async (message, failure) => {
+    const { error, changed } = await run(failure);
+    expect([error, changed.length < 40]).toEqual([message, true]);
+  },
+);

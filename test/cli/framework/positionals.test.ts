@@ -26,7 +26,7 @@ it.each([
 it('every command declares its arguments in an unambiguous order', () => {
   for (const { id, args } of readCommands()) {
     const shape = Object.values(args).map(({ required, multiple }) => (required ? 'R' : 'O') + (multiple ? '+' : ''));
-    // Without any, the framework would take the first argument for a subcommand.
+    // A command must declare at least one argument. Otherwise oclif would take the first argument for a subcommand.
     expect(shape.join(''), id).toMatch(/^(?=.)R*(O*\+?|\+R)$/);
   }
 });

@@ -20,7 +20,7 @@ function runOf(names: readonly string[]): Run {
   return { action: 'copy', noun: 'file', isDryRun: false, totals, startMs: 0, retryCount: 0 };
 }
 
-test('the display fits every terminal, and has no control characters', () => {
+test('the progress display fits a terminal of any size, and has no control characters', () => {
   const name = fc.string({ unit: fc.constantFrom('a', '/', '旅', '👩‍👩‍👧', 'e\u0301', '\n', '\u001b[2J'), size: 'medium' });
   const [width, height] = [fc.integer({ min: 4, max: 220 }), fc.integer({ min: 1, max: 60 })];
   fc.assert(

@@ -18,7 +18,7 @@ const style = { alias: 'prod', width: 80, paint: NO_COLOURS, hasUnicode: true, i
 const screenOf = (info: ServerInfo): string => clusterText(clusterState({ info, nowMs: NOW_MS }), style);
 const textOf = (info: ServerInfo): string => screenOf(info).replace(/\s+/g, ' ');
 
-/** The drives of the first nodes have the fault. */
+/** A cluster in which all drives of the first `nodes` nodes have the fault. */
 const withFault = (fault: DriveFault, nodes = 1): ServerInfo =>
   serverInfoOf({ ...SIX, fault: (drive) => (drive % 3 < nodes ? fault : undefined) });
 
@@ -126,7 +126,7 @@ it('the dashboard waits for a MinIO without a quorum, which responds after more 
   });
 });
 
-/** The changes apply to the drives of the same index, counted through the nodes. */
+/** Applies `changes[i]` to drive i, where the drives are numbered across all nodes. */
 function withDrives(changes: readonly Partial<WireDrive>[], info = serverInfoOf(SIX)): ServerInfo {
   let next = 0;
   const servers = info.servers!.map((server) => ({
@@ -143,7 +143,7 @@ describe('the advice to replace a drive', () => {
   const slow = { mts: { latency: 900e6 } };
   const fast = { mts: { latency: 1e6 } };
 
-  it('is unconditional for the only failed drive of a set whose versions are counted', () => {
+  it('is unconditional for the only failed drive of an erasure set if the parity of its stored versions is known', () => {
     expect(textOf(withDrives([faulty]))).toContain('Replace a failed drive with an empty one');
     expect(textOf(withDrives([faulty]))).not.toContain(LAST_RESORT);
   });

@@ -18,7 +18,7 @@ test('the object count of a bucket that has not been scanned yet is null, not 0'
   const { url, accessKey, secretKey } = server;
   const s3 = new S3({ name: 'x', url, accessKey, secretKey, api: 's3v4', path: 'on', source: '' });
   const admin = new Admin(s3);
-  // The first cycle finds no buckets.
+  // The first scan cycle finds no buckets.
   await expect.poll(async () => (await admin.info()).objects, { timeout: 20_000 }).toEqual({ count: 0 });
   await s3.createBucket('bkt');
   await s3.put('bkt', 'key', Buffer.from('data'));

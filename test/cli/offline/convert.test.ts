@@ -89,9 +89,9 @@ for (const [name, count] of [
   ['2020-fs', 8],
   ['2018-xl4', 8],
   ['2021-xl4', 4],
-  // Sets of another size than a server would make of eight drives.
+  // The erasure sets of this fixture have another size than a server would choose for eight drives.
   ['2020-sets', 8],
-  // Objects of several parts that are together smaller than a block of their time.
+  // This fixture has multipart objects that are smaller in total than one erasure block of the release that wrote them.
   ['life-xl6', 4],
 ] as const)
   describe(`the drives of ${name}`, ofFixture(name), () => {
@@ -225,7 +225,7 @@ describe('a key with many versions', () => {
 
   it('is converted except for a damaged version, and a second run finds the other versions already present', async () => {
     const before = await fill(17);
-    // Without a spare shard, nothing vouches for data that differs from its ETag.
+    // Without a spare shard, parity cannot confirm that data which differs from its ETag is intact.
     for (const drive of ['old1', 'old2']) rmSync(join(root, drive, 'bucket/key'), { recursive: true });
     const failures = [{ reason: expect.stringContaining('ETag') as string }];
     expect(await convert()).toMatchObject({ failures, doneCount: 40, foundCount: 0 });
@@ -234,7 +234,7 @@ describe('a key with many versions', () => {
   });
 });
 
-/** Bucket and key of an object of one PUT with contents. */
+/** The bucket and key of a non-empty object that was uploaded with a single PUT. */
 function anyObject({ manifest }: Fixture): [string, string] {
   for (const [bucket, { objects }] of Object.entries(manifest.buckets)) {
     for (const [key, versions] of Object.entries(objects)) {

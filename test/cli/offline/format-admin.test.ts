@@ -24,15 +24,15 @@ const NOW_MS = Date.UTC(2026, 10, 27, 3);
 
 interface LostMachine extends AsyncDisposable {
   readonly server: ServerProcess;
-  /** The drive that is lost, emptied. */
+  /** The path of the lost drive, which has been emptied. */
   readonly lost: string;
   readonly drives: readonly string[];
-  /** The format.json of each, as it was. */
+  /** The original format.json of each drive. */
   readonly formats: readonly string[];
   readonly layout: readonly string[];
 }
 
-/** All drives but the last are at 127.0.0.1 and serve; that one was at 127.0.0.2, a machine that is lost. */
+/** A server at 127.0.0.1 serves all drives but the last. The last drive was at 127.0.0.2, a machine that is lost. */
 async function loseMachine(fixture: string): Promise<LostMachine> {
   const root = mkdtempSync(join(tmpdir(), 'mts-test-format-admin-'));
   const { drives, manifest } = unpackFixture(fixture, root);
@@ -91,7 +91,7 @@ describe('format rebuild from the admin API of a running server', () => {
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
-  // Hosts have equal folders in a layout of several pools, which two servers of one machine cannot have.
+  // With several pools, the hosts use the same directory paths, which two servers on one machine cannot do.
   for (const name of FIXTURES.filter((one) => !['2025-xl4', '2025-pools'].includes(one)))
     it(`${name}: identifies the lost drive`, tagsOf(name), async () => {
       await using other = await loseMachine(name);
@@ -140,7 +140,7 @@ describe('format rebuild from the admin API of a running server', () => {
 });
 
 describe('format rebuild from the admin API of a real MinIO', () => {
-  /** The lost drive was the fourth; `states` are MinIO's words for all four. */
+  /** The lost drive was the fourth. `states` are the drive states that MinIO reports for all four. */
   async function rebuilt(states: readonly string[], host?: string): Promise<string> {
     const endpoints = [0, 1, 2].map((index) => `http://127.0.0.1:9000/mnt/d${index + 1}`);
     const drives = [...endpoints, `http://127.0.0.2:9000${lost}`].map((endpoint, index) => ({

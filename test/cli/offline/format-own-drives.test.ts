@@ -1,4 +1,6 @@
-/** `format rebuild` without drives. The peer has the first two of four drives, and this machine had the others. */
+/**
+ * `format rebuild` without drive arguments. The peer has the first two of four drives, and this machine had the others.
+ */
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import promises from 'node:fs/promises';
 import { syncBuiltinESMExports } from 'node:module';
@@ -24,7 +26,7 @@ const devices = new Map<string, number>();
 const ADDRESSES: Readonly<Record<string, string>> = { peer: '192.0.2.1', other: '192.0.2.2', me: '127.0.0.1' };
 
 interface Scene extends Partial<RebuildRequest> {
-  /** Of each drive; an empty one makes the drive a plain path. */
+  /** The node of each drive. With an empty string, the drive is a plain path instead of a URL. */
   readonly nodes?: readonly string[];
   readonly states?: readonly string[];
   /** The devices of the peer's drives. */
@@ -109,10 +111,13 @@ it.each<[string, () => Scene]>([
     () => ({ nodes: ['peer:9000', 'peer:9000', 'new:9000', 'new:9000'], host: 'new' }),
   ],
   ['the default layout of a new installation', () => ({ environment: { MINIO_CI_CD: '1', MINIO_VOLUMES: '/data' } })],
-])('format rebuild without drive arguments restores the identities of this machine with %s', async (_, arrange) => {
-  await applyRebuild(confirmed(await planOf(arrange())), 0);
-  expect(drives.map((drive) => readFileSync(formatFile(drive), 'utf8'))).toEqual(formats);
-});
+])(
+  "format rebuild without drive arguments restores the format.json of this machine's drives with %s",
+  async (_, arrange) => {
+    await applyRebuild(confirmed(await planOf(arrange())), 0);
+    expect(drives.map((drive) => readFileSync(formatFile(drive), 'utf8'))).toEqual(formats);
+  },
+);
 
 it('format rebuild without drive arguments plans no change if all drives of this machine are formatted', async () => {
   for (const index of [2, 3]) write(formatFile(drives[index]!), formats[index]!);

@@ -45,7 +45,7 @@ describe('format rebuild from the directories of real drives', () => {
       ofFixture(name),
       async () => {
         const { drives } = unpack(name);
-        // The first, and one from the middle.
+        // Tests the first drive, and one from the middle.
         for (const drive of drives.filter((_, index) => index % Math.ceil(drives.length / 2) === 0)) {
           const before = readFileSync(formatFile(drive));
           rmSync(formatFile(drive));
@@ -296,7 +296,7 @@ describe('format rebuild refuses and writes nothing', () => {
   });
 });
 
-describe('the identity of a lost drive', () => {
+describe('the identity (format.json) of a lost drive', () => {
   const uuid = (number: number): string => `00000000-0000-4000-8000-${String(number).padStart(12, '0')}`;
   const deployment = fc.record({ setCount: fc.integer({ min: 1, max: 4 }), setSize: fc.integer({ min: 2, max: 8 }) });
 
@@ -325,22 +325,26 @@ describe('the identity of a lost drive', () => {
     isHealing: false,
   });
 
-  it('is found for any drives lost, as long as one peer is left and the layout is known', { tags: ['long'] }, () => {
-    fc.assert(
-      fc.property(deployment, fc.infiniteStream(fc.boolean()), ({ setCount, setSize }, coins) => {
-        const { seen, names } = observations(setCount, setSize);
-        const isLost = seen.map((_, index) => index > 0 && coins.next().value === true);
-        const lost = seen.filter((_, index) => isLost[index]).reverse();
-        fc.pre(lost.length > 0);
-        const plan = planRebuild({
-          lost: lost.map(({ path }) => ({ observation: emptied(`/mnt${path}`), layoutName: path })),
-          peers: seen.filter((_, index) => !isLost[index]),
-          layout: [names],
-        });
-        expect('drives' in plan && plan.drives.map(({ bytes }) => bytes)).toEqual(lost.map(({ bytes }) => bytes));
-      }),
-    );
-  });
+  it(
+    "is found whichever drives are lost, as long as one other drive is left and the server's drive arguments (layout) are known",
+    { tags: ['long'] },
+    () => {
+      fc.assert(
+        fc.property(deployment, fc.infiniteStream(fc.boolean()), ({ setCount, setSize }, coins) => {
+          const { seen, names } = observations(setCount, setSize);
+          const isLost = seen.map((_, index) => index > 0 && coins.next().value === true);
+          const lost = seen.filter((_, index) => isLost[index]).reverse();
+          fc.pre(lost.length > 0);
+          const plan = planRebuild({
+            lost: lost.map(({ path }) => ({ observation: emptied(`/mnt${path}`), layoutName: path })),
+            peers: seen.filter((_, index) => !isLost[index]),
+            layout: [names],
+          });
+          expect('drives' in plan && plan.drives.map(({ bytes }) => bytes)).toEqual(lost.map(({ bytes }) => bytes));
+        }),
+      );
+    },
+  );
 
   it('is never guessed without a layout if more than one slot is free', () => {
     fc.assert(

@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../support/folders.js';
 
 const OTHER_ID = '00000000-0000-4000-8000-000000000001';
 
-it('a command that writes format.json writes no identity if an argument is invalid, or a drive is unknown or a copy', async () => {
+it('format rebuild and rescue format write no format.json if an argument is invalid, or a drive is unknown or a copy of another', async () => {
   using folder = temporaryFolder('format-refusals');
   const root = String(folder);
   const { drives } = unpackFixture('2025-xl4', root);

@@ -119,7 +119,7 @@ describe('format inspect of synthetic drives', () => {
       drive(formatOf(3)),
     ]);
     expect(report.deploymentId).toBe(ID);
-    // It claims a slot of the same table under another id.
+    // The first drive claims a slot in the same list of sets, but under another deployment ID.
     expect(report.drives[0]).toMatchObject({
       condition: 'different',
       remark: expect.stringContaining(OTHER) as string,

@@ -89,7 +89,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     expect(readFileSync(formatFile(lost)).toString()).toBe(identity);
   });
 
-  it('recognizes the host by a hashed name', async () => {
+  it('recognizes the host by a hashed name in known_hosts', async () => {
     const plan = await prepare({ drives: [lost], from: peers, ssh: access({ knownHosts: server.hashedKnownHosts() }) });
     expect(Buffer.from(plan.drives[0]!.bytes).toString()).toBe(identity);
   });
@@ -123,7 +123,7 @@ describe('format rebuild over SSH, from a real sshd', () => {
     }
   });
 
-  it('logs in with a password, and with a wrong one does not', async () => {
+  it('logs in with the right password, and reports failed authentication with a wrong one', async () => {
     await using other = await SshServer.start(join(root, 'sshd-password'), { password: 'correct horse' });
     const from = fixture.drives.slice(0, -1).map((drive) => `${other.url}${drive}`);
     const options = (password: string) =>

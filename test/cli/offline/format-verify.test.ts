@@ -16,7 +16,7 @@ const verify = (...args: string[]): Promise<VerifyReport> =>
   verifyLayout({ args, address: ':9000', seen: [], environment: { MINIO_CI_CD: '1' } });
 
 describe('format verify', () => {
-  it('reports that real drives would start, even with one emptied, and changes nothing', async () => {
+  it('reports that a server would start on drives that MinIO wrote, even with one emptied, and changes nothing', async () => {
     const { drives } = unpackFixture('2025-xl4', root);
     expect(await verify(...drives)).toMatchObject({
       wouldStart: true,
@@ -49,7 +49,7 @@ describe('format verify', () => {
     expect((await verify(...old.drives, join(root, 'new1'), join(root, 'new2'))).reason).toMatch(/FS format version 1/);
   });
 
-  it('excludes a drive without erasure coding that replaced a member of the set', async () => {
+  it('marks an FS drive that replaced a member of an erasure set as old, and reports that the server would still start', async () => {
     const { drives } = unpackFixture('2025-xl4', root);
     const [old] = unpackFixture('2017-fs', root).drives;
     const report = await verify(old!, ...drives.slice(1));
@@ -73,7 +73,7 @@ describe('format verify', () => {
       wouldStart: true,
       pools: [{ drives: [{ remark: expect.stringContaining('read-only') as string }] }],
     });
-    // Their format.json names no drive any more, but their objects do.
+    // A MinIO of 2025 erased the drive IDs in these format.json files, but the objects still identify the drives.
     expect(await verify(...unpackFixture('2017-spoilt-by-2025', root).drives)).toMatchObject({
       wouldStart: true,
       reason: '',

@@ -29,7 +29,7 @@ function find(folder: string, name: RegExp): string {
 }
 
 describe('metadata files', () => {
-  it('of every generation are identified by their names', async () => {
+  it('of every on-disk format version are identified by their file names', async () => {
     const [drive] = today.drives as [string];
     expect(await inspectMetadata(join(drive, '.minio.sys/format.json'))).toMatchObject({
       kind: 'format.json',
@@ -145,7 +145,7 @@ describe('metadata files', () => {
         fileVersion: 'xl.json 1.0.1',
         versions: [{ kind: 'legacy', object: { dataShards: 2 } }],
       });
-    // The build that wrote it had no date, and a release is not made up.
+    // The MinIO build that wrote this file had no release date, and the report does not invent one.
     expect((await inspectObject(file)).versions[0]!.writtenBy).toBeUndefined();
     const dated = join(root, 'dated.xl.json');
     writeFileSync(dated, readFileSync(file, 'utf8').replace('DEVELOPMENT.GOGET', 'RELEASE.2018-06-22T23-48-46Z'));

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Objects that MinIO kept encrypted or compressed, taken off nameless and damaged drives. */
+/** Rescues objects that MinIO stored encrypted or compressed from drives that are renamed or damaged. */
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -120,7 +120,8 @@ describe('encrypted and compressed objects', () => {
         ]),
       );
       const isAlone = fixture.drives.length === 1;
-      // One of four drives is too few; of one drive, the first part of each object is damaged.
+      // One of four drives has too few shards. In a single-drive fixture, the first part of each object is damaged
+      // instead.
       if (isAlone) for (const file of firstParts(fixture.drives[0]!)) flipMiddle(file);
       let [partial, opened] = [0, 0];
       for (const [i, drive] of fixture.drives.entries()) {

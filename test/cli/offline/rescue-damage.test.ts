@@ -1,7 +1,7 @@
 // @module-tag long
 /**
- * Random damage against an oracle that knows every original byte: it counts, for each stretch of each version, the different
- * shards that are left on any drive whose record of them can be read.
+ * Damages drives at random, and checks rescue against an oracle that knows every original byte. For each range of each
+ * version, the oracle counts the distinct intact shards on the drives whose metadata for that version is readable.
  */
 import {
   cpSync,
@@ -43,7 +43,7 @@ interface Subject {
   readonly version: ObjectVersion;
   /** Framed shards by 1-based index and part number (0: inline). */
   readonly shards: ReadonlyMap<string, Uint8Array>;
-  /** The drives of its set. */
+  /** The drives of the erasure set that holds the version. */
   readonly set: readonly number[];
 }
 
@@ -65,7 +65,7 @@ function metaAt(folder: string): XlMeta | undefined {
   }
 }
 
-/** Part files of an object of before 2021 lie beside its metadata until it is changed. */
+/** The part files of an object written before 2021 are stored beside its metadata file until the object is changed. */
 function partFile(folder: string, dataDir: string, number: number): string {
   const file = join(folder, dataDir, `part.${number}`);
   return dataDir === LEGACY_DATA_DIR && !existsSync(file) ? join(folder, `part.${number}`) : file;
@@ -127,7 +127,7 @@ function isLeft({ bucket, path, version, shards, set }: Subject, drives: readonl
   return version.parts.every(({ number, size }) => {
     const found = holders.map(({ folder, entry, inline, shard }) => {
       const file = partFile(folder, version.dataDir, number);
-      // Only a legacy object's own record says how its part file is hashed.
+      // Only a legacy object's metadata on the same drive says how its part file is hashed.
       if (version.dataDir === LEGACY_DATA_DIR && entry === undefined)
         return { bytes: undefined, shard, original: undefined, whole: false };
       const bytes = isInline
@@ -145,7 +145,7 @@ function isLeft({ bucket, path, version, shards, set }: Subject, drives: readonl
         whole: bytes !== undefined && original !== undefined && isSameFile(bytes, original),
       };
     });
-    // A file with one hash is good as a whole or not at all.
+    // A part file with a single bitrot hash for the whole file is usable only if all of it is intact.
     if (hasFileHash(version, number))
       return new Set(found.filter(({ whole }) => whole).map(({ shard }) => shard)).size >= dataShards;
     return [...blocksOf(size, 0, size, version.erasure)].every(({ frameOffset, shardSize }) => {
@@ -279,7 +279,7 @@ async function attempt(
       )}`,
     ).toBe(isThere);
   }
-  // A copied version that is none of the originals would be made up.
+  // Every copied version must be one of the originals. Any other would have been invented by rescue.
   expect(
     results
       .filter(({ outcome }) => outcome === 'copied')
@@ -304,7 +304,7 @@ describe('after random damage', () => {
     ['2017-xl6', 5001, 2],
     ['life-xl6', 6001, 3],
   ] as const)
-    it(`${name} returns every version that has enough shards, and never wrong bytes`, async () => {
+    it(`rescue from the drives of ${name} returns every version that has enough shards, and never wrong bytes`, async () => {
       const fixture = unpackFixture(name, join(root, name));
       const subjects = subjectsOf(fixture);
       const sums = { left: 0, lost: 0 };
@@ -313,7 +313,7 @@ describe('after random damage', () => {
         sums.left += left;
         sums.lost += lost;
       }
-      // Damage that loses nothing, or all, would prove nothing.
+      // The test would prove nothing if the damage destroyed no version, or every version.
       expect(sums.left).toBeGreaterThan(subjects.length);
       expect(sums.lost).toBeGreaterThan(0);
     });

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Objects taken off drives onto a running server. */
+/** `rescue cp` copies objects from offline drives to a running server. */
 import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -87,7 +87,7 @@ it.each(['2018-xl4', '2025-content'])(
   },
 );
 
-it('rescue cp to a server copies one bucket below a prefix of another', async () => {
+it('rescue cp to a server copies the objects of a bucket to a prefix in a bucket with another name', async () => {
   const fixture = unpackFixture('2020-sets', root);
   const outcomes = await copyTo(fixture, fixture.drives, { bucket: 'saved', key: 'from/2020' });
   expect(new Set(outcomes)).toEqual(new Set(['copied']));

@@ -50,7 +50,7 @@ function resultOf(
   return results.find((result) => `${result.bucket}/${result.key}` === name && result.versionId === versionId);
 }
 
-/** What does not depend on the folder that a version was saved into. */
+/** The fields of a result that do not depend on the directory into which the version was saved. */
 function infoOf({ bucket, key, versionId, outcome, modTime, etag }: CopyResult): unknown {
   return { bucket, key, versionId, outcome, modTime, etag };
 }
@@ -137,7 +137,7 @@ describe('drives with wrong names', () => {
   it('are assigned slots by their objects if format.json disagrees', async () => {
     const into = join(root, 'wrong');
     const { drives } = unpackFixture('2025-sets', into);
-    // The identities of drives 1 and 6 change places: another set, another slot.
+    // Swap the format.json files of drives 1 and 6, which differ in both their erasure set and their slot.
     const format = (i: number): string => join(drives[i]!, '.minio.sys/format.json');
     execFileSync('bash', ['-c', 'mv "$0" "$0.x"; mv "$1" "$0"; mv "$0.x" "$1"', format(0), format(5)]);
     const rescue = await openRescue(shuffled(drives, randomOf(3)));
@@ -216,7 +216,7 @@ describe('drives with wrong names', () => {
     const [first, second, third] = fixture.drives as [string, string, string];
     const copy = join(into, 'copy-of-3');
     execFileSync('cp', ['-a', third, copy]);
-    // Each copy has half of what the other lacks.
+    // Each copy lacks some objects that the other copy has.
     execFileSync('bash', [
       '-c',
       'rm -r "$0"/*-photos/edge-1m; rm -r "$1"/*-photos/over "$1"/*-photos/one-byte',
@@ -266,7 +266,7 @@ it('rescue uses the shard of a drive that missed a metadata update of a small ob
   await testSet.idle();
   const [kept = '', , old = ''] = testSet.paths;
   const before = readFileSync(join(old, BUCKET, 'small/xl.meta'));
-  // As MinIO does for a copy onto itself.
+  // Update only the metadata, as MinIO does when an object is copied onto itself.
   await updateMetadata(testSet.context, BUCKET, 'small', {}, ({ modTimeNs, metaSys }) => ({
     metaUser: new Map([['x-amz-meta-new', '1']]),
     metaSys,
@@ -298,7 +298,7 @@ describe('keys that are not valid file names', () => {
   });
 });
 
-describe('more drives lost than there is parity', () => {
+describe('rescue after the loss of more drives than the parity allows', () => {
   for (const { name: fixtureName, lost } of [
     // Data and parity shards: 12 + 4, 3 + 3, 2 + 2.
     { name: '2025-xl16', lost: 5 },

@@ -17,7 +17,7 @@ afterEach(() => {
 
 const mine = { name: 'mine', url: 'http://h:9000', accessKey: 'a', secretKey: 's', api: 's3v4', path: 'auto' } as const;
 
-test('a stored alias is found again, in a file that only its owner reads', () => {
+test('a stored alias is read back from config.json, which only its owner may read', () => {
   new AliasConfig(dir).set(mine);
   expect(new AliasConfig(dir).find('mine')).toEqual({
     ...mine,
@@ -27,7 +27,7 @@ test('a stored alias is found again, in a file that only its owner reads', () =>
   expect(statSync(join(dir, 'config.json')).mode & 0o777).toBe(0o600);
 });
 
-test('the previous file is kept as config.json.old', () => {
+test('a change of an alias keeps the previous config.json as config.json.old', () => {
   const config = new AliasConfig(dir);
   config.set(mine);
   expect(config.remove('mine')).toBe(true);
@@ -192,12 +192,12 @@ test('an alias with an MC_STS_ENDPOINT_ variable is refused, because mts cannot 
   expect(() => new AliasConfig(dir).find('mine')).toThrow(/does not support fetching credentials/);
 });
 
-test('a variable that is not a URL is refused without showing its keys', () => {
+test('an MC_HOST_ variable that is not a URL is refused without showing its credentials', () => {
   vi.stubEnv('MC_HOST_bad', 'secret-without-scheme');
   expect(() => new AliasConfig(dir).find('bad')).toThrow(/^MC_HOST_bad must have the format/);
 });
 
-test('inherited property names are not aliases', () => {
+test('a name that JavaScript objects inherit, such as "constructor", is not found as an alias', () => {
   expect(new AliasConfig(dir).find('constructor')).toBeUndefined();
 });
 

@@ -65,7 +65,7 @@ test.each([
     expect(fromFile(content, (files) => readRules({ 'exclude-from': files }))).rejects.toThrow(reason),
 );
 
-test('--exclude-from precedes --filter, which precedes --filter-from', async () => {
+test('the rules of --exclude-from take precedence over --filter, which takes precedence over --filter-from', async () => {
   const first = await fromFile('a', (files) => readRules({ filter: ['+ a'], 'exclude-from': files }));
   const last = await fromFile('- a', (files) => readRules({ 'filter-from': files, filter: ['+ a'] }));
   expect([first.selects('a'), last.selects('a')]).toEqual([false, true]);

@@ -5,7 +5,10 @@ import { followResize } from '../../../src/cli/operations/cluster/follow-resize.
 import { ConnectionError, type PoolInfo } from '../../../src/shared/client/index.js';
 import type { ResizeStatus } from '../../../src/shared/health/index.js';
 
-/** Each word is the server's state at one poll. Returns the events and the starts, in order. */
+/**
+ * Each word of `states` is the server's state at one poll. Returns the reported events and the start requests, in
+ * order.
+ */
 async function follow(states: string): Promise<string> {
   const [left, seen] = [states.split(' '), [] as string[]];
   let state = '';

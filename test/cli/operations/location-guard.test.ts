@@ -97,7 +97,7 @@ describe('an alias with the name of a local directory', () => {
 
   // Resolving a path sends no request.
   test.each(Object.entries(PRESETS))(
-    'is refused as ambiguous for a change only while it is an unmodified preset alias: %s',
+    'is refused as ambiguous by commands that write or delete, but only while it is an unmodified preset alias: %s',
     (name, preset) => {
       store({ [name]: preset });
       expect(session.location(`${name}/x`, 'target').kind).toBe('remote');

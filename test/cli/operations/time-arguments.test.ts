@@ -36,7 +36,7 @@ describe('a duration', () => {
     },
   );
 
-  test('is parsed as it was displayed', () => {
+  test('is accepted in each format in which mts displays durations', () => {
     const seconds = fc.integer({ min: 1, max: 40_000_000 });
     fc.assert(
       fc.property(seconds, (count) => {
@@ -61,7 +61,7 @@ describe('a time', () => {
   });
 
   test.each(['UTC', 'Europe/Berlin', 'America/New_York', 'Asia/Kolkata', 'Asia/Shanghai', 'Australia/Lord_Howe'])(
-    'is parsed as it was displayed in %s',
+    'that mts has displayed is parsed back to the same second in the time zone %s',
     (name) => {
       process.env['TZ'] = name;
       const shown = fc.date({ min: new Date('2000-01-01'), max: new Date('2100-01-01'), noInvalidDate: true });

@@ -8,10 +8,13 @@ const DISABLED = { item: 'user bob', states: { paris: 'enabled', rome: 'disabled
 it.for([
   ['a site differs', { differences: [DISABLED] }],
   ['a site is offline', { offline: ['berlin'] }],
-] as const)('the plan of a promotion says that disabled accounts stay disabled if %s', ([, more]) => {
-  expect(promotionPlanText({ ...PLAN, needsForce: true, ...more })).toContain('is then disabled on every site');
-});
+] as const)(
+  'the preview of promoting a site to primary says that disabled accounts stay disabled if %s',
+  ([, more]) => {
+    expect(promotionPlanText({ ...PLAN, needsForce: true, ...more })).toContain('is then disabled on every site');
+  },
+);
 
-it('the preview of promoting a site to primary names only the new primary and its term if no change would be undone', () => {
+it('the preview of promoting a site to primary names only the new primary and its term number if no change would be undone', () => {
   expect(promotionPlanText(PLAN)).toBe('Site paris becomes the primary, in term 2.');
 });

@@ -14,7 +14,7 @@ it('the traffic of a server that updates its counters every ten seconds is smoot
   );
   expect(perSecond.slice(0, 10)).toEqual(Array<undefined>(10).fill(undefined));
   expect(perSecond.slice(10, 30)).toEqual(Array<number>(20).fill(5));
-  // Nothing came since.
+  // The counter stops growing after second 20, so the rate drops to 0.
   expect(perSecond.slice(31)).toEqual(Array<number>(10).fill(0));
 });
 
@@ -27,7 +27,7 @@ it('the first traffic sample of a server with delayed counters is not overstated
   ).toEqual([undefined, undefined, undefined, 5]);
 });
 
-it('the traffic of a server with live counters is that of the last poll', () => {
+it('the request rate of a server whose counters are always current is computed from the last two polls alone', () => {
   const meter = new TrafficMeter();
   expect(
     [1, 1, 11, 11].map((requests, second) => meter.add(metrics(requests), second * 1000, 0)?.requestsPerSecond),

@@ -33,7 +33,7 @@ it.each([
   },
 );
 
-it('a watched source closes the watches that it replaces', async () => {
+it('a watched directory closes its earlier fs.watch handles when it subscribes again, and the new ones when it is closed', async () => {
   const { scene, changes, source, watch } = watched('s/d/');
   await source.subscribe();
   const closes = (): { readonly mock: { readonly calls: unknown[] } }[] =>

@@ -1,4 +1,4 @@
-/** When `diff` and `mirror` take two entries for equal, and what they read for that. */
+/** When `diff` and `mirror` treat two entries as equal, and which data they read to decide that. */
 import fs, { utimesSync, writeFileSync } from 'node:fs';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 
@@ -147,7 +147,7 @@ describe('a comparison', () => {
       expect([await compare(scene, 'x/b y/b', { isDownloading }), get.mock.calls]).toEqual(['k:2', []]);
   });
 
-  it('computes the ETag of a file in the parts of the object', async () => {
+  it("computes a file's ETag with the part sizes of the multipart object, instead of downloading the object", async () => {
     const scene = new Scene('s/k=12345 x/b/single=12345 s/single=12345');
     const id = await scene.x.createUpload('b', 'k');
     const parts = ['12', '345'].map(async (text, at) => ({

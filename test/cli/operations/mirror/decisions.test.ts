@@ -302,7 +302,7 @@ it.each<[string, Options, string, number]>([
   },
 );
 
-describe('a bucket that is created like its source', () => {
+describe('a target bucket that mirror creates', () => {
   const LOCK = '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>%</ObjectLockConfiguration>';
   const RULE = '<Rule><DefaultRetention><Mode>GOVERNANCE</Mode><Days>1</Days></DefaultRetention></Rule>';
   const NO_POLICY = s3Error(404, 'NoSuchBucketPolicy');
@@ -315,7 +315,7 @@ describe('a bucket that is created like its source', () => {
     [UNSUPPORTED, '{}', DENIED, 'plain policy deleted !Denied'],
     [DENIED, '{}', undefined, '!Denied'],
   ])(
-    "gets the source's object lock and policy, or is removed again (case %#)",
+    "gets the source's object lock and policy with --preserve, and is removed again if they cannot be set (case %#)",
     async (lock, policy, failure, expected) => {
       const [scene, calls] = [new Scene('x/c/a'), [] as string[]];
       const record = (call: string): Promise<unknown> => Promise.resolve(calls.push(call));

@@ -81,7 +81,7 @@ const remote = (name = bucket): Location => ({
 type Report = Record<'copied' | 'removed' | 'failed' | 'passed', string[]>;
 const emptyReport = (): Report => ({ copied: [], removed: [], failed: [], passed: [] });
 
-/** What a run did and reported. */
+/** Runs a mirror, and returns what it did and reported. */
 async function mirror(
   source: Location,
   target: Location,
@@ -126,7 +126,7 @@ async function text(key: string): Promise<string> {
 }
 const keys = async (): Promise<string[]> => (await s3.listObjects(bucket)).entries.map(({ key }) => key);
 
-describe('contents are compared, not clocks', () => {
+describe('contents are compared, not modification times', () => {
   it.each([-30 * HOUR_S, -HOUR_S, 0, HOUR_S, 30 * HOUR_S])(
     'a changed file of the same size is mirrored again, in both directions, if its time is %d s off',
     async (skewS) => {
@@ -317,7 +317,7 @@ describe('a round trip', () => {
     );
   });
 
-  it('a watching dry run reports changes and makes none', async () => {
+  it('a dry run with --watch reports changes and makes none', async () => {
     await s3.put(bucket, 'first', Buffer.from('1'));
     file('down/last', 'other');
     const [stop, report] = [new AbortController(), emptyReport()];
@@ -483,7 +483,7 @@ describe('removal', () => {
     expect(await keys()).toEqual(['notes/today']);
   });
 
-  it('treats a volume with only lost+found as empty', async () => {
+  it('treats a source directory that contains only lost+found as empty, and therefore removes nothing', async () => {
     folder('src/lost+found');
     await s3.put(bucket, 'f', Buffer.from('1'));
     expect((await mirror(folder('src'), remote(), { isRemoving: true })).removed).toEqual([]);

@@ -77,7 +77,7 @@ describe('--ignore-errors', () => {
     expect(await mirror(scene, 's x/b', IGNORING)).toBe('-x/b/z ?s/d/ ?s/m');
   });
 
-  it('still removes extra entries after the target was full', async () => {
+  it('still removes entries that the source lacks after a copy has failed because the target is full', async () => {
     const scene = new Scene('s/a x/b/z');
     vi.spyOn(scene.x, 'put').mockRejectedValue(s3Error(507, 'XMinioStorageFull'));
     expect(await mirror(scene, 's x/b', { ...IGNORING, isSkippingErrors: true })).toContain('-x/b/z');
@@ -285,7 +285,7 @@ describe('a backup', () => {
     ]);
   });
 
-  it('fails if another run takes its name meanwhile', async () => {
+  it('fails, and the target is not overwritten, if another run creates a backup with the same name meanwhile', async () => {
     const scene = new Scene('s/a=new x/b/a=old x/k/z');
     const { copy } = scene.x;
     vi.spyOn(scene.x, 'copy').mockImplementation((...call) => (scene.add('x/k/a=other'), copy(...call)));
@@ -333,10 +333,13 @@ describe('--rewind', () => {
       '-x/b/new ?x/b/p/twice',
     ],
     ['a rule for current versions', rule('<Expiration><Days>1</Days></Expiration>'), '-x/b/new -x/b/p/twice'],
-  ])('with %s, removes only the keys that provably did not exist', async (_, lifecycle, expected) => {
-    const scene = versioned('x/b/a x/b/new x/b/p/twice x/b/p/twice=2', lifecycle);
-    expect(await mirror(scene, 'x/b x/b', ROLLBACK)).toBe(expected);
-  });
+  ])(
+    'on a bucket whose lifecycle configuration has %s, removes only the keys that provably did not exist at the rewind time',
+    async (_, lifecycle, expected) => {
+      const scene = versioned('x/b/a x/b/new x/b/p/twice x/b/p/twice=2', lifecycle);
+      expect(await mirror(scene, 'x/b x/b', ROLLBACK)).toBe(expected);
+    },
+  );
 
   it.each<[string | Error, string | RegExp]>([
     [rule(ONE_DAY), /^!t\(The entries.* \+t\/a \?x\/b\/new$/],
@@ -366,7 +369,7 @@ describe('--rewind', () => {
     expect(await mirror(scene, 'x/b x/b', { ...ROLLBACK, transfer })).toBe('+x/b/a');
   });
 
-  it('keeps a key that was written later without versioning, and then removes nothing', async () => {
+  it('keeps a key whose null version was written after the rewind time, and then removes no other key either', async () => {
     const scene = versioned('x/b/a x/b/new');
     scene.x.set('b/unversioned', '1', { versionId: 'null' });
     expect(await mirror(scene, 'x/b x/b', { ...ROLLBACK, isIgnoringErrors: false })).toMatch(
@@ -435,7 +438,7 @@ describe('a copy with --preserve', () => {
     },
   );
 
-  it('is encrypted by a later run with --overwrite', async () => {
+  it('and --overwrite replaces an earlier, unencrypted copy of an encrypted object with an encrypted one', async () => {
     const scene = refusing(SSE, 'KMS');
     await mirror(scene, 'x/b y/b');
     vi.mocked(scene.y.put).mockRestore();
@@ -491,7 +494,7 @@ it('if a file moves into a directory that mirror has already walked, its old cop
   expect(await mirror(scene, 's t', BOTH)).toBe('+t/a/f');
 });
 
-it('mirror keeps the copy of a file that returns after the walk has passed it, and removes the other extras', async () => {
+it('mirror keeps the copy of a file that reappears in the source after its directory was listed, and removes the other entries that the source lacks', async () => {
   const scene = new Scene('s/a/k s/z/k t/a/k t/a/f t/z/k t/z/gone=other');
   beforeEntering('z/', () => scene.add('s/a/f=returned'));
   expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/gone');

@@ -19,7 +19,10 @@ const UPDATING = { ...PRESERVE, ...OVERWRITE };
 const modeOf = (scene: Scene, name: string): string => (statSync(scene.path(name)).mode & 0o777).toString(8);
 const attributes = (mode: number): Record<string, string> => ({ 'x-amz-meta-mc-attrs': `mode:${mode}/mtime:5#0` });
 
-/** The cache takes no file that could still change within the tick of its time. */
+/**
+ * Waits until the comparison cache accepts the file. The cache rejects a file that could still change without getting a
+ * new timestamp.
+ */
 async function settled(scene: Scene, name: string): Promise<void> {
   while (!isSettled(stateOf(statSync(scene.path(name), { bigint: true })))) await sleep(5);
 }
@@ -130,7 +133,7 @@ it.each<[Options, string]>([
   },
 );
 
-it('mirror stores a changed directory in its folder object, which it does not count as a copy or a removal', async () => {
+it('mirror stores the changed attributes of a directory in its folder object, and does not count folder objects as copies or for --max-delete', async () => {
   const scene = untagged('s/d/a s/e/a');
   await mirror(scene, 's x/b', UPDATING);
   utimesSync(scene.path('s/d'), 7, 7);

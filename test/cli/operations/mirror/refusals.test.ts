@@ -129,7 +129,7 @@ it('mirror creates no bucket if those of the target cannot be listed', async () 
   expect([...scene.y.buckets]).toEqual(['b']);
 });
 
-it('mirror leaves a mount point in the target alone, and an extra folder object only when it rolls a bucket back with --rewind', () => {
+it('mirror excludes a mount point in the target from removal, and excludes a folder object that the source lacks only when it rolls a bucket back with --rewind', () => {
   const scene = new Scene();
   const excludedBy = (isRollback: boolean, obstacle?: Error): string =>
     new MirrorFilter({

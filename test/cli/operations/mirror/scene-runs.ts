@@ -1,4 +1,4 @@
-/** Mirrors within a scene, and the events that they report. */
+/** Runs mirrors in a `Scene` (a temporary directory and two in-memory servers), and records their events. */
 
 import { ConnectionError } from '../../../../src/shared/client/index.js';
 import { runMirror, type MirrorRunOptions } from '../../../../src/cli/operations/mirror/index.js';

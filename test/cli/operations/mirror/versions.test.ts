@@ -84,7 +84,7 @@ const diff = (options = {}): Promise<string> =>
   );
 
 describe('mirror --versions', () => {
-  it('copies the selected versions and markers with their IDs and times, as its dry run says, and then nothing', async () => {
+  it('copies the selected versions and delete markers with their IDs and times, as its dry run predicts, and a second run copies nothing', async () => {
     await buckets('a=1 a=22 a- d/= z=1');
     const options = { exclude: ['z'] };
     for (const isDryRun of [true, false]) expect(await run({ ...options, isDryRun })).toBe('+a +a +a +d/ 4/0/0');
@@ -340,7 +340,7 @@ describe('mirror --versions', () => {
 describe('mirror --preserve onto equal content', () => {
   const preserve = (route: string, options: Options = OVERWRITE): Promise<string> => run(options, route, runMirror);
 
-  it('updates the metadata of an object with --overwrite, once', async () => {
+  it('updates the metadata of an object only with --overwrite, and not again in the next run', async () => {
     await buckets('', 'a=1 d/=', false);
     await write('from', 'a=1 d/=', { 'x-amz-meta-author': 'ada' });
     expect([await preserve('from into', {}), await preserve('from into'), await preserve('from into')]).toEqual([
@@ -351,7 +351,7 @@ describe('mirror --preserve onto equal content', () => {
     expect((await s3.head(bucketOf('into'), 'a')).headers['x-amz-meta-author']).toBe('ada');
   });
 
-  it('warns if it may not read the copy, and fails for any other error', async () => {
+  it('warns if a HEAD request for the metadata is denied, and fails for any other error', async () => {
     await buckets('a=1', 'a=1', false);
     const head = vi.spyOn(s3, 'head').mockRejectedValue(s3Error(403, 'Denied'));
     expect([await preserve('from into'), losses.length]).toEqual(['0/1/0', 1]);

@@ -13,7 +13,9 @@ import { Scene } from '../transfer/scene.js';
 import { listenerOf, optionsOf, REMOVE, type Options } from './scene-runs.js';
 
 describe('a watch of a server', () => {
-  /** In virtual time. `after` resolves to the events, and a `*` for each complete comparison. */
+  /**
+   * Starts a watch with fake timers. `after` resolves to the reported events, with a `*` for each complete comparison.
+   */
   async function watch(scene: Scene, route: string, options: Options = {}, hasEvents = true) {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
     const [stop, listener] = [new AbortController(), listenerOf(scene)];
@@ -71,7 +73,7 @@ describe('a watch of a server', () => {
     expect([await after(999), await after(1)]).toEqual(['', '*']);
   });
 
-  it('polls a server without events', async () => {
+  it('polls every five seconds if the server does not provide events', async () => {
     const { after } = await watch(new Scene('x/b/a'), 'x/b y/b', {}, false);
     expect([await after(4999), await after(1)]).toEqual(['', '*']);
   });
@@ -172,7 +174,7 @@ describe('a watch of a server', () => {
     ]);
   });
 
-  it('does not remove a changed name that the source has again', async () => {
+  it('does not remove the copy of an object that is missing after its event, but exists again just before the removal', async () => {
     const scene = new Scene('x/b/a x/b/c');
     const { change } = await watch(scene, 'x/b y/b', REMOVE);
     vi.spyOn(scene.x, 'head')
@@ -197,7 +199,7 @@ describe('a watch of a server', () => {
 });
 
 describe('a watch of a directory', () => {
-  /** In virtual time, with the events that `change` reports. */
+  /** Starts a watch with fake timers. Its only file system events are those that the test reports with `change`. */
   async function watch(scene: Scene, options: Options = {}) {
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'hrtime'] });
     const [stop, listener, totals] = [new AbortController(), listenerOf(scene), new TransferTotals()];

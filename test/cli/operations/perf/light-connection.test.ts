@@ -25,8 +25,8 @@ async function withServer(
 const GET = 'GET / HTTP/1.1\r\nHost: x\r\n\r\n';
 const kept = { keepsBody: true, hasBody: true };
 
-describe('the light connection', () => {
-  it('reads bodies with a length, in chunks, and none, one after another', async () => {
+describe('the minimal HTTP client of perf (LightConnection)', () => {
+  it('reads consecutive responses whose body has a Content-Length, is chunked, or is empty', async () => {
     const bodies = ['plain', 'chunk', ''];
     let turn = 0;
     await withServer(

@@ -16,7 +16,7 @@ async function cut(chunks: readonly string[], size: number): Promise<string[]> {
   return texts;
 }
 
-it('cuts a stream into full parts and a remainder', async () => {
+it('an upload of a stream cuts it into full parts and a remainder', async () => {
   expect(await cut(['ab', 'cdefgh', 'i', 'j'], 3)).toEqual(['abc', 'def', 'ghi', 'j']);
   expect(await cut(['abc', 'def'], 3)).toEqual(['abc', 'def']);
   expect(await cut([], 3)).toEqual(['']);

@@ -134,7 +134,7 @@ describe('the owner of a file', () => {
   // Only root can give a file away.
   const other = (own: number): number => (process.getuid!() === 0 ? own + 1234 : own);
 
-  it('is restored from valid attributes, and stays that of a file that is replaced', async () => {
+  it('is restored only from valid stored attributes, and is kept when a copy replaces the file', async () => {
     const scene = new Scene('f g h');
     const ownerOf = (name: string): number[] => [statSync(scene.path(name)).uid, statSync(scene.path(name)).gid];
     const [uid = 0, gid = 0] = ownerOf('f');
@@ -303,7 +303,7 @@ it.each([0, 1, 2])(
   },
 );
 
-it('cuts an empty stream into one part, and reuses the memory of a part of the same size', async () => {
+it('cutting a stream into parts yields one part for an empty stream, and reuses the buffer of a released part of the same size', async () => {
   const partsOf = async (text: string, sizes: number[]): Promise<unknown[]> => {
     const [texts, memory] = [[] as string[], new Set<ArrayBufferLike>()];
     for await (const part of bufferedParts(Readable.from([Buffer.from(text)]), (number) => sizes[number - 1]!)) {
@@ -562,7 +562,7 @@ it.each([
   },
 );
 
-it('a transfer reuses the memory of a block that was dropped, and of a file that was read', async () => {
+it('a transfer reuses the buffer of a discarded write block, and the buffer of a finished file read', async () => {
   const offsets: number[] = [];
   for (const end of ['finish', 'drop', 'finish'] as const) {
     const blocks = new Blocks((block) => Promise.resolve(offsets.push(block.byteOffset)));

@@ -5,7 +5,7 @@ interface Server {
   readonly roundTripMs: number;
   /** Requests per millisecond. */
   readonly rate: number;
-  /** It throttles if more requests than this are in flight. */
+  /** The server throttles if more requests than this are in flight. */
   readonly inFlightMax?: number;
 }
 
@@ -19,7 +19,7 @@ function limitsWith({ roundTripMs, rate, inFlightMax = Infinity }: Server, count
   });
 }
 
-it('raises the number of concurrent requests for a distant server within a few rounds, up to the maximum', () => {
+it('the adaptive concurrency limit rises to its maximum within about 120 requests to a server with high latency', () => {
   const limits = limitsWith({ roundTripMs: 50, rate: 10 });
   expect([limits[120], Math.max(...limits)]).toEqual([128, 128]);
 });

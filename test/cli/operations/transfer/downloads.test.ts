@@ -185,7 +185,7 @@ describe('a download', () => {
   });
 
   it.each([{ sizeBytes: 1 }, { etag: hash('md5', '1') }])(
-    'needs one GET and ignores the listed state if that lacks the size or the ETag: %j',
+    'ignores a listing entry that lacks the size or the ETag, and still needs only one GET: %j',
     async (planned) => {
       const scene = new Scene('x/b/k=22');
       const get = vi.spyOn(scene.x, 'get');

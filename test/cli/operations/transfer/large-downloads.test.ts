@@ -1,6 +1,6 @@
 /**
- * Concurrent ranges go from real sockets through the MD5 kernel to slow and failing writes. The oracles are the data that
- * was sent and node:crypto.
+ * Downloads concurrent ranges from real sockets, hashes them with the MD5 implementation of mts, and passes them to
+ * slow and failing writes. The results are checked against the data that was sent and against node:crypto.
  */
 import { hash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ interface Download {
   readonly size: number;
   /** The server pauses after these shares of the body. */
   readonly pauses: readonly number[];
-  /** Used in turn. */
+  /** Successive writes cycle through these delays. */
   readonly writeDelaysMs: readonly number[];
   readonly fault: 'none' | 'aborted' | 'disk full' | 'interrupted';
   readonly faultShare: number;
@@ -58,7 +58,7 @@ const server = createServer((request, response) => {
   response.writeHead(200, { 'content-length': wanted.size }).flushHeaders();
   void send();
 });
-// On a busy machine, it could close a connection that the client is about to reuse.
+// On a busy machine, the keep-alive timeout could close a connection that the client is about to reuse.
 server.keepAliveTimeout = 0;
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => server.close().closeAllConnections());

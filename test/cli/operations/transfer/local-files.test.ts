@@ -106,7 +106,7 @@ describe('temporary files', () => {
     expect([read('copy') === OLD, temporaries()]).toEqual([true, []]);
   });
 
-  it('are no more readable than the file that they replace', async () => {
+  it('have the restrictive mode of the file that they replace while they are being written', async () => {
     writeFileSync(path('secret'), 'old', { mode: 0o600 });
     const modes: number[] = [];
     await receive(
@@ -117,7 +117,7 @@ describe('temporary files', () => {
     expect(modes).toEqual([0o600]);
   });
 
-  it('do not replace a file that appears meanwhile, if existing ones are kept', async () => {
+  it('do not replace a target file that appears during the transfer, if overwriting is disabled', async () => {
     const choices = { keepsExisting: true, isMove: true, ...during(() => writeFileSync(path('copy'), 'other')) };
     expect(await receive(OLD, 'copy', choices)).toBeUndefined();
     expect([read('copy'), read('source') === OLD, temporaries()]).toEqual(['other', true, []]);

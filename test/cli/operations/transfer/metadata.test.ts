@@ -55,7 +55,7 @@ describe('checksums', () => {
     ['CRC64NVME', 'ae8b14860a799888'],
     ['SHA1', 'f7c3bc1d808e04732adf679965ccc34ca7ae3441'],
     ['SHA256', '15e2b0d3c33891ebb0f1ef609ec419420c20e320ce94c65fbc8c3312448eb225'],
-  ])('%s has its published value', async (name, hex) => {
+  ])('%s of "123456789" equals its published check value', async (name, hex) => {
     const { headers } = await parseChecksum(name)!.compute(digits());
     expect(Buffer.from(Object.values(headers)[0]!, 'base64').toString('hex')).toBe(hex);
   });

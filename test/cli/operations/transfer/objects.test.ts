@@ -196,7 +196,7 @@ describe('metadata', () => {
   });
 });
 
-describe('a copy on the server', () => {
+describe('a server-side copy', () => {
   it.each([
     [undefined, 'copied', 2],
     [1, 'copied', 2],
@@ -416,7 +416,7 @@ it.each([
   },
 );
 
-it('a copy asks a server that rejects requests for checksums only once', async () => {
+it('after a server rejects x-amz-checksum-mode, the retry and later copies omit that header', async () => {
   const scene = new Scene('x/b/k');
   const get = vi.spyOn(scene.x, 'get').mockRejectedValueOnce(s3Error(400, 'InvalidArgument'));
   for (const name of ['g', 'h']) await run(scene, 'x/b/k', name);

@@ -24,7 +24,7 @@ describe('parallel work', () => {
     expect([done, most]).toEqual([50, 4]);
   });
 
-  it('stops pulling after a failure and throws it when the rest has ended', async () => {
+  it('takes no more items after a failure, and throws the error once the running items have ended', async () => {
     let [pulled, ended] = [0, 0];
     const run = forEachParallel(
       numbers(1000, () => (pulled += 1)),
@@ -56,7 +56,7 @@ describe('parallel work', () => {
 });
 
 describe('reading ahead', () => {
-  it('gives all items in order and plans no further than the limit', async () => {
+  it('yields all items in order, and is never more items ahead of its consumer than the limit', async () => {
     let [known, read, widest] = [0, 0, 0];
     for await (const n of readAhead(numbers(200), 10, () => (known += 1))) {
       expect(n).toBe(read);

@@ -37,7 +37,7 @@ describe('planning parts', () => {
   });
 });
 
-describe('reading sizes', () => {
+describe('parsing sizes', () => {
   it.each([
     ['64MiB', 64 * MIB],
     ['1GB', 1e9],

@@ -23,7 +23,7 @@ async function inFlight(scene: Scene, sizeBytes: number, options: object, each =
   const [counts, running] = [[] as number[], new Set()];
   const checkCopy = async (item: unknown): Promise<void> => {
     counts.push(running.add(item).size);
-    // Until no further item begins.
+    // Keep this item in flight until no further item begins.
     for (let seen = 0; seen < counts.length; await setImmediate()) {
       seen = counts.length;
       each();

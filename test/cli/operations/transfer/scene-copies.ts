@@ -1,4 +1,4 @@
-/** Single copies within a scene, and responses that a test has changed. */
+/** Runs single copies in a `Scene` (see scene.ts), and lets a test change the responses of its servers. */
 import { randomBytes } from 'node:crypto';
 import { lstatSync, readdirSync } from 'node:fs';
 import { vi } from 'vitest';

@@ -1,4 +1,7 @@
-/** A directory and two servers in memory, for one test, after which none of their files or responses may be open. */
+/**
+ * A temporary directory and two in-memory servers for one test. After the test, none of their files or responses may
+ * still be open.
+ */
 import { execFileSync } from 'node:child_process';
 import {
   closeSync,
@@ -61,8 +64,8 @@ export class Scene {
   }
 
   /**
-   * Creates a named pipe with a reader, and returns a function that takes what was written. A device of the machine is no
-   * target for a test: a bug that takes it for a file would replace it.
+   * Creates a named pipe with a reader, and returns a function that reads what was written. Tests must not write to a
+   * real device instead, because a bug that treats the device as a regular file would replace it.
    */
   pipe(name: string): () => string {
     execFileSync('mkfifo', [this.path(name)]);

@@ -27,7 +27,7 @@ import { matching, Scene } from './scene.js';
 const { signal } = new AbortController();
 const excluding = (...exclude: string[]): { filter: NameFilter } => ({ filter: new NameFilter({ exclude }) });
 const ALL = { isRecursive: true };
-/** Written at 10 s, 20 s and so on. */
+/** These objects have the modification times 10 s, 20 s and so on, in this order. */
 const OBJECTS = 'x/b/a x/b/a/c x/b/a/d x/b/ab x/b/n10 x/c/e';
 const FILES = 'd/a d/e/b d/link>a d/broken>none f';
 
@@ -395,7 +395,7 @@ describe('a run of cp or mv', () => {
     };
   }
 
-  it('counts what is done, skipped and failed, and names what is left', async () => {
+  it('counts the copied, skipped and failed items, and lists the sources and names that remain to be copied', async () => {
     const scene = new Scene('d/a=123 d/b=12 d/broken>none d/c/e g/b=old g/c f');
     expect(await run(scene, 'f d/', 'g', { keepsExisting: true })).toMatchObject({
       ...{ itemCount: 3, sizeBytes: 5, movedBytes: 4, doneCount: 2, skippedCount: 2, failedCount: 1, failedBytes: 1 },
@@ -519,7 +519,7 @@ describe('a run of cp or mv', () => {
   });
 });
 
-describe('totals that are shown', () => {
+describe('the displayed progress totals', () => {
   it('include the files that a separate listing has counted before the transfer reaches them', async () => {
     const [totals, hidden] = [new TransferTotals(true), new TransferTotals()];
     const rest = vi.fn(async function* (_stop: AbortSignal) {
