@@ -15,7 +15,7 @@ describe('parity', () => {
     expect(() => storageClasses({ setSizes: [16, 4] })).toThrow('at most 2');
   });
   it('of a single drive is zero', () => expect(storageClasses({ setSizes: [1] })).toEqual({ standard: 0, reduced: 0 }));
-  it('follows the storage classes that are set', () => {
+  it('is taken from the STANDARD and RRS storage class settings if they are set', () => {
     expect(storageClasses({ setSizes: [8], standard: 'EC:3', reduced: 'EC:2' })).toEqual({ standard: 3, reduced: 2 });
     expect(storageClasses({ setSizes: [8], standard: 'EC:0' })).toEqual({ standard: 0, reduced: 0 });
   });

@@ -69,7 +69,7 @@ describe('the pool of a new object', () => {
   });
   const four = (info: DriveInfo) => [info, info, info, info];
 
-  it('is chosen at random, weighted by free space times sets', () => {
+  it('is chosen at random, weighted by its free space multiplied by its number of erasure sets', () => {
     const pools = [pool(0, four(drive(50 * GiB))), pool(1, four(drive(50 * GiB)), { setCount: 3 })];
     expect([0, 0.24, 0.26, 0.99].map((fraction) => choosePool(pools, 1, fraction))).toEqual([0, 0, 1, 1]);
   });

@@ -23,7 +23,7 @@ const finalize = (digests: ReadonlyMap<string, Uint8Array>) => ({
   metaSys: new Map<string, Uint8Array>(),
 });
 
-/** Text that shrinks, with stretches that do not. */
+/** Returns compressible text with stretches of random, incompressible bytes. */
 function mixed(size: number, seed: number): Buffer {
   const bytes = Buffer.alloc(size, `${seed} is what this line is about, and the next one as well\n`);
   for (let at = seed % 300_000; at < size; at += 700_000) randomBytes(Math.min(300_000, size - at)).copy(bytes, at);
@@ -108,7 +108,7 @@ it('compression stores incompressible data uncompressed, and text in less than h
   expect((await store(content, mixed(250_000, 299_999))).stored.length).toBeLessThan(125_000);
 });
 
-it('pads an encrypted, compressed object, so that its stored length does not reveal its exact compressed size', async () => {
+it('an encrypted, compressed object is padded, so that its stored length does not reveal its exact compressed size', async () => {
   const content = await NewContent.ofObject({ encryption: { kind: 'SSE-S3' }, isCompressed: true }, NAME, kms);
   for (const size of [5000, 5001, 5127])
     expect(((await store(content, randomBytes(size))).stored.length - 32) % 256).toBe(0);

@@ -40,7 +40,7 @@ const upload = fc.record({
   ending: fc.constantFrom('complete', 'complete', 'complete', 'fails', 'abandoned'),
 });
 
-/** More uploads than there are large blocks, so that some uploads use small blocks throughout. */
+/** More uploads than there are large encryption buffers, so that some uploads use small buffers throughout. */
 const LONG_UPLOADS = Array.from({ length: 20 }, (_, i) => ({
   size: 4 * MIB + i * 20_000,
   isDeclared: i % 2 === 0,

@@ -15,7 +15,7 @@ interface Made {
   readonly object: Parameters<typeof Content.open>[0];
 }
 
-/** An object as MinIO keeps it: compressed in small chunks, encrypted for its client, in parts. */
+/** Builds an object as MinIO stores it. `how` selects compression (in small chunks), SSE-C and multipart. */
 function make(
   parts: readonly { readonly number: number; readonly bytes: Buffer }[],
   how: { readonly isEncrypted: boolean; readonly isCompressed: boolean; readonly isMultipart: boolean },
@@ -136,7 +136,7 @@ describe.each(KINDS)('an object (encrypted: $isEncrypted, compressed: $isCompres
       }),
       { numRuns: 100 },
     );
-    // Padding between chunks is not checked, and nothing is in it.
+    // Not every read fails: the padding between chunks holds no content, so a flipped bit there is not detected.
     expect(refused).toBeGreaterThan(50);
   });
 });

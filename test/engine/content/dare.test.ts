@@ -65,7 +65,7 @@ describe('encrypted packages', () => {
     );
   });
 
-  it('of early 2018 decrypt too, but not out of order', async () => {
+  it('also decrypt in format version 1 (early 2018), unless they are out of order', async () => {
     const plain = randomBytes(150_000);
     const sealed = seal(plain, key, { version: 1 });
     expect((await openRange(sealed, 70_000, 140_000)).equals(plain.subarray(70_000, 140_000))).toBe(true);

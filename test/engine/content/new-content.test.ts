@@ -205,7 +205,7 @@ it('concurrent uploads fall back to small encryption buffers when the large ones
     expect(await clientEtag(object, NAME, keys)).toBe(md5(bytes));
   };
   await Promise.all(Array.from({ length: 40 }, roundTrip));
-  // In a small block, the 16th package is split before the last byte of the first erasure block.
+  // With a small buffer, the 16th encrypted package is split before the last byte of the first erasure block.
   expect(pieceSizes).toEqual(new Set([3 * 65_568, 8 * 65_568, 65_568 - 513, 513]));
 });
 

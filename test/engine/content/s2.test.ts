@@ -74,7 +74,7 @@ describe('a compressed block', () => {
     expect(Math.min(refused, read)).toBeGreaterThan(20);
   });
 
-  it('repeats a single byte with an offset of one', () => {
+  it('decodes a copy with an offset of one as repetitions of the previous byte', () => {
     expect(Buffer.from(decodeBlock(Buffer.from([10, 0, 0x61, (8 << 2) | 2, 1, 0]), MAX)).toString()).toBe('aaaaaaaaaa');
   });
 

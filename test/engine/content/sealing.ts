@@ -1,4 +1,4 @@
-/** Writers of what MinIO keeps, from the description of the formats: encrypted packages and compressed frames. */
+/** Encoders for MinIO's encrypted packages (DARE) and compressed frames (S2), written from the format descriptions. */
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { maskedCrc } from '../../../src/engine/content/read/s2/frames.js';
 
@@ -35,7 +35,7 @@ export function seal(plain: Uint8Array, key: Uint8Array, { cipher = 0, version =
 }
 
 export async function* streamOf(bytes: Uint8Array, piece = 10_000): AsyncGenerator<Uint8Array, void> {
-  // One buffer for all pieces: what is not copied in time is overwritten.
+  // All pieces share one buffer, so a consumer that keeps a piece without copying it sees overwritten bytes.
   const shared = new Uint8Array(piece);
   for (let at = 0; at < bytes.length; at += piece) {
     await Promise.resolve();
@@ -53,7 +53,7 @@ export function chunk(type: number, body: Uint8Array): Buffer {
 
 export const S2_BEGIN = chunk(0xff, Buffer.from('S2sTwO'));
 
-/** A chunk of data: `block` where it is compressed. */
+/** Builds the S2 data chunk for `bytes`. If `block`, their compressed form, is given, the chunk is a compressed one. */
 export function dataChunk(bytes: Uint8Array, block?: Uint8Array): Buffer {
   const crc = Buffer.alloc(4);
   crc.writeUInt32LE(maskedCrc(bytes));
@@ -74,7 +74,7 @@ export type Element =
   | { readonly kind: 'copy'; readonly form: 1 | 2 | 3; readonly offset: number; readonly length: number }
   | { readonly kind: 'repeat'; readonly length: number };
 
-/** Encodes elements that fit what came before them; leaves out those that do not. */
+/** Encodes an S2 block. Skips elements that are invalid at their position, such as a copy before the first literal. */
 export function encodeBlock(elements: readonly Element[]): { readonly block: Buffer; readonly bytes: Buffer } {
   const encoded: Buffer[] = [];
   const bytes: number[] = [];

@@ -7,7 +7,7 @@ import { accessHint } from '../../../src/engine/drive/access.js';
 
 const isRoot = process.getuid?.() === 0;
 
-describe('the fix for denied file access', () => {
+describe('the fix that the server suggests when access to a file is denied', () => {
   let root: string;
   let folder: string;
   let moved: readonly string[];
@@ -26,7 +26,7 @@ describe('the fix for denied file access', () => {
     );
   });
 
-  it.runIf(isRoot)('is chown if another user owns it', { tags: ['system'] }, () => {
+  it.runIf(isRoot)('is chown if another user owns the blocking directory', { tags: ['system'] }, () => {
     chownSync(folder, 1234, 1234);
     expect(accessHint(moved, root, refused)).toMatch(
       new RegExp(`: chown -R ${userInfo().username}: '${root}/bucket/it'.*s mine'$`),

@@ -15,7 +15,7 @@ function mailbox() {
 
 const turnsEnd = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-describe('a mailbox', () => {
+describe('a mailbox, which collects the drive calls for another thread,', () => {
   it('batches the calls of all drives into one message at the end of an event loop turn', async () => {
     const { box, posts, sent } = mailbox();
     const buffer = new ArrayBuffer(1);
@@ -44,7 +44,7 @@ describe('a mailbox', () => {
     expect(posts.map((post) => post.length)).toEqual([2]);
   });
 
-  it('sends immediately on request, and nothing twice', async () => {
+  it('sends the collected calls immediately when send() is called, and does not send them again at the end of the turn', async () => {
     const { box, posts } = mailbox();
     box.schedule(1, () => ({ batch: 'one', transfers: [] }));
     box.send();

@@ -305,7 +305,7 @@ describe('a walk of a bucket that measures its disk usage', () => {
   });
 });
 
-describe('an orphaned data dir', () => {
+describe('an orphaned data directory, which no object version refers to,', () => {
   const entry = 'mts/quarantine/entry';
   const QUARANTINE = { kind: 'quarantine', entry, recordName: 'about.json', record: '{}' } as const;
   const [DATA, KEPT] = [`bucket/a/key/${UUID}`, `.minio.sys/${entry}/${UUID}`];
@@ -345,7 +345,7 @@ describe('an orphaned data dir', () => {
     expect([files.every((file) => existsSync(at(file))), existsSync(at('.minio.sys', entry))]).toEqual([true, false]);
   });
 
-  it('replaces neither a directory in the quarantine nor one in the bucket', async () => {
+  it('is neither quarantined nor restored if that would overwrite an existing directory', async () => {
     create(`${DATA}/part.1`, `${KEPT}/part.2`);
     expect((await handle(QUARANTINE)).obstacle).toContain('the quarantine already has');
     expect((await handle({ kind: 'restore', entry })).obstacle).toContain('exists again');
@@ -359,7 +359,7 @@ describe('an orphaned data dir', () => {
     expect([existsSync(at('bucket')), existsSync(at(KEPT))]).toEqual([false, true]);
   });
 
-  it('is refused for the quarantine unless its name is a UUID, and the error of a failed move contains its path', async () => {
+  it('is quarantined only if its name is a UUID, and the error of a failed move contains its path', async () => {
     create('bucket/a/key/child/part.1');
     await expect(handle(QUARANTINE, 'child')).rejects.toMatchObject({ code: 'file-name-invalid' });
     await expect(handle(QUARANTINE)).rejects.toThrow(`quarantine ${DATA}`);

@@ -1,4 +1,4 @@
-/** The drives of a request worker: which calls reach the main process, and what a worker that disconnects leaves. */
+/** The drives of a request worker: which calls reach the main process, and the cleanup after a worker disconnects. */
 import { randomBytes, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -29,7 +29,7 @@ let main: Host;
 
 interface Host {
   readonly node: TestNode;
-  /** Names of the calls that it has received. */
+  /** The names of the calls that this host has received. */
   readonly calls: string[];
 }
 

@@ -106,7 +106,7 @@ it('the job runner continues at the checkpoint after a cancellation and after a 
   expect(seen.finished).toEqual(['canceled', 'completed']);
 });
 
-/** The locks of a node that can die: it then loses them, and gets no others. */
+/** Wraps a node's locker. After `die()`, the node loses the locks that it holds and cannot acquire new ones. */
 function mortal(locker: Locker): Locker & { readonly die: () => void } {
   const dead = new AbortController();
   const held: Held[] = [];

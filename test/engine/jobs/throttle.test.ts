@@ -62,7 +62,7 @@ it('the throttle does not pause on an idle server', async () => {
   expect(await simulated(workingShare([200], false))).toBe(1);
 });
 
-it('the throttle limits a job, a drive rebuild and the scanner together to the largest of their shares', async () => {
+it('the throttle limits the combined working time of a job, a drive rebuild and the scanner to the largest of their individual limits', async () => {
   const active = new Set<Throttle>();
   const { jobs, heal, scanner } = DEFAULT_SPEEDS;
   const shares = await simulated(

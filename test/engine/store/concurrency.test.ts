@@ -80,7 +80,7 @@ describe('concurrent requests for one key', () => {
   it('return the same content through every node while an overwrite is committed on only half of the drives', async () => {
     await using testSet = await TestSet.begin(4);
     const [old, next] = [content(1000, 1), content(1000, 2)];
-    // On a busy machine any drive may be late, and others are asked then.
+    // Raise the latency limit. Otherwise, on a busy machine, a read could fall back from a slow drive to other drives.
     vi.spyOn(testSet.context.metaLatency, 'lateMs', 'get').mockReturnValue(30_000);
     const readThrough = async (own: readonly number[], key: string): Promise<boolean> => {
       testSet.faulty.forEach((drive, slot) => vi.spyOn(drive, 'isLocal', 'get').mockReturnValue(own.includes(slot)));

@@ -1,4 +1,4 @@
-/** Writes need the token of a lock, and documents change only under theirs. */
+/** Every write needs a token that proves that a lock is held. A system document changes only under its own lock. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, expectTypeOf, it, onTestFinished, vi } from 'vitest';
 
@@ -70,7 +70,7 @@ it('the store refuses a lock token that is used after its lock was released', as
   expect(await documents.load(PATH, COUNTER)).toBe(1);
 });
 
-it('the store checks the lock once for simultaneous changes of drives, and again for later ones', async () => {
+it('the store checks that its lock is still held once for simultaneous writes to several drives, and again before a later write', async () => {
   const { drives } = open();
   const check = vi.fn<() => void>();
   const lock = heldLock({ check });

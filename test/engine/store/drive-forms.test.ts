@@ -19,7 +19,7 @@ import { ObjectFiles, choices } from '../../support/drives/damage.js';
 import { BUCKET, TestSet, content } from '../../support/drives/test-set.js';
 
 const SLOTS = [0, 1, 2, 3];
-/** Their shards begin at different drives. */
+/** Keys whose first shards are on different drives. */
 const KEYS = ['key-1', 'key-2', 'key-3', 'key-4', 'key-5'];
 const OTHER_DATA_DIR = '00000000-0000-4000-8000-00000000000d';
 
@@ -83,7 +83,7 @@ async function heal(testSet: TestSet, key: string, scan: HealScan = 'normal'): P
   return item?.outcome;
 }
 
-/** Both the server and a rescue return the bytes. */
+/** Checks that both a normal read and the salvage code, which reads the drives directly, return `bytes`. */
 async function expectReadable(testSet: TestSet, key: string, bytes: Buffer, label: string): Promise<void> {
   expect((await testSet.get(key)).equals(bytes), label).toBe(true);
   const sources = testSet.drives.map((drive, homeSlot) => ({ drive, homeSlot, isComplete: true }));
@@ -111,7 +111,7 @@ describe('a version that is inline on some drives and in part files on others', 
     ['STANDARD', 2],
     ['REDUCED_REDUNDANCY', 1],
   ])(
-    'is read, updated and healed with any drives lost that %s tolerates',
+    'is read, updated and healed after any loss of drives that the storage class %s tolerates',
     { tags: ['soak'] },
     async (storageClass, parity) => {
       await using testSet = await TestSet.begin(4);

@@ -29,9 +29,9 @@ interface Stored {
 interface SetUnderTest {
   readonly drives: readonly FaultyDrive[];
   readonly store: Store;
-  /** Cheap to read. */
+  /** Small objects, which are cheap to read. */
   readonly small: readonly Stored[];
-  /** Of several stripes and parts. */
+  /** Objects of several stripes and parts. */
   readonly large: readonly Stored[];
 }
 
@@ -126,85 +126,89 @@ for (const { size, step, tags } of [
   { size: 12, step: 1, tags: ['soak'] },
   { size: 16, step: 1, tags: ['soak'] },
 ])
-  describe(`a set of ${size} drives, in ${step === 1 ? 'every pattern' : `one of ${step} patterns`}`, { tags }, () => {
-    const parity = defaultParity(size);
-    let root: string;
-    let set: SetUnderTest;
+  describe(
+    `a set of ${size} drives, in ${step === 1 ? 'every pattern' : `one of ${step} patterns`} of offline drives,`,
+    { tags },
+    () => {
+      const parity = defaultParity(size);
+      let root: string;
+      let set: SetUnderTest;
 
-    beforeAll(async () => {
-      root = mkdtempSync(join(tmpdir(), 'mts-test-loss-'));
-      const paths = Array.from({ length: size }, (_, index) => join(root, `d${index + 1}`));
-      for (const path of paths) mkdirSync(join(path, '.minio.sys', 'tmp'), { recursive: true });
-      const drives = paths.map((path) => new FaultyDrive(driveAt(path)));
-      const id = '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
-      const deployment = { id, pools: [poolOf([drives], id)] };
-      expect(deployment.pools[0]!.sets[0]!.defaultParity).toBe(parity);
-      const store = createStore({
-        deployment,
-        locker: new LocalLocker(),
-        clock: new SystemClock(),
-        random: systemRandom,
-        log: silentLog,
+      beforeAll(async () => {
+        root = mkdtempSync(join(tmpdir(), 'mts-test-loss-'));
+        const paths = Array.from({ length: size }, (_, index) => join(root, `d${index + 1}`));
+        for (const path of paths) mkdirSync(join(path, '.minio.sys', 'tmp'), { recursive: true });
+        const drives = paths.map((path) => new FaultyDrive(driveAt(path)));
+        const id = '7d3f4c63-373a-4d1b-a89c-e7e930f93cfc';
+        const deployment = { id, pools: [poolOf([drives], id)] };
+        expect(deployment.pools[0]!.sets[0]!.defaultParity).toBe(parity);
+        const store = createStore({
+          deployment,
+          locker: new LocalLocker(),
+          clock: new SystemClock(),
+          random: systemRandom,
+          log: silentLog,
+        });
+        await store.makeBucket(BUCKET, {});
+        set = { drives, store, ...(await fill(store)) };
       });
-      await store.makeBucket(BUCKET, {});
-      set = { drives, store, ...(await fill(store)) };
-    });
-    afterAll(async () => {
-      await set.store.healing.close();
-      await Promise.all(set.drives.map((drive) => drive.close()));
-      rmSync(root, { recursive: true });
-    });
+      afterAll(async () => {
+        await set.store.healing.close();
+        await Promise.all(set.drives.map((drive) => drive.close()));
+        rmSync(root, { recursive: true });
+      });
 
-    const without = async <T>(slots: readonly number[], work: () => Promise<T>): Promise<T> => {
-      for (const slot of slots) {
-        set.drives[slot]!.pretend('offline');
-        set.drives[slot]!.misbehave('every', { fail: 'drive-not-found' });
-      }
-      try {
-        return await work();
-      } finally {
-        for (const slot of slots) set.drives[slot]!.behave();
-      }
-    };
+      const without = async <T>(slots: readonly number[], work: () => Promise<T>): Promise<T> => {
+        for (const slot of slots) {
+          set.drives[slot]!.pretend('offline');
+          set.drives[slot]!.misbehave('every', { fail: 'drive-not-found' });
+        }
+        try {
+          return await work();
+        } finally {
+          for (const slot of slots) set.drives[slot]!.behave();
+        }
+      };
 
-    /** The objects to check for the nth pattern. A large set has many similar patterns, so the objects take turns. */
-    const turn = (nth: number): { readonly stored: readonly Stored[]; readonly withLists: boolean } => {
-      const { small, large } = set;
-      if (size <= 8) return { stored: [...small, ...large], withLists: true };
-      const some = [0, 2].map((step) => small[(nth + step) % small.length]!);
-      return { stored: [...some, ...(nth % 20 === 0 ? large : [])], withLists: nth % 3 === 0 };
-    };
+      /** The objects to check for the nth pattern. A large set has many similar patterns, so the objects take turns. */
+      const turn = (nth: number): { readonly stored: readonly Stored[]; readonly withLists: boolean } => {
+        const { small, large } = set;
+        if (size <= 8) return { stored: [...small, ...large], withLists: true };
+        const some = [0, 2].map((step) => small[(nth + step) % small.length]!);
+        return { stored: [...some, ...(nth % 20 === 0 ? large : [])], withLists: nth % 3 === 0 };
+      };
 
-    it(`returns all data correctly with up to ${parity} drives offline`, async () => {
-      let count = 0;
-      for (let away = 0; away <= parity; away++) {
-        for (const slots of choices(size, away)) {
+      it(`returns all data correctly with up to ${parity} drives offline`, async () => {
+        let count = 0;
+        for (let away = 0; away <= parity; away++) {
+          for (const slots of choices(size, away)) {
+            if (count++ % step !== 0) continue;
+            const { stored, withLists } = turn(count);
+            expect(
+              await without(slots, () => violations(set.store, stored, withLists)),
+              `without ${slots.join()}`,
+            ).toEqual([]);
+          }
+        }
+        expect(count).toBe({ 4: 11, 6: 42, 8: 163, 12: 794, 16: 2517 }[size]);
+      });
+
+      it('returns quorum errors with one more drive offline than the parity, and recovers when a drive returns', async () => {
+        let count = 0;
+        for (const slots of choices(size, parity + 1)) {
           if (count++ % step !== 0) continue;
           const { stored, withLists } = turn(count);
-          expect(
-            await without(slots, () => violations(set.store, stored, withLists)),
-            `without ${slots.join()}`,
-          ).toEqual([]);
+          expect(await without(slots, () => unclear(set.store, stored, withLists)), `without ${slots.join()}`).toEqual(
+            [],
+          );
+          if (count % 20 === 0)
+            expect(
+              await without(slots.slice(1), () => violations(set.store, stored, true)),
+              `without ${slots.slice(1).join()}`,
+            ).toEqual([]);
         }
-      }
-      expect(count).toBe({ 4: 11, 6: 42, 8: 163, 12: 794, 16: 2517 }[size]);
-    });
-
-    it('returns quorum errors with one more drive offline than the parity, and recovers when a drive returns', async () => {
-      let count = 0;
-      for (const slots of choices(size, parity + 1)) {
-        if (count++ % step !== 0) continue;
-        const { stored, withLists } = turn(count);
-        expect(await without(slots, () => unclear(set.store, stored, withLists)), `without ${slots.join()}`).toEqual(
-          [],
-        );
-        if (count % 20 === 0)
-          expect(
-            await without(slots.slice(1), () => violations(set.store, stored, true)),
-            `without ${slots.slice(1).join()}`,
-          ).toEqual([]);
-      }
-      expect(count).toBe({ 4: 4, 6: 15, 8: 56, 12: 792, 16: 4368 }[size]);
-      expect(await violations(set.store, [...set.small, ...set.large], true)).toEqual([]);
-    });
-  });
+        expect(count).toBe({ 4: 4, 6: 15, 8: 56, 12: 792, 16: 4368 }[size]);
+        expect(await violations(set.store, [...set.small, ...set.large], true)).toEqual([]);
+      });
+    },
+  );

@@ -124,7 +124,7 @@ describe('a write during which drives fail', () => {
   });
 
   it.each(['a put', 'a deletion'] as const)(
-    '%s that reaches a drive late does not undo a later change by another server',
+    'does not undo a later change by another server if it is %s that reaches a drive late',
     async (change) => {
       const key = `late-${change}`;
       await testSet.put(key, SMALL);
@@ -157,7 +157,7 @@ describe('a write during which drives fail', () => {
     },
   );
 
-  it('that reaches a drive late does not block a concurrent change by another server', async () => {
+  it('does not block a concurrent change by another server if it reaches a drive late', async () => {
     const litterBefore = leftovers(testSet);
     await testSet.put('overtaken', SMALL);
     misbehave([2], 'stage', { hang: true });
@@ -194,7 +194,7 @@ describe('a write during which drives fail', () => {
     await expect(testSet.put('in-the-way', NEW)).rejects.toMatchObject({ code: 'write-quorum' });
   });
 
-  it('of a deletion succeeds with one failed drive and changes nothing with two', async () => {
+  it('succeeds with one failed drive and changes nothing with two, if the write is a deletion', async () => {
     await testSet.put('gone', OLD);
     misbehave([0, 3], 'stage', { fail: 'drive-faulty' });
     await expect(deleteObject(testSet.context, BUCKET, 'gone', { versioning: 'unversioned' })).rejects.toMatchObject({
@@ -208,7 +208,7 @@ describe('a write during which drives fail', () => {
     await expect(testSet.get('gone')).rejects.toMatchObject({ code: 'object-not-found' });
   });
 
-  it('of metadata succeeds with one failed drive, which is then outdated', async () => {
+  it('succeeds with one failed drive if it only updates metadata, and later reads return the new metadata', async () => {
     await testSet.put('meta', SMALL);
     misbehave([1], 'stage', { fail: 'drive-faulty' });
     await updateMetadata(testSet.context, BUCKET, 'meta', {}, ({ metaUser, metaSys }) => ({
@@ -323,7 +323,7 @@ describe('a read', () => {
     await testSet.put('behind/changed', NEW);
     await testSet.idle();
     testSet.faulty[3]!.behave();
-    // As after the heal of an emptied drive while drive 2 was away.
+    // Simulate that drive 0 was emptied and then healed while drive 2 was offline.
     for (const key of ['behind/new', 'behind/changed']) {
       rmSync(join(testSet.paths[0]!, BUCKET, key), { recursive: true });
       await testSet.drives[0]!.noteMissed([0], { volume: BUCKET, path: key });
@@ -428,7 +428,7 @@ describe('an offline drive', () => {
     expect((await testSet.get('three')).equals(NEW)).toBe(true);
   });
 
-  it('objects of lower redundancy need more drives to be read', async () => {
+  it('does not prevent reading a reduced-redundancy object, but a second offline drive of four does', async () => {
     const info = await testSet.put('thin', NEW, { storageClass: 'REDUCED_REDUNDANCY' });
     expect(info.erasure).toMatchObject({ dataShards: 3, parityShards: 1 });
     expect((await testSet.get('thin')).equals(NEW)).toBe(true);

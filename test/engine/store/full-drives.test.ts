@@ -77,7 +77,7 @@ const population = fc.array(
 );
 const SEEDS = Array.from({ length: scaled(1, 40) }, (_, index) => index + 1);
 
-describe.each(SHORTAGES)('without free %s', (shortage) => {
+describe.each(SHORTAGES)('on drives without free %s', (shortage) => {
   it.each(SEEDS)('objects, versions and buckets are deleted (seed %d)', async (seed) => {
     const [keys = []] = fc.sample(population, { seed, numRuns: 1 });
     const fresh = mounted(seed % 2 === 0 ? 4 : 2);
@@ -151,7 +151,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     expect((await store.bucketSettings('vault')).objectLockEnabled).toBe(true);
   });
 
-  it('in one pool, an added pool still accepts new buckets and the objects of a decommission', async () => {
+  it('that form the first pool, an added pool still accepts new buckets and the objects of a decommission', async () => {
     const fresh = mounted(4);
     const alone = storeOf({ deployment: fresh.deployment, drives: fresh.drives.slice(0, 2) });
     await alone.makeBucket('old', {});
@@ -181,7 +181,7 @@ describe.each(SHORTAGES)('without free %s', (shortage) => {
     await s3.createBucket({ Bucket: 'bucket' });
     await s3.putObject({ ...object, Body: 'text' });
     await server.end();
-    // As MinIO leaves it, or a cleanup of temporary files.
+    // The tmp directory can be missing after MinIO has used the drive, or after a cleanup of temporary files.
     for (const path of paths) rmSync(join(path, '.minio.sys/tmp'), { recursive: true, force: true });
     fill(paths, shortage);
     await server.start('cluster/read');

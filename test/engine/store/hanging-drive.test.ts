@@ -35,7 +35,7 @@ describe('with a drive that hangs', () => {
     await expect(store.bucketSettings('missing')).rejects.toMatchObject({ code: 'bucket-not-found' });
     await store.deleteBucket('before', { force: false });
     expect((await store.listBuckets()).map(({ name }) => name)).toEqual(['bucket']);
-    // On a busy machine others may have been late as well.
+    // On a busy machine, other drives may have been late and be in the heal journal too.
     expect((await drives[0]!.inner.listMissed(10)).map(({ slot }) => slot)).toContain(4);
   });
 
@@ -69,7 +69,7 @@ describe('with a drive that hangs', () => {
       await read();
       drive.misbehave('every', { hang: true });
       await read();
-      // On a busy machine another drive is late now and then, and the reader tries this one again.
+      // Retry, because on a busy machine another drive is sometimes late, and the read then tries the hung drive again.
       await vi.waitFor(async () => {
         const asked = new Map(drive.counts);
         for (let i = 0; i < 3; i++) await read();

@@ -15,7 +15,7 @@ type State = (typeof STATES)[number];
 
 const [SMALL, LARGE] = [content(100), content(100_000)];
 const FULL = { totalBytes: GIB, usedBytes: GIB, freeBytes: 0 };
-/** Longer than the shortest grace period. */
+/** The delay of a slow drive. It exceeds the shortest grace period that the store gives a late drive. */
 const SLOW_MS = 130;
 
 /** Prepares an operation on healthy drives, and returns it. */
@@ -93,7 +93,7 @@ const WRITES: Record<string, Operation> = {
   },
 };
 
-/** Every multiset of states. The operations' keys vary which shard a drive has. */
+/** Returns every combination of drive states, ignoring order. The operations' keys vary which shard a drive has. */
 function combinations(size: number, from = 0): State[][] {
   if (size === 0) return [[]];
   return STATES.slice(from).flatMap((state, i) => combinations(size - 1, from + i).map((rest) => [state, ...rest]));

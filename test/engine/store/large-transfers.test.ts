@@ -26,7 +26,7 @@ import { BUCKET, content, contextOver, finalizeWithMd5, hex, md5, TestSet } from
 const MIB = 1024 * 1024;
 const FRAME_BYTES = 32 + MIB / 2;
 
-/** A client waits at a share of the transfer, for less or more than each of the server's limits. */
+/** A client pauses at `percent` of its transfer. The durations lie below and above each of the server's time limits. */
 const pauses = fc.array(fc.record({ percent: fc.nat(99), ms: fc.constantFrom(700, 250, 15) }), {
   minLength: 1,
   maxLength: 3,
@@ -98,7 +98,7 @@ function checkShard(drive: string, key: string, size: number, lastBytes: unknown
   return true;
 }
 
-/** The set as a node sees it that has only the first two drives. */
+/** Returns the set as seen from a node on which the first two drives are local and the others are remote. */
 async function acrossNodes({ faulty, paths, context }: TestSet): Promise<StoreContext> {
   const node = await listeningNode('owner:9000');
   serveDrives(node.server, {

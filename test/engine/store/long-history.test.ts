@@ -19,7 +19,7 @@ const folderOn = ({ paths }: TestSet, slot: number): string => join(paths[slot]!
 const metaOn = (testSet: TestSet, slot: number): Buffer => readFileSync(join(folderOn(testSet, slot), 'xl.meta'));
 const bodyOf = (number: number): Buffer => content(number % 5 === 2 ? 40_000 : 20_000, number);
 
-/** Every fifth version has part files, and the others are inline. Returns their IDs, oldest first. */
+/** Writes `count` versions and returns their IDs, oldest first. Every fifth has part files; the rest are inline. */
 async function writeHistory(testSet: TestSet, count: number): Promise<string[]> {
   const ids: string[] = [];
   while (ids.length < count) ids.push((await testSet.put('key', bodyOf(ids.length), VERSIONED)).versionId);

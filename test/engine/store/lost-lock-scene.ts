@@ -73,7 +73,7 @@ export class Scene implements AsyncDisposable {
   readonly warnings: unknown[] = [];
   /** A tier's object is a file, so that snapshots show its deletion. */
   readonly #tierObject = join(this.drives.root, 'tier-object');
-  /** Of the last `put` and `createUpload`. */
+  /** The version ID from the last `put`, and the upload ID from the last `createUpload`. */
   versionId = '';
   uploadId = '';
 
@@ -228,7 +228,7 @@ export class Scene implements AsyncDisposable {
     await this.drives[Symbol.asyncDispose]();
   }
 
-  /** Its signal is never aborted, as in a process that was paused for longer than its lease. */
+  /** Returns a lock whose abort signal never fires, as in a process that was paused for longer than its lease. */
   #lock(name: string): Held {
     const check = async (): Promise<void> => {
       await Promise.resolve();

@@ -35,7 +35,7 @@ type Step = (scene: Scene) => Promise<unknown>;
 interface Writer {
   readonly bucket?: Parameters<Store['makeBucket']>[1];
   readonly hasTwoPools?: boolean;
-  /** By default, a small object is written. */
+  /** The steps that run before `write`. By default, a small object is written. */
   readonly given?: readonly Step[];
   /** `given` leaves a change in the work area, which must stay there. */
   readonly hasStagedChange?: boolean;
@@ -51,7 +51,7 @@ const metaUser = new Map([['x-amz-meta-changed', 'yes']]);
 const MARKER = { kind: 'delete-marker', versionId: 'null', modTimeNs: 1n, metaSys: new Map(), isFree: false } as const;
 
 const always = (): boolean => true;
-/** For a writer whose write takes a second lock, which stays valid. */
+/** Loses only the locks whose name matches `part`. Used for writers that take a second lock, which must stay valid. */
 const only = (part: string | RegExp) => (_: Scene, lockName: string) => lockName.search(part) >= 0;
 const onceStaged = (part: string | RegExp) => (scene: Scene, lockName: string, isStaged: boolean) =>
   isStaged && only(part)(scene, lockName);
@@ -133,7 +133,7 @@ const removeReplaced: Step = async ({ context, sets }) => {
   }
 };
 
-/** By the file in `src/engine/store` that takes the lock. */
+/** The writers under test, grouped by the file in `src/engine/store` that takes the lock. */
 const WRITERS: Record<string, Record<string, Writer>> = {
   'write/put.ts': {
     'an inline put': { write: put },
@@ -437,7 +437,7 @@ const WRITERS: Record<string, Record<string, Writer>> = {
   },
 };
 
-/** These only read under a lock, or wait for its holder. */
+/** The source files that take a lock only to read, or to wait for its holder. */
 const READERS = ['losses/lost-documents.ts', 'repair/diagnosis.ts', 'multipart/list-parts.ts'];
 
 it('the writers in this test include every source file that takes a lock', () => {

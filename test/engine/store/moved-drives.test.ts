@@ -32,7 +32,7 @@ function swapWhileAsked(testSet: TestSet): void {
   }
 }
 
-/** Gives the drive in this folder an identity. */
+/** Writes a format.json with a new drive ID to the drive at `path`, and returns that ID. */
 function formatted(path: string): string {
   const id = randomUUID();
   mkdirSync(join(path, SYSTEM_VOLUME), { recursive: true });
@@ -52,7 +52,7 @@ function onceAnswered(testSet: TestSet, act: () => void): void {
     vi.spyOn(drive, 'readXlMeta').mockImplementation(async (...args) => {
       const call = ask(...args);
       calls.push(call);
-      // They are asked in one turn, and the first may answer long before the last.
+      // All drives are queried in one event loop turn, but the first may respond long before the last.
       await nextTurn();
       await Promise.allSettled(calls);
       if (!isDone) act();

@@ -26,7 +26,7 @@ describeLocks('The store in memory', (clock) => ({
   close: () => Promise.resolve(),
 }));
 
-it('a clock jump at run time neither ends a lock early nor shortens a new one', async () => {
+it('a clock jump at run time neither ends the retention of a version early nor shortens the retention of a new version', async () => {
   const clock = new ManualClock();
   const { store, close } = storeOnDrives(clock);
   try {

@@ -28,7 +28,7 @@ it.each([
   ['whose emptying failed and goes on with the next MinIO', 'fl', false],
   ['that is to stay after all', 'cnl', true],
 ])(
-  'a pool gets new objects and settings only if it was never decommissioned or that was canceled: a pool %s',
+  'a pool gets new objects and settings only if no decommission of it was started, or the decommission was canceled: a pool %s',
   async (_what, member, takes) => {
     await using first = new FreshDeployment(1);
     await using second = new FreshDeployment(1);

@@ -1,4 +1,4 @@
-/** Quorums of special versions, and the questions that reads and heals ask about a decision. */
+/** The read quorums of special kinds of version, and what a quorum decision reports to reads and heals. */
 import { describe, expect, it } from 'vitest';
 
 import { StorageError } from '../../../src/shared/base/index.js';
@@ -42,7 +42,7 @@ const corrupt = (entry: XlVersionEntry): XlVersionEntry => ({ ...entry, record: 
 const tagged = (tag: string, changes: Partial<ObjectVersion> = {}): XlVersionEntry =>
   objectEntry(1, { metaUser: new Map([['tag', tag]]), ...changes });
 
-/** `drives([a], 2, 'absent', 1)` has three responses. */
+/** Builds drive responses from pairs of a response and a count: `drives([a], 2, 'absent', 1)` gives three responses. */
 const drives = (...runs: readonly (DriveVersions | number)[]): DriveVersions[] =>
   runs.flatMap((say, index) =>
     typeof say === 'number' ? [] : Array.from({ length: runs[index + 1] as number }, () => say),

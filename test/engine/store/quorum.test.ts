@@ -103,7 +103,7 @@ describe('a version is found if a read quorum of drives agrees on it, and is oth
     expect(text).toBe(expected);
   });
 
-  it('takes the metadata that most drives have, when a change of it missed one', () => {
+  it('the metadata that most drives have is used if one drive missed a metadata change', () => {
     const before = objectEntry(4, 2, { tag: 'old' });
     const after = objectEntry(4, 2, { tag: 'new' });
     const decision = decideVersion([[before], [after], [after], [after]], undefined);
@@ -114,7 +114,7 @@ describe('a version is found if a read quorum of drives agrees on it, and is oth
     ).toBe('new');
   });
 
-  it('needs as many drives as the object has data shards, whatever the default of the set', () => {
+  it('the read quorum is the number of data shards of the object, whatever the default parity of the set', () => {
     const wide = objectEntry(16, 1);
     const says = (count: number): DriveVersions[] =>
       Array.from({ length: 16 }, (_, i) => (i < count ? [wide] : 'unknown'));
@@ -122,13 +122,13 @@ describe('a version is found if a read quorum of drives agrees on it, and is oth
     expect(decideVersion(says(14), undefined).kind).toBe('unknown');
   });
 
-  it('reads an empty object from half of the drives', () => {
+  it('the read quorum of an empty object is half of the drives', () => {
     const empty = objectEntry(16, 4, { bytes: 0 });
     const says = Array.from({ length: 16 }, (_, i): DriveVersions => (i < 8 ? [empty] : 'unknown'));
     expect(decideVersion(says, undefined).kind).toBe('found');
   });
 
-  it('never loses an acknowledged write or reports it absent, with at most as many drives offline as the parity', () => {
+  it('an acknowledged write is never lost or reported absent, with at most as many drives offline as the parity', () => {
     fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 16 }),
@@ -167,7 +167,7 @@ describe('a version is found if a read quorum of drives agrees on it, and is oth
     );
   });
 
-  it('never returns an older version or absence if the responding drives cannot rule out a newer acknowledged one', () => {
+  it('the result is never an older version or absence if the responding drives cannot rule out a newer acknowledged version', () => {
     fc.assert(
       fc.property(fc.integer({ min: 2, max: 16 }), fc.infiniteStream(fc.nat()), (size, chances) => {
         const parity = Math.floor(size / 2);

@@ -32,7 +32,7 @@ const original: ObjectVersion = {
   metaSys: new Map(),
 };
 
-/** As MinIO and earlier releases change a record: they keep the internal metadata. */
+/** Changes a version's user metadata as MinIO and earlier releases do, leaving the internal metadata unchanged. */
 const tagged = (version: ObjectVersion, tag: string): ObjectVersion => ({
   ...version,
   metaUser: new Map(version.metaUser).set('tag', tag),
@@ -90,7 +90,7 @@ describe('the metadata record that is chosen when drives disagree', () => {
     expect(chosen([revision, 2], [tagged(original, 'other'), 4]).get('tag')).toBe('other');
   });
 
-  it('has the strongest lock if the order is unknown', () => {
+  it('has the strongest retention and legal hold of the conflicting records if their order is unknown', () => {
     const retention = { mode: 'COMPLIANCE', untilMs: YEAR_2100_MS } as const;
     const retained = locked(original, { retention });
     const held = locked(original, { legalHold: 'ON' });
@@ -149,7 +149,7 @@ describe('metadata changes during successive outages', () => {
     expect((await statObject(context, BUCKET, 'key', {})).metaUser.get('tag')).toBe('new');
   });
 
-  it('are ordered for delete markers too', async () => {
+  it('are also kept for a delete marker, even if two of the drives that stored the change then go offline', async () => {
     await using testSet = await TestSet.begin(6);
     const records = versionRecords(testSet.context);
     await testSet.put('key', content(10), { versioning: 'enabled' });

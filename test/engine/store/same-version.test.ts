@@ -84,7 +84,7 @@ describe.each([
 it('a reduced-redundancy object whose metadata holds slot numbers instead of shard numbers stays readable while each drive in turn is emptied and healed', async () => {
   const bytes = content(900_000);
   await using testSet = await TestSet.begin(4);
-  // Their shards begin at different drives.
+  // The first shards of these keys are on different drives.
   for (const key of ['key-1', 'key-2', 'key-3', 'key-4']) {
     await testSet.put(key, bytes, { storageClass: 'REDUCED_REDUNDANCY' });
     await testSet.idle();

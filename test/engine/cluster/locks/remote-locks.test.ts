@@ -12,7 +12,7 @@ afterEach(async () => {
 
 const owner = { node: 'dialing:9000', process: 'dialing-process' };
 
-/** The table of a node, and another node's view of it. */
+/** Returns a node's lock table, and the client through which another node uses that table. */
 async function pair(): Promise<{ readonly table: LockTable; readonly remote: RemoteLocks; readonly peer: Peer }> {
   const node = await listeningNode('answering:9000');
   const table = new LockTable({ node: node.name, peers: [owner.node], clock: new SystemClock() });

@@ -95,12 +95,12 @@ async function close(one: OpenedDeployment): Promise<void> {
   await one.close();
 }
 
-/** Formats, and closes again. */
+/** Formats the drives by opening the deployment once and closing it. */
 async function formatted(args: string[]): Promise<void> {
   await close(await open(args));
 }
 
-describe('drives that all lost their identity', () => {
+describe('drives that all lost their format.json', () => {
   const lose = (names: readonly string[]): void => {
     for (const name of names) rmSync(path(`${name}/.minio.sys/format.json`));
     mkdirSync(path(`${names[0]}/photos/cat.jpg`), { recursive: true });
@@ -110,7 +110,7 @@ describe('drives that all lost their identity', () => {
     );
   };
 
-  /** Gives a2 to a4 their shards of the object on a1. */
+  /** Copies the object on drive a1 to the drives a2 to a4, with the right shard index for each drive. */
   const completeObject = (): void => {
     const meta = parseXlMeta(readFileSync(path('a1/photos/cat.jpg/xl.meta')));
     for (const slot of [1, 2, 3]) {
@@ -221,7 +221,7 @@ describe('a first start', () => {
 });
 
 describe('a later start', () => {
-  it('serves the same identities', async () => {
+  it('keeps the deployment ID and the drive IDs', async () => {
     await formatted(['d{1...4}']);
     const before = formatOf('d3');
     const { deployment } = await open(['d{1...4}']);
@@ -381,7 +381,7 @@ describe('a drive that goes offline at run time', () => {
     await expect(one.deployment.pools[0]!.sets[0]!.drives[1]!.makeVolume('bucket')).resolves.toBeUndefined();
   });
 
-  it('or was missing at startup is used once it appears', async () => {
+  it('or that was missing at startup is used as soon as its directory appears', async () => {
     await formatted(['d{1...4}']);
     renameSync(path('d3'), path('away'));
     const one = await open(['d{1...4}']);
@@ -529,7 +529,7 @@ describe('a drive that hangs', () => {
   });
 });
 
-/** Drives look at their identity at most once a second, so a change is seen after that. */
+/** Repeats the drive check until `isSo` returns true, because a drive rereads its format.json at most once a second. */
 async function settled(one: OpenedDeployment, isSo: () => boolean): Promise<void> {
   const deadline = Date.now() + 15_000;
   do {

@@ -1,4 +1,4 @@
-/** A lack of descriptors or memory changes the state of no drive. */
+/** A shortage of file descriptors or memory in the server must not change the state of any drive. */
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';

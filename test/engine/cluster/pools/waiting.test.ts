@@ -12,7 +12,7 @@ const HOSTS = ['127.0.0.1', '127.0.0.2', '127.0.0.3'];
 let root: string;
 let lines: string[];
 const opened: OpenedDeployment[] = [];
-/** Nodes that do not answer the others. */
+/** The hosts that the other nodes cannot reach. */
 let down: Set<string>;
 
 beforeEach(() => {
@@ -30,7 +30,10 @@ const args = (hosts: readonly string[] = HOSTS): string[] =>
 const folder = (machine: number, drive: number): string => join(root, `m${machine}`, `e${drive}`);
 const formatIn = (path: string): string => readFileSync(join(path, '.minio.sys', 'format.json'), 'utf8');
 
-/** Starts the node on a host. Its clock goes a second further with each pause; `during` may change things between rounds. */
+/**
+ * Starts the node on `host`. Each time the node pauses to wait for other nodes or drives, its clock advances by one
+ * second and `during` is called.
+ */
 async function start(
   host: string,
   during: (round: number) => unknown = () => undefined,

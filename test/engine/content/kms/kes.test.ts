@@ -63,7 +63,7 @@ it('connections to KES are reused', async () => {
   const kms = await client();
   const before = kes.connections;
   for (let i = 0; i < 20; i++) await kms.newDataKey(context);
-  // Another may be opened before the first one is known to be free.
+  // The client may open a second connection before it learns that the first one is free.
   expect(kes.connections - before).toBeLessThanOrEqual(2);
   await kms.close();
 });
@@ -88,7 +88,7 @@ it('keys are created, listed and tested, and each error has a hint', async () =>
   kes.denied.clear();
   kes.keys.delete('photos');
   expect(await kms.check('photos')).toMatchObject({ sealing: { code: 'kms-key-unknown' } });
-  // A cached data key still opens. A server without that cache reports the missing key.
+  // A client that has cached the data key still decrypts it. A new client reports that the KMS key is missing.
   expect(await kms.openDataKey('photos', sealed.sealed, context)).toEqual(sealed.plain);
   const fresh = await client();
   await expect(fresh.openDataKey('photos', sealed.sealed, context)).rejects.toMatchObject({ code: 'kms-key-missing' });
@@ -165,7 +165,7 @@ it('the KES client sends no request to a server whose certificate is not signed 
 });
 
 it(
-  'presents the client certificate from its files, and reloads it soon after renewal',
+  'the KES client presents the client certificate from its files, and reloads it soon after renewal',
   { tags: ['system'] },
   async () => {
     using folder = temporaryFolder('kes');

@@ -1,4 +1,4 @@
-/** A local drive whose switch is turned off and on. Drives that really hang are in test/e2e/cluster. */
+/** Takes a local drive offline and online with its `DriveSwitch`. test/e2e/cluster tests drives that really hang. */
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, readdirSync, readlinkSync, statSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -20,7 +20,7 @@ function openFilesIn(directory: string): string[] {
 }
 
 it.each(['its own', 'a shared'])(
-  'a drive with %s thread closes its files, and does not accept their part later',
+  'a drive with %s thread closes its files when it is taken offline, and refuses to commit an interrupted part once it is online again',
   async (kind) => {
     using folder = temporaryFolder('switch');
     const [path, otherPath] = [`${String(folder)}/one`, `${String(folder)}/other`];
@@ -57,7 +57,7 @@ it.each(['its own', 'a shared'])(
 it.each([
   ['the call returns', 0],
   ['another file system is mounted', 1],
-])('a drive with a hung call gets a new thread only when %s', async (_, deviceChange) => {
+])('a drive that was taken offline during a hung call gets a new thread only when %s', async (_, deviceChange) => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
   using folder = temporaryFolder('switch');

@@ -456,7 +456,7 @@ describe('LocalDrive', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('reads shards into shared memory of WebAssembly in place', async () => {
+  it('reads shards directly into shared WebAssembly memory', async () => {
     const { Memory } = Reflect.get(globalThis, 'WebAssembly') as {
       Memory: new (options: object) => { readonly buffer: SharedArrayBuffer };
     };

@@ -97,7 +97,7 @@ it('a drive does not save the errors of a failed disk on its replacement', async
   expect(await drives.run()).toMatchObject({ timeouts: 0 });
 });
 
-it("a drive keeps counting errors, and keeps the drive writable, if the record's file cannot be used", async () => {
+it('a drive keeps counting errors and stays writable if the file of its error record cannot be used', async () => {
   await using drives = await scene();
   mkdirSync(drives.file, { recursive: true });
   const work = async (drive: LocalDrive): Promise<void> => {

@@ -5,7 +5,7 @@ import { ThreadLink, type DriveThread } from '../../../../src/engine/drive/local
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-/** A link, and the numbers of the readers in each batch that it has sent. */
+/** Returns a link to a fake thread. For each batch that is sent, `batches` has the first argument of each call. */
 function openLink(): { link: ThreadLink; batches: unknown[][] } {
   const batches: unknown[][] = [];
   const thread: DriveThread = {

@@ -43,7 +43,7 @@ describeDrive('RemoteDrive', async () => {
 
 describe('RemoteDrive over a faulty connection', () => {
   const DEADLINE_MS = 1000;
-  /** Shrunk, so that a black hole is noticed within a test. */
+  /** Short timeouts, so that a connection that silently drops all data is detected within a test. */
   const timeouts = { pingMs: 100, deadMs: 600, retryMs: 10, retryLongestMs: 50 };
   let folder: string;
   let own: LocalDrive;
@@ -212,7 +212,7 @@ describe('RemoteDrive over a faulty connection', () => {
     await expect.poll(() => close.mock.calls.length).toBe(1);
   });
 
-  it('drops unstaged part files when their connection breaks, and does not stage without them', async () => {
+  it('deletes the temporary part files of a write when its connection breaks, and refuses to continue that write after reconnecting', async () => {
     const work = (): string[] => readdirSync(join(folder, '.minio.sys/tmp')).filter((name) => !name.startsWith('.'));
     const before = new Set(work());
     const transaction = randomUUID();

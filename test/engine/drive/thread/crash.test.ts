@@ -57,7 +57,7 @@ function killAfter(count: number): { readonly death: Promise<never>; readonly is
       }
       left = -1;
       die(new Error('killed'));
-      // What waits for the disk never calls back where a kill interrupts it.
+      // An asynchronous file call that is interrupted by a kill never calls its callback.
       if (!name.endsWith('Sync')) return undefined;
       throw new Error('killed');
     };
@@ -138,7 +138,7 @@ async function contents(drive: Process, path = 'a/key'): Promise<string[] | unde
 interface Scenario {
   readonly name: string;
   readonly before: (drive: Process) => Promise<void>;
-  /** Must report when the stage and the commit were acknowledged. */
+  /** Makes the change. Must call `acknowledged` after the drive confirms the staging, and after the commit. */
   readonly act: (drive: Process, acknowledged: (step: 'staged' | 'committed') => void) => Promise<void>;
   readonly after: readonly string[] | undefined;
   /** Further states that a reader may see between the crash and the recovery. */
@@ -230,7 +230,8 @@ const scenarios: readonly Scenario[] = [
     before: (drive) => putParts(drive, 'same', 1n, undefined, SHARED_DIR),
     act: (drive, acknowledged) => putParts(drive, 'same', 1n, acknowledged, SHARED_DIR),
     after: ['same'],
-    // Two folders cannot change places in one step. Healing does this, to a data dir that was broken anyway.
+    // A data directory cannot be replaced atomically, so a crash can leave the version without data. This is
+    // acceptable because only healing replaces a data directory, and only one that was already damaged.
     between: ['no data'],
   },
   {
@@ -327,7 +328,7 @@ async function runUntilKilled(
   const killed = killAfter(calls);
   try {
     await Promise.race([scenario.act(first, (step) => acknowledged.add(step)), killed.death]).catch(() => undefined);
-    // What the dead process still had planned must not happen either.
+    // Keep blocking file calls for a few event loop turns, so that the killed process's pending work has no effect.
     for (let turn = 0; turn < 3; turn++) await new Promise((resolve) => setImmediate(resolve));
     return { isDead: killed.isDead(), acknowledged, before };
   } finally {

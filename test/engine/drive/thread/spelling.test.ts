@@ -30,7 +30,7 @@ const originals = { ...fs };
 let root = '';
 
 interface FileSystem {
-  /** Names with the same result are one file. */
+  /** Normalizes a name. The file system treats names with the same normalized form as one file. */
   readonly fold: (name: string) => string;
   /** How a new name is stored. */
   readonly store?: (name: string) => string;
@@ -110,7 +110,7 @@ describe.each([
   [IGNORES_CASE, 'Docs/a', 'docs/b'],
   [IGNORES_FORM, 'caf\u00e9', 'cafe\u0301'],
   [IGNORES_FORM, 'cafe\u0301/a', 'caf\u00e9/a'],
-])('two keys that share a name on the file system (%#)', (fileSystem, first, second) => {
+])('two keys whose paths collide by letter case or Unicode form (%#)', (fileSystem, first, second) => {
   it('cannot read, overwrite or remove each other', async () => {
     const drive = mount(fileSystem);
     await put(drive, first);

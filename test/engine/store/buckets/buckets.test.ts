@@ -10,7 +10,7 @@ import { body, content, finalizeWithMd5 } from '../../../support/drives/test-set
 
 const PUT = { metaUser: new Map<string, string>(), finalize: finalizeWithMd5 } as const;
 
-it('the store lists a bucket that was created with mkdir with the time of its directory, also after it is configured', async () => {
+it('a bucket that was created with mkdir is listed with the creation time of its directory, also after its settings change', async () => {
   await using fresh = new FreshDeployment(4);
   const directories = fresh.paths.map((path) => join(path, 'manual'));
   for (const directory of directories) mkdirSync(directory);
@@ -262,7 +262,7 @@ describe('a bucket whose set has two newly replaced drives', () => {
 });
 
 describe('a bucket changed on another server', () => {
-  it('is updated on this one immediately', async () => {
+  it('is seen with that change on this server immediately', async () => {
     await using fresh = new FreshDeployment(4);
     const stores: ReturnType<typeof storeOver>[] = [];
     for (const index of [0, 1]) {

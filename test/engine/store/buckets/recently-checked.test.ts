@@ -8,7 +8,7 @@ function open() {
   return { clock, onDrives, checked: new RecentlyChecked(onDrives, clock) };
 }
 
-it('the store does not look up a listed bucket on the drives until the listing is a second old', async () => {
+it('for one second after listing the buckets, the store assumes that a listed bucket exists and does not look it up on the drives', async () => {
   const { clock, onDrives, checked } = open();
   await checked.checkAll(() => Promise.resolve([{ name: 'listed' }]));
   for (const bucket of ['listed', 'other']) await checked.check(bucket);

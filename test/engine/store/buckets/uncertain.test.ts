@@ -1,4 +1,4 @@
-/** A bucket is not taken for absent while the drives that could have it do not respond. */
+/** A bucket must not be treated as missing while the drives that could have it do not respond. */
 import { expect, it } from 'vitest';
 
 import { bucketPresence } from '../../../../src/engine/store/buckets/presence.js';

@@ -12,10 +12,10 @@ import { WAIT_MS } from '../../../support/wait.js';
 const OLD = content(3000, 1);
 const NEW = content(3500, 2);
 
-/** How far a crash let a transaction come on each drive. */
+/** The last step of a transaction that a drive completed before the crash. */
 type Reached = 'nothing' | 'staged' | 'committed' | 'settled';
 
-/** Carries a change of an object as far on each drive as `reached` says. */
+/** Starts a change of an object, and stops it on each drive after the step that `reached` gives for that drive. */
 async function interrupt(
   testSet: TestSet,
   before: ObjectInfo,
@@ -153,7 +153,7 @@ describe('after a crash', () => {
     expect((await testSet.get('key')).equals(NEW)).toBe(true);
   });
 
-  it('leaves an overwrite undecided while an offline drive may have it and too few copies remain to roll back', async () => {
+  it('recovery neither completes nor rolls back an overwrite while an offline drive may have it and too few shards remain for a rollback', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(2000, 9));
     testSet.faulty[1]!.pretend('offline');
@@ -170,7 +170,7 @@ describe('after a crash', () => {
   });
 
   it.each(['an overwrite', 'a removal'])(
-    'keeps %s that only offline drives have committed, if too few shards of the previous version would remain for a rollback',
+    'recovery keeps %s that only offline drives have committed, if too few shards of the previous version would remain for a rollback',
     async (change) => {
       await using testSet = await TestSet.begin(6);
       const before = await testSet.put('key', OLD, { storageClass: 'REDUCED_REDUNDANCY' });
@@ -188,7 +188,7 @@ describe('after a crash', () => {
     },
   );
 
-  it('drops a change despite an offline drive if most drives have the previous state', async () => {
+  it('recovery discards an interrupted change despite an offline drive if most drives have the previous state', async () => {
     await using testSet = await TestSet.begin(4);
     await interrupt(testSet, await testSet.put('key', OLD), ['staged', 'nothing', 'staged', 'committed'], false);
     await testSet.restart();
@@ -203,7 +203,7 @@ describe('after a crash', () => {
     await interrupt(testSet, before, ['committed', 'committed', 'committed', 'staged'], true, true);
     const [staged] = await testSet.drives[3]!.listStaged({ abandonedMs: 0 });
     expect(staged?.state).toBe('staged');
-    // A later change came as far as being staged there, and was given up.
+    // A later change is staged on the fourth drive and then abandoned.
     await testSet.drives[3]!.stage('later', BUCKET, 'key', { kind: 'remove', versionId: 'null' }, staged?.id);
     await testSet.drives[3]!.settle('later');
     await recover(testSet.context, { abandonedMs: 0 });

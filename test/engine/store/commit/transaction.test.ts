@@ -144,7 +144,7 @@ it.each([
   },
 );
 
-it('a transaction leaves a free version for tiered data, unless another pool uses the data', async () => {
+it('a transaction leaves a free version (the record that tiered data must be deleted), unless another pool uses that data', async () => {
   const writer = new Writer();
   const ids: unknown[] = [];
   writer.last.stage = (...call: unknown[]) => {
@@ -156,7 +156,7 @@ it('a transaction leaves a free version for tiered data, unless another pool use
   expect(ids).toEqual([uuid(9), undefined]);
 });
 
-describe('a drive that stages after the write was acknowledged', () => {
+describe('a slow drive that finishes preparing (staging) a write only after the write was acknowledged', () => {
   const REMOVE = { kind: 'remove', versionId: uuid(5) } as const;
   const others = [objectEntry(5, { modTimeNs: 6n }), objectEntry(4, { modTimeNs: 5n })];
 

@@ -1,4 +1,7 @@
-/** A drive without erasure coding is read in place, and by `mts convert`, which must not skip what it cannot open. */
+/**
+ * The server and `mts convert` both read drives without erasure coding. They must not skip a file that they cannot open
+ * because file descriptors or memory have run out.
+ */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import fs from 'node:fs/promises';
 import { join } from 'node:path';

@@ -84,7 +84,7 @@ describe('an emptied drive', () => {
       new Map([...filesBelow(testSet.paths[SLOT]!)].filter(([name]) => /xl\.meta$|part\.\d/.test(name)));
     const before = held();
     await replaceDrive(testSet);
-    // As if another server had passed over this bucket.
+    // Write a healing tracker in which another server has marked this bucket as healed without healing it.
     const tracker = { ...trackerOf(testSet), queuedBuckets: ['older'], healedBuckets: [BUCKET] };
     await testSet.drives[SLOT]!.writeFile('.minio.sys', 'buckets/.healing.bin', encodeHealingTracker(tracker));
     store.healing.start();
@@ -129,7 +129,8 @@ describe('an emptied drive', () => {
     expect(tracker.healedBuckets.slice(0, 2)).toEqual(['.minio.sys/config', '.minio.sys/buckets']);
     expect(new Set(tracker.healedBuckets.slice(2))).toEqual(new Set([BUCKET, 'older']));
     expect(store.healing.driveHeals()[0]).toMatchObject({ slot: SLOT, itemsFailed: 0, failures: [] });
-    // The journal may heal the key that was read, and the final comparison a document that is being written.
+    // The count varies. The heal journal may heal the key that was read before the rebuild does, and the rebuild's
+    // final comparison of the drives may heal a system document that is being written.
     expect(store.healing.driveHeals()[0]?.itemsHealed).toBeGreaterThanOrEqual(30);
     const [set] = testSet.context.deployment.pools[0]!.sets;
     expect(set!.isHealing(set!.drives[SLOT]!)).toBe(false);
@@ -139,7 +140,7 @@ describe('an emptied drive', () => {
     await using testSet = await TestSet.begin(4);
     const before = await populated(testSet);
     await replaceDrive(testSet);
-    // With many workers, all keys could be finished at the moment at which ten are.
+    // Use only two workers. With more, the rebuild could finish all keys before the test stops it after ten.
     const first = storeOver(testSet, { speeds: () => ({ ...DEFAULT_SPEEDS, healWorkers: 2 }) });
     testSet.faulty[SLOT]!.misbehave('commit', { delayMs: 50 });
     first.healing.start();
@@ -177,7 +178,8 @@ describe('an emptied drive', () => {
     await until(() => store.healing.driveHeals()[0]?.isFinished === true);
     const [status] = store.healing.driveHeals();
     expect(status?.itemsFailed).toBe(2);
-    // The final comparison may heal what the journal or a background write has not reached yet.
+    // The count may be higher: the rebuild's final comparison of the drives may also heal objects that the heal journal
+    // or a background write has not reached yet.
     expect(status?.itemsHealed).toBeGreaterThanOrEqual(31);
     expect(status?.failures).toHaveLength(2);
     expect(status?.failures[0]?.reason).toContain('drive-faulty');
@@ -196,7 +198,7 @@ describe('an emptied drive', () => {
     const [set] = testSet.context.deployment.pools[0]!.sets;
     const others = testSet.faulty.filter((_, slot) => slot !== SLOT);
     for (const other of others) {
-      // Drives of other nodes, which do not say whether they are being healed: each counts as if it were.
+      // Simulate remote drives whose healing trackers cannot be read. Such a drive is treated as healing.
       Object.defineProperty(other, 'isLocal', { value: false });
       other.misbehave('readFile', { fail: 'drive-not-found' });
       set!.setHealing(other, true);

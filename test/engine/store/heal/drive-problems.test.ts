@@ -41,7 +41,7 @@ describe('the capacity that a drive needs', () => {
     expect(await words({}, other)).toBeUndefined();
   });
 
-  it('is reported with the advice to delete unrelated files if the drive holds more than the others', async () => {
+  it('is reported with the advice to delete unrelated files if the drive uses more space than the other drives of its set', async () => {
     const drives = [driveOf('/new', { usedBytes: 500 * MiB }), driveOf('/a', { usedBytes: 300 * MiB })];
     const room = await capacityOf(setOf(drives), drives[0]!);
     expect(describeOutOfSpace(drives[0]!, room!)).toMatch(

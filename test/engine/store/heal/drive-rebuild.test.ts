@@ -20,7 +20,7 @@ import { SETUP } from '../../../support/doubles/held-lock.js';
 
 let testSet: TestSet;
 let set: ErasureSet;
-/** The first of the set. It lacks `b` and the system document, which the final comparison finds. */
+/** The first drive of the set. It lacks `b` and the system document, which the rebuild's final comparison detects. */
 let drive: Drive;
 
 beforeAll(async () => {
@@ -53,7 +53,7 @@ function item(outcome: HealItem['outcome'], code?: string): HealItem {
   return { outcome, size: 10, reason: outcome, drives: [own] } as unknown as HealItem;
 }
 
-/** `results`: by key, upload or bucket; the others are healed. */
+/** Sets up a rebuild. `results` scripts the heal of a key, upload or bucket by its name. All other heals succeed. */
 function rebuildOf(results: Record<string, () => HealItem> = {}, more: Partial<DriveHealOptions> = {}) {
   const { clock, random } = testSet.context;
   const visited: string[] = [];

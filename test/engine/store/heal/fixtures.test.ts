@@ -20,14 +20,14 @@ function lasting(drive: string): Map<string, Buffer> {
   );
 }
 
-/** Real servers write the metadata of a version in any order, a different one on each drive: the content must be the same. */
+/** Compares two files. An xl.meta is decoded first, because MinIO orders metadata differently on each drive. */
 function sameContent(name: string, a: Buffer | undefined, b: Buffer): boolean {
   if (a === undefined || a.equals(b)) return a !== undefined;
   if (!name.endsWith('xl.meta')) return false;
   const [x, y] = [parseXlMeta(a), parseXlMeta(b)];
   expect(x.versions.map(decodeVersion)).toEqual(y.versions.map(decodeVersion));
   expect(x.inline).toEqual(y.inline);
-  // Files of 2021 have no version headers yet and are written anew in today's layout.
+  // Files from 2021 have no version headers. A heal rewrites them in the current layout, so their length may change.
   return a.length === b.length || xlMetaFileVersion(b) !== '1.3';
 }
 

@@ -40,7 +40,7 @@ describe('a drive that has the right identity but outdated contents', () => {
     const later = storeOver(testSet);
     await later.recover();
     later.healing.start();
-    // Through another node: this store counts no change.
+    // Write as another node would, so that the store `later` does not count this change itself.
     await testSet.put('after', content(3000));
     await until(
       async () =>
@@ -120,7 +120,7 @@ describe('a drive that has the right identity but outdated contents', () => {
 });
 
 describe('drives that MinIO replaced and healed, and that therefore lack the generation counter of mts,', () => {
-  /** Drives 0 and 1 are complete without a generation; the drive in SLOT is empty. */
+  /** Leaves drives 0 and 1 with all data but without a generation counter, and empties the drive in SLOT. */
   async function replaceDrives(testSet: TestSet): Promise<void> {
     for (const path of testSet.paths) rmSync(join(path, BUCKET), { recursive: true });
     const store = storeOver(testSet);

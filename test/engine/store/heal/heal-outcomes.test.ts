@@ -51,7 +51,7 @@ it.each<[string, Damage[], string, number[]]>([
   ['parts', ['no xl.meta', 'short part'], 'healed: mcoo>oooo', []],
   ['parts', ['no part', 'no part', 'no part'], 'dangling: mmmo>mmmo', [0, 1, 2]],
 ])(
-  'an object heal repairs missing or corrupt files within the parity, and reports a version beyond it as dangling: "%s" with %j',
+  'an object heal repairs missing or corrupt files on as many drives as the parity allows, and reports a version with more damage as dangling: "%s" with %j',
   async (key, damages, expected, changed) => {
     const files = damaged(key, ...damages);
     expect([await heal(key), files.changed()]).toEqual([expected, changed]);
@@ -95,7 +95,7 @@ it('an object heal names the drives whose metadata or data could not be checked'
 });
 
 it.each(['writePart', 'stage', 'commit'] as const)(
-  'an object heal heals the other drive if %s fails on one',
+  'an object heal still repairs the second of two damaged drives if the call %s fails on the first',
   async (call) => {
     const files = damaged('parts', 'no folder', 'no folder');
     testSet.faulty[0]!.misbehave(call, { fail: 'drive-faulty' });

@@ -41,7 +41,7 @@ describe('an upload of which different drives missed different parts', () => {
   });
   afterEach(() => testSet[Symbol.asyncDispose]());
 
-  it('is read with one more drive offline: two drives have all parts, and two have each half', async () => {
+  it('is still readable if one of the only two drives that have all parts is offline', async () => {
     for (const away of [0, 1]) {
       testSet.faulty[away]!.pretend('offline');
       expect((await testSet.get('large')).equals(WHOLE), `without drive ${away + 1}`).toBe(true);
@@ -50,7 +50,8 @@ describe('an upload of which different drives missed different parts', () => {
   });
 
   it('is healed on every drive that missed a part', async () => {
-    // Four drives have an entry for the object on every drive, and one for the upload on those that took the part.
+    // Each of the four drives that missed parts has a heal journal entry for the object on all six drives, and one for
+    // the upload on the four drives that stored those parts.
     expect(await journalEntries(testSet)).toBe(4 * 6 + 4 * 4);
     const healing = healingOf(testSet);
     expect(await wanting(healing)).toMatchObject([{ outcome: 'healable' }]);

@@ -16,7 +16,7 @@ function item(text: string): HealItem {
   return { outcome, drives: [{}, { before, after }] } as unknown as HealItem;
 }
 
-/** Drive 0 has the journal, in which drive 1 has missed changes of these paths. */
+/** Sets up a heal journal on drive 0, which records that drive 1 has missed changes to `paths`. */
 function journalOf(...paths: string[]) {
   const { set, drives } = scriptedSet([], [], [], []);
   const miss = (slot: number, missed: readonly string[], isAll = false, holder = 0): void => {
@@ -32,7 +32,7 @@ function journalOf(...paths: string[]) {
   const queue = new HealQueue(1);
   const journal = new Journal({ deployment, queue, locker: new LocalLocker(), log, problems, heal, healWholeDrive });
   const stop = new AbortController();
-  /** Resolves to the entries that are left. */
+  /** Runs one round of the heal journal, and returns the entries that remain. */
   const round = async (): Promise<string[]> => {
     await journal.round(stop.signal);
     return drives[0]!.missed.flatMap(({ slot, changes }) => changes.map(({ path }) => `${slot}:${path}`));

@@ -228,7 +228,7 @@ describe('a write that a drive has missed', () => {
     await testSet.put('key', content(5000));
     await testSet.idle();
     testSet.faulty[3]!.behave();
-    // As after the heal of an emptied drive while drive 2 was away.
+    // Simulate an emptied drive that was healed while drive 2 was offline.
     rmSync(join(testSet.paths[0]!, BUCKET, 'key'), { recursive: true });
     for (const slot of [0, 2]) await testSet.drives[slot]!.noteMissed([0], { volume: BUCKET, path: 'key' });
     testSet.faulty[1]!.pretend('offline');
@@ -248,7 +248,7 @@ describe('a write that a drive has missed', () => {
     await healing.close();
   });
 
-  it('because its xl.meta was corrupted is healed, even if the write was a deletion', async () => {
+  it('is healed if the cause was a corrupted xl.meta on that drive, even if the write was a deletion', async () => {
     await using testSet = await TestSet.begin(4);
     await populate(testSet);
     const rotten = ['gone', 'overwritten'].map((key) => join(testSet.paths[2]!, BUCKET, key, 'xl.meta'));
@@ -284,7 +284,7 @@ describe('a write that a drive has missed', () => {
     },
   );
 
-  it('survives a restart while the drive is offline', async () => {
+  it('is still healed if the server restarts while the drive is offline', async () => {
     await using testSet = await TestSet.begin(4);
     await populate(testSet);
     testSet.faulty[3]!.pretend('offline');
@@ -298,7 +298,7 @@ describe('a write that a drive has missed', () => {
     expect(await wanting(healing)).toEqual([]);
   });
 
-  it('because the drive failed or was full is healed', async () => {
+  it('is healed if the cause was that the drive failed or was full', async () => {
     await using testSet = await TestSet.begin(4);
     const healing = healingOf(testSet);
     healing.start();

@@ -9,7 +9,7 @@ import { checkAll } from '../fixture-objects.js';
 import { contextOver } from '../../../support/drives/test-set.js';
 import { healAll } from '../../../support/drives/damage.js';
 
-/** Takes the drives in these slots away for good. */
+/** Simulates the permanent loss of the drives in the slots `lost` by deleting their buckets. */
 function lose(fixture: FixtureDeployment, lost: readonly number[]): void {
   for (const i of lost)
     for (const bucket of Object.keys(fixture.fixture.manifest.buckets))

@@ -53,7 +53,7 @@ it('a quarantined version keeps its quarantine entry until enough drives can res
   expect([await testSet.get('key'), await quarantine.list()]).toEqual([content(300_000), []]);
 });
 
-it('a version is not dropped into the quarantine while another shares its data', async () => {
+it('a version is not moved to the quarantine while another version shares its data', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(300_000));
   await testSet.idle();

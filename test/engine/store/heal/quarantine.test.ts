@@ -47,7 +47,7 @@ async function stranded(size = 300_000): Promise<
 
 describe('the quarantine', () => {
   it.each([5000, 300_000])(
-    'takes a dangling version of %d bytes after two checks and an hour, and restores it unchanged',
+    'receives a dangling version of %d bytes only after two heals have found it and it is an hour old, and restores it unchanged',
     async (size) => {
       await using stuck = await stranded(size);
       const { testSet, files, quarantine, clock, heal } = stuck;
@@ -99,7 +99,7 @@ describe('the quarantine', () => {
     await quarantine.restore(entry!.id);
   });
 
-  it('takes no version that was found dangling only once, and none while a drive is offline', async () => {
+  it('receives no version that was found dangling only once, and none while a drive is offline', async () => {
     await using stuck = await stranded();
     const { testSet, files, clock, heal } = stuck;
     clock.aheadMs = 2 * 61 * MINUTE_MS;
@@ -196,7 +196,7 @@ describe('the quarantine', () => {
     expect(await testSet.get('dir/key')).toEqual(content(100));
   });
 
-  it('takes the files that a deletion left on a drive with a corrupted xl.meta, but not the objects below that key', async () => {
+  it('receives the files that a deletion left on a drive with a corrupted xl.meta, but not the objects below that key', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(300_000));
     await testSet.put('key/below', content(300_000));

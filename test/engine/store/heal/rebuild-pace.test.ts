@@ -1,4 +1,4 @@
-/** How much a rebuild does at once, and what yields to it. */
+/** How many objects a drive rebuild heals concurrently, and how the scanner is throttled meanwhile. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -54,7 +54,7 @@ it('the scanner is throttled during a drive rebuild even if the server has no cl
     delaysMs.add(delayMs);
     return fastPause(callback, delayMs);
   };
-  // Every key ends a slice of the throttle.
+  // This clock runs 10,000 times too fast, so that the throttle pauses the scanner after every key.
   const clock = Object.assign(new SystemClock(), { monotonicMs: () => performance.now() * 10_000 });
   const speeds = { ...DEFAULT_SPEEDS, scanner: { pauseFactor: 10, pauseMaxMs } };
   await stalledRebuild(

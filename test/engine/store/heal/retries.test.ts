@@ -35,7 +35,7 @@ describe('a heal that fails repeatedly', () => {
     expect(retries.isDue('a')).toBe(true);
   });
 
-  it('is forgotten once its object no longer needs a heal', () => {
+  it('is no longer tracked for retries once its object does not need a heal any more', () => {
     const retries = new Retries();
     for (const name of ['a', 'b']) retries.failed(name);
     retries.retain(new Map([['b', {}]]));

@@ -12,7 +12,7 @@ const clock = new SystemClock();
 const ALL = { prefix: '', delimiter: '', after: '', limit: 1000 };
 const byBytes = (a: string, b: string): number => Buffer.compare(Buffer.from(a), Buffer.from(b));
 
-/** Live keys of a bucket, sorted, as its manifest says. */
+/** Returns the sorted keys of a bucket whose latest version is not a delete marker, from the fixture's manifest. */
 function liveKeys(deployment: FixtureDeployment, bucket: string): string[] {
   return Object.entries(deployment.fixture.manifest.buckets[bucket]!.objects)
     .filter(([, versions]) => !versions.at(-1)!.deleteMarker)
@@ -21,7 +21,7 @@ function liveKeys(deployment: FixtureDeployment, bucket: string): string[] {
 }
 
 describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])('listing %s', (name) => {
-  it('returns every live key of every bucket once, in order, page by page', async () => {
+  it('returns every key that is not deleted, in every bucket, once and in order, page by page', async () => {
     await using drives = new FixtureDeployment(name);
     for (const bucket of Object.keys(drives.fixture.manifest.buckets)) {
       const keys: string[] = [];
@@ -66,7 +66,7 @@ describe.each(['2025-xl1', '2025-xl4', '2025-xl16', '2025-sets', '2025-pools'])(
     }
   });
 
-  it('rolls keys up at the delimiter', async () => {
+  it('groups keys into common prefixes at the delimiter', async () => {
     await using drives = new FixtureDeployment(name);
     for (const bucket of Object.keys(drives.fixture.manifest.buckets)) {
       for (const delimiter of ['/', 'o', '.t']) {

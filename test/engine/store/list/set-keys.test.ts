@@ -5,7 +5,7 @@ import type { ErasureSet } from '../../../../src/engine/cluster/index.js';
 import type { Drive, WalkOptions } from '../../../../src/engine/drive/index.js';
 import { keysOfSet } from '../../../../src/engine/store/list/set-keys.js';
 
-it('lists the keys of sixteen remote drives without a Node.js warning about leaked abort listeners', async () => {
+it('a listing of sixteen remote drives causes no Node.js warning about leaked abort listeners', async () => {
   const warnings: string[] = [];
   const listen = (warning: Error): void => void warnings.push(warning.message);
   process.on('warning', listen);

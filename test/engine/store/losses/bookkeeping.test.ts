@@ -22,7 +22,7 @@ async function lose(scene: LossScene, ...keys: string[]): Promise<void> {
   await scene.store.idle();
 }
 
-/** A summary waits for its count for only a second. */
+/** Polls until the summary has a current count of lost versions, because one call waits only a second for the count. */
 const counted = ({ losses, clock }: LossScene) =>
   until(async () => {
     const summary = await losses.summary();
@@ -117,7 +117,7 @@ it.each<[string, (scene: LossScene) => Promise<unknown>]>([
   expect(scene.logged.filter((line) => line.includes('a version is lost'))).toHaveLength(1);
 });
 
-it('the store keeps a loss in memory while it cannot be stored', async () => {
+it('the store keeps the record of a lost version in memory while that record cannot be written to the drives', async () => {
   await using scene = await lossScene();
   scene.destroy(await scene.put('key', content(100)));
   for (const drive of scene.testSet.faulty) drive.misbehave('stage', { fail: 'drive-full' });

@@ -23,8 +23,9 @@ interface Case {
 }
 
 /**
- * Each character is a drive: it `H`olds the version, lacks it (`-`), its `B`ucket or its `P`art, has `C`orrupt metadata, is
- * `O`ffline, has a `T`imeout, `D`enies access, or fails the `S`tat of the part.
+ * Each character of `drives` is the state of one drive: `H` holds the version, `-` lacks the version, `B` lacks the
+ * bucket, `P` lacks the part file, `C` has corrupt metadata, `O` is offline, `T` times out, `D` denies access, and `S`
+ * fails the stat of the part file.
  */
 async function diagnosisOf(drives: string, given: Case): Promise<string[]> {
   const [volume, path] = [BUCKET, 'key'];

@@ -24,7 +24,7 @@ async function begin() {
     testSet,
     store,
     set: deployment.pools[0]!.sets[0]!,
-    /** Leaves it only on the first drive. */
+    /** Removes `path` from every drive except the first. */
     remove: (path: string) => testSet.paths.slice(1).forEach((drive) => rmSync(join(drive, path), { recursive: true })),
     async [Symbol.asyncDispose]() {
       await store.healing.close();

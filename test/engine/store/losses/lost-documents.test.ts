@@ -16,7 +16,7 @@ async function write({ testSet, store }: LossScene): Promise<void> {
   await store.idle();
 }
 
-/** Leaves the document only on the first drive, and returns the ID of its record. */
+/** Removes the document from every drive except the first, and returns the ID of the loss record that a heal writes. */
 async function destroy(scene: LossScene, state: 'open' | 'deleted'): Promise<string> {
   scene.destroy(PATH, '.minio.sys');
   await scene.store.reported.healNow(scene.testSet.context.deployment.pools[0]!.sets[0]!, '.minio.sys', PATH);

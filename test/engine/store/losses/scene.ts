@@ -56,7 +56,7 @@ export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled
         writeFileSync(file, serializeXlMeta({ ...meta, versions }));
       }
     },
-    /** Leaves a path of a bucket only on the first drive. */
+    /** Removes a path in a bucket from every drive except the first. */
     destroy(path: string, bucket = 'data'): void {
       for (const drive of testSet.paths.slice(1)) rmSync(join(drive, bucket, path), { recursive: true });
     },
@@ -67,7 +67,7 @@ export async function lossScene(versioning: 'enabled' | 'unversioned' = 'enabled
       return items;
     },
     listed: async () => (await losses.list('')).versions,
-    /** The IDs of the stored records. */
+    /** Returns the IDs of the loss records on the drives that are in the given state. */
     records(state: 'open' | 'deleted' | 'closed'): string[] {
       const directories = testSet.paths.map((drive) => join(drive, '.minio.sys/mts/losses', state));
       return [...new Set(directories.filter(existsSync).flatMap((directory) => readdirSync(directory)))];

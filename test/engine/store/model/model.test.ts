@@ -37,8 +37,10 @@ async function run(sequences: number): Promise<void> {
   );
 }
 
-it('a bucket matches its model for any sequence of operations', () => run(100));
+it('a bucket behaves like an in-memory reference model for any sequence of operations', () => run(100));
 
-it('a bucket matches its model for 2,000 sequences of operations', { tags: ['soak'], timeout: 600_000 }, () =>
-  run(2000),
+it(
+  'a bucket behaves like an in-memory reference model for 2,000 sequences of operations',
+  { tags: ['soak'], timeout: 600_000 },
+  () => run(2000),
 );

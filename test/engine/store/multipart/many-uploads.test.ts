@@ -18,7 +18,7 @@ import { encodePartMeta } from '../../../../src/shared/format/index.js';
 import type { FaultyCall } from '../../../support/doubles/faulty-drive.js';
 import { BUCKET, TestSet, body, content, finalizeWithMd5 } from '../../../support/drives/test-set.js';
 
-/** Enough for a drive to watch the directory of the uploads. */
+/** Enough keys that a drive treats the directory of the uploads as large and watches it for changes. */
 const KEYS = Array.from({ length: 300 }, (_, i) => `d${i % 3}/k${i}`).sort();
 const versioning = (): Promise<'unversioned'> => Promise.resolve('unversioned');
 
@@ -94,7 +94,7 @@ describe('among many open uploads', () => {
     expect([await left(`${BUCKET}2`), await left(`${BUCKET}23`)]).toEqual([0, 1]);
   });
 
-  it('one that MinIO began is found by its whole key, and does not hide a later upload of that key', async () => {
+  it('an upload that MinIO began is listed only if the prefix is its whole key, and does not hide a later upload of that key', async () => {
     const unnamed = await beginUnnamed('mixed/key');
     expect([await keysOf('mixed/'), await keysOf('mixed/key')]).toEqual([[], ['mixed/key']]);
     expect(await removeUploads(testSet.context, 'another')).toBe(unnamed.initiatedMs);
@@ -106,7 +106,7 @@ describe('among many open uploads', () => {
     expect(await removeUploads(testSet.context, 'another')).toBeUndefined();
   });
 
-  it('one that another program has put on the drives is listed', async () => {
+  it('an upload that another program has put on the drives is listed', async () => {
     await begin('restored/key');
     await testSet.idle();
     const folders = foldersOf('restored/key').map((folder, i) => [folder, join(testSet.paths[i]!, '.kept')] as const);
@@ -119,7 +119,7 @@ describe('among many open uploads', () => {
     expect(await keysOf('restored/')).toEqual(['restored/key']);
   });
 
-  it('one whose record is corrupted on a drive is listed', async () => {
+  it('an upload whose xl.meta is corrupted on one drive is listed', async () => {
     await begin('damaged/key');
     await testSet.idle();
     const folder = foldersOf('damaged/key')[0]!;

@@ -292,7 +292,7 @@ describe('a multipart upload', () => {
   });
 });
 
-describe('the choice of parts', () => {
+describe('the selection of the parts that complete an upload', () => {
   const meta = (number: number, etag: string, size = FULL) => ({
     number,
     etag,
@@ -323,7 +323,7 @@ describe('the choice of parts', () => {
     expect(selectParts(upload, wanted, all)).toHaveLength(10_000);
   });
 
-  it('compares checksums where the client names them', () => {
+  it('refuses a part whose stored checksum differs from the one that the client sent', () => {
     const one = { ...part(1, 'e'), info: { ...meta(1, 'e'), checksums: new Map([['CRC32C', 'AAAA']]) } };
     const parts = new Map([[1, one]]);
     expect(

@@ -101,7 +101,7 @@ async function completed(testSet: TestSet, metaSys?: Map<string, Buffer>, size =
   return upload;
 }
 
-it('the store treats a part whose metadata a power failure left empty as missing, and takes it again', async () => {
+it('the store treats a part as missing if a power failure left its metadata empty, and accepts a new upload of that part', async () => {
   await using testSet = await TestSet.begin(4);
   const upload = await Upload.begin(testSet);
   for (const number of [1, 2]) await upload.put(number, content(SIZE, number));
@@ -254,7 +254,7 @@ describe('an object that was completed while some drives had outdated shards of 
     expect(upload.wrongFiles()).toEqual([]);
   });
 
-  it('fails to be read, and is left unchanged, if no shards give its ETag', async () => {
+  it('cannot be read, and is left unchanged by a heal, if no combination of shards matches its ETag', async () => {
     await using testSet = await TestSet.begin(4);
     (await completed(testSet)).plant(1, [0, 1, 2], content(SIZE, 9));
     const files = new ObjectFiles(testSet, BUCKET, KEY);

@@ -91,7 +91,7 @@ it('a decommission moves every kind of version, open uploads and system objects 
   await expect(moves.cancelDecommission(0)).rejects.toThrow('is already decommissioned');
 });
 
-it('a decommission does not report what an interrupted removal left of a moved version as lost', async () => {
+it('a decommission does not report a moved version as lost if an interrupted removal left its files on one drive of the source pool', async () => {
   await using pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, {});
   await put(pools.only(0), 'key', content(10));
@@ -314,7 +314,7 @@ it('a decommission counts its objects while it moves them, if planning ran out o
   await old.makeBucket(BUCKET, {});
   for (let i = 0; i < 20; i++) await put(old, `key${i}`, content(1000, i));
   const moves = await pools.moves();
-  // Each look at the clock finds 400 ms gone, so the plan stops counting at its first key.
+  // The clock advances by 400 ms each time it is read, so the plan stops counting at its first key.
   let lateMs = 0;
   const clock = vi.spyOn(SystemClock.prototype, 'monotonicMs').mockImplementation(() => {
     return performance.now() + (lateMs += 400);

@@ -138,7 +138,7 @@ it("a replica that is older than the key's latest version is stored in the key's
   expect(pools.has(1, 'key')).toBe(false);
 });
 
-it('a write of a key that a full pool holds checks a condition against the version in the full pool', async () => {
+it('a conditional write of a key in a full pool checks its precondition against the version in that pool', async () => {
   await using pools = await begin();
   const sizes: unknown[] = [];
   for (const bytes of [NEW, OLD])
@@ -270,7 +270,7 @@ it('a write of a key that a full pool holds removes the replaced copy in the ful
   expect([pools.has(0, 'key'), await read(store, 'key')]).toEqual([false, NEW]);
 });
 
-it("a write of a key that a full pool holds retries marking the old version as superseded if the full pool's drives have no spare file at first", async () => {
+it('an overwrite of a key in a full pool retries marking the old version as superseded if the first attempt fails for lack of space', async () => {
   await using pools = await begin();
   for (const drive of pools.faulty[0]!)
     vi.spyOn(drive, 'stage').mockRejectedValueOnce(new StorageError('drive-full', 'full'));

@@ -1,4 +1,4 @@
-/** Moves of a key with many versions, which share transactions. `split-key.test.ts` kills them. */
+/** Moves of a key with many versions, which share transactions. `split-key.test.ts` tests interrupted moves. */
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
@@ -10,7 +10,7 @@ import { parseXlMeta, tieredObject } from '../../../../src/shared/format/index.j
 import { content, contextOver, leftovers } from '../../../support/drives/test-set.js';
 import { BUCKET, put, snapshot, transition, TwoPools } from './two-pools.js';
 
-/** A size, or a version without data on the drives. */
+/** A version to write: an object of this size, a delete marker, or an object whose data is on a tier. */
 type Kind = number | 'marker' | 'tiered';
 const PART_FILES = 70_000;
 
@@ -55,7 +55,8 @@ it('moving a key between pools takes as many transactions and reads for 40 versi
     expect(versions.filter((entry) => tieredObject(entry) !== undefined)).toHaveLength(rounds);
     expect(versions.filter(({ header }) => header.isFreeVersion)).toEqual([]);
   }
-  // The marks and two removals, with and without data on a tier; the copy and the removal of its marks.
+  // The source pool needs three transactions: one marks the versions, and two remove those with and without data on a
+  // tier. The destination needs two: one stores the copies, and one removes their marks.
   const expected = [
     [3, true],
     [2, true],
@@ -147,7 +148,7 @@ it('a move between pools wastes only two unlocked copies of a batch if a client 
   const source = pools.faulty[0]![0]!;
   const reads = vi.spyOn(source, 'readXlMeta');
   let [lookups, wastedCopies] = [0, 0];
-  // A copy without the lock follows a new lookup. It loses its newest version.
+  // Each unlocked copy of a batch starts with a new metadata read. Delete the newest version during each such copy.
   const pace = async (): Promise<void> => {
     if (reads.mock.calls.length === lookups) return;
     const [newest] = await pools.only(0).keyVersions(BUCKET, 'key');

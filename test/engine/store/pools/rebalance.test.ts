@@ -72,7 +72,7 @@ it('a rebalance can be stopped, excludes a decommission while it runs, and does 
   expect(await pools.ended()).toMatchObject({ state: 'completed', done: { objects: 0 } });
 });
 
-it('mts continues a rebalance that MinIO began, from its counters', async () => {
+it('mts continues a rebalance that MinIO began, and counts the bytes that MinIO has already moved', async () => {
   await using pools = await unbalanced();
   const giving = { initialTotalBytes: 10_000_000, initialFreeBytes: 3_000_000, bytes: 1_200_000, startedNs: 5n };
   const begun: Rebalance = {

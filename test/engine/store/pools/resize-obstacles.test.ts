@@ -1,4 +1,4 @@
-/** What a resize names before its first restart, and what waits for its move. */
+/** The problems that a resize reports before its first restart, and the operations that wait while it moves objects. */
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -36,7 +36,7 @@ it.each([
   },
 );
 
-it('a resize plan refuses full drives only if they lack their spare files, and starting the resize creates those files', async () => {
+it('a resize plan refuses full drives only if they lack spare files (preallocated files that let a full drive delete), and starting the resize creates those files', async () => {
   await using pools = new TwoPools([1, 1]);
   const moves = await pools.moves();
   const spares = pools.paths(0).map((path) => join(path, '.minio.sys/mts/spare'));

@@ -267,7 +267,7 @@ describe('the check whether the data fits the new drives', () => {
     expect(shortages(sources, targets, nodeOf).map(({ missingBytes }) => missingBytes)).toEqual(missing);
   });
 
-  it('counts the free space of the datasets of one ZFS pool once, and their used space apart', () => {
+  it('counts the free space that the datasets of one ZFS pool share once, but the used space of each dataset separately', () => {
     const apart = setOf('2:100:600 3:100:600', 0);
     const drives = apart.drives.map(({ endpoint, disk }) => ({ endpoint, disk: { ...disk!, diskId: 'zfs:tank' } }));
     const shared = { ...apart, drives };
@@ -277,7 +277,7 @@ describe('the check whether the data fits the new drives', () => {
     expect(estimateByUsage([holding(shared, {})], [shared], nodeOf)[0]!.contents.bytes).toBe(200);
   });
 
-  it('estimates unmeasured disks from the emptiest measured one, which both layouts share equally', () => {
+  it('estimates the data on each drive from the least used measured disk, and splits the usage of a disk equally if both layouts use it', () => {
     const sets = [holding(setOf('1:600:0 2:800:0 3', 1, 0), { objects: 5 }), holding(setOf('4', 0, 0), {})];
     expect(estimateByUsage(sets, [...sets, setOf('1:600:0', 0)], nodeOf).map(({ contents }) => contents)).toEqual([
       { ...noContents(), shardBytes: 300, bytes: 600 },

@@ -11,7 +11,7 @@ import { storeOver } from '../../../support/drives/deployment.js';
 import { content, contextOver } from '../../../support/drives/test-set.js';
 import { BUCKET, put, snapshot, TwoPools } from './two-pools.js';
 
-/** The pool has a version of the key for each size. */
+/** Sets up two pools, and writes one version of the key for each of `sizes` to the pool `pool`. */
 async function begin(sizes = [1, 2], pool = 0): Promise<TwoPools> {
   const pools = new TwoPools([1, 1]);
   await pools.store.makeBucket(BUCKET, { versioning: 'enabled' });
@@ -21,7 +21,7 @@ async function begin(sizes = [1, 2], pool = 0): Promise<TwoPools> {
   return pools;
 }
 
-/** The size of the latest version, or the error's code. */
+/** Looks up the key while the pool `offline` is offline. Returns the size of the latest version, or the error code. */
 async function latestWithout(pools: TwoPools, offline: number): Promise<unknown> {
   await pools.store.idle();
   for (const drive of pools.faulty[offline]!) drive.pretend('offline');
@@ -93,7 +93,10 @@ it('the store removes the "superseded" mark when a move has brought all versions
 const move = ({ deployment }: TwoPools, pool = 0): ReturnType<typeof moveKey> =>
   moveKey(contextOver(deployment), objectRef(BUCKET, 'key'), setFor(deployment.pools[pool]!, 'key'));
 
-/** Runs a move that changes nothing after its first `count` transactions, as if it were killed. False if it ended before. */
+/**
+ * Runs a move that changes nothing after its first `count` transactions, as if it were killed. Returns false if the
+ * move finished within those transactions.
+ */
 async function killedMove(pools: TwoPools, count: number, pool = 0): Promise<boolean> {
   const seen = new Set<string>();
   const spies = pools.faulty.flat().map((drive) =>
@@ -107,17 +110,17 @@ async function killedMove(pools: TwoPools, count: number, pool = 0): Promise<boo
   return seen.size > count;
 }
 
-/** Leaves the versions in both pools, after the transactions of the mark and of the copy. */
+/** Kills a move after it has marked the source as superseded and copied the versions, so that both pools have them. */
 async function killBeforeRemoval(pools: TwoPools, source: number, isDegraded = false): Promise<void> {
   const drive = pools.faulty[source]![0]!;
   if (isDegraded) drive.pretend('offline');
-  // While a drive is offline, the mark takes two transactions.
+  // While a drive is offline, writing the "superseded" mark takes two transactions.
   await killedMove(pools, isDegraded ? 3 : 2, source);
   drive.pretend(undefined);
   expect([pools.has(0, 'key'), pools.has(1, 'key')]).toEqual([true, true]);
 }
 
-/** False if the change is refused. */
+/** Runs `change` while the pool `offline` is offline. Returns false if the change is refused. */
 async function changeWithout(pools: TwoPools, offline: number, change: () => Promise<unknown>): Promise<boolean> {
   for (const drive of pools.faulty[offline]!) drive.pretend('offline');
   const isDone = await change().then(

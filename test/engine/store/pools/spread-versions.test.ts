@@ -10,7 +10,7 @@ import { until } from '../../../support/wait.js';
 
 const LONG_AGO_NS = BigInt(Date.UTC(2020, 0, 1)) * 1_000_000n;
 
-/** Oldest first. */
+/** The version histories of twelve keys, each with its oldest version first. */
 const histories = fc.array(
   fc.array(fc.record({ pool: fc.constantFrom(0, 1), isMarker: fc.boolean() }), { minLength: 2, maxLength: 5 }),
   { minLength: 12, maxLength: 12 },

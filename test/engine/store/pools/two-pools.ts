@@ -71,7 +71,7 @@ export class TwoPools implements AsyncDisposable {
     return this.paths(pool).some((path) => existsSync(join(path, BUCKET, key, 'xl.meta')));
   }
 
-  /** Makes a pool's drives report what those of a node of release 0.6 do, which take one version per transaction. */
+  /** Makes a pool's drives report, like drives of release 0.6, that they accept only one version per transaction. */
   runOldRelease(pool: number): void {
     for (const drive of this.faulty[pool]!) {
       const info = drive.info.bind(drive);

@@ -108,7 +108,7 @@ it('a parity upgrade rewrites every kind of version in its scope, and the versio
 
 it('a parity upgrade rewrites an object in the legacy xl.json format as xl.meta, and removes the legacy files', async () => {
   const { drives, store } = await begin((store) => put(store, 'key', LARGE));
-  // No fixture has a legacy object with low parity. Those of 2019 have the part files of today.
+  // No fixture has a legacy object with low parity, so build one. Part files had the same format in 2019 as today.
   const {
     dataDir,
     size,
@@ -137,7 +137,7 @@ it('a parity upgrade rewrites an object in the legacy xl.json format as xl.meta,
   expect(readdirSync(join(drives.paths[0]!, BUCKET, 'key')).sort()).toEqual([after.dataDir, 'xl.meta']);
 });
 
-/** Upgrades a version until `count` drives have committed it. No drive takes a call after that. */
+/** Upgrades a version until `count` drives have committed it. After that, every drive call fails. */
 async function cutPower(drives: TestSet, versionId: string, count: number): Promise<void> {
   for (const [slot, drive] of drives.faulty.entries()) {
     let commits = 0;

@@ -43,9 +43,9 @@ function excerpt(file: Uint8Array, { inline, only }: ReadMetaOptions, onRead?: (
 const versions = fc.array(
   fc.record({
     kind: fc.constantFrom('object', 'object', 'object', 'marker', 'free'),
-    /** A bit for each drive. */
+    /** A bit mask of the drives that have this version. */
     holders: fc.oneof(fc.constant(15), fc.nat(15), fc.constantFrom(1, 2)),
-    /** Versions with equal times, and a file that is not sorted. */
+    /** Shifts the version's time, to produce versions with equal times and an xl.meta that is not sorted. */
     shift: fc.constantFrom(0, 0, 0, 0, 0, 1, 5),
     dataBytes: fc.constantFrom(0, 40, 9000),
   }),

@@ -1,4 +1,4 @@
-/** The outcome of a transaction that lost its writer, the calls of its recovery, and the numbers of changes in place. */
+/** The outcome and the recovery of a transaction whose writer died, and the revision numbers of metadata changes. */
 import { describe, expect, it } from 'vitest';
 
 import { silentLog } from '../../../../src/shared/base/index.js';
@@ -227,7 +227,7 @@ describe('the numbered revisions that a metadata change writes', () => {
     },
   );
 
-  it('record the digests of the metadata without a revision number that they replace', () => {
+  it('record the digests of any unnumbered metadata that they replace', () => {
     expect(new Set(stepsFor([1, 1, 1, 0])[0]!.replaced)).toEqual(new Set([revisionOf(original).digest, 'abc']));
   });
 });

@@ -27,7 +27,7 @@ const ids = (entries: readonly XlVersionEntry[]): string[] =>
   entries.map(({ header }) => `${header.versionId}@${header.modTimeNs}`);
 
 describe('merging the versions of a key from several drives', () => {
-  it('takes what half of the drives hold, newest first', () => {
+  it('returns the versions that at least half of the drives have, newest first', () => {
     const [old, young] = [entry('a', 1), entry('b', 2)];
     expect(ids(mergeVersions([[young, old], [young, old], [old], 'absent']))).toEqual(['b@2', 'a@1']);
   });
@@ -36,7 +36,7 @@ describe('merging the versions of a key from several drives', () => {
     expect(mergeVersions([[entry('a', 1)], 'absent', 'absent', 'absent'])).toEqual([]);
   });
 
-  it('is undecided if no version of an ID is on enough drives, and too few lack all of them', () => {
+  it('fails if the drives have different versions under one version ID, none of them on enough drives, and too few drives lack that ID', () => {
     const [old, young, other] = [entry('null', 1), entry('null', 2), entry('a', 3)];
     expect(() => mergeVersions([[young], [young], [old], [old], 'absent', 'absent'])).toThrow(StorageError);
     expect(() => mergeVersions([[other, young], [other, young], [other, old], [other, old], [other], [other]])).toThrow(
@@ -47,11 +47,11 @@ describe('merging the versions of a key from several drives', () => {
     ]);
   });
 
-  it('is undecided if the unresponsive drives could change the result', () => {
+  it('fails if the unresponsive drives could change the result', () => {
     expect(() => mergeVersions([[entry('a', 1)], 'absent', 'unknown', 'unknown'])).toThrow(StorageError);
   });
 
-  it('is undecided if enough drives are unresponsive to hide an acknowledged version', () => {
+  it('fails if enough drives are unresponsive to hide an acknowledged version', () => {
     expect(() => mergeVersions(['unknown', 'unknown', 'unknown', 'unknown'])).toThrow(StorageError);
     expect(() => mergeVersions(['absent', 'unknown', 'unknown', 'unknown'])).toThrow(StorageError);
     expect(mergeVersions(['absent', 'absent', 'unknown', 'unknown'])).toEqual([]);

@@ -20,7 +20,7 @@ import {
   type ScriptedDrive,
 } from '../../../support/doubles/scripted-drive.js';
 
-// Time passes only between turns of the event loop, so no stall makes a drive late that responds at once.
+// The clock advances only between event loop turns, so a stalled process cannot make a prompt drive look slow.
 beforeEach(() => {
   let nowMs = 0;
   const timer = setInterval(() => (nowMs += 20), 1);
@@ -31,10 +31,10 @@ beforeEach(() => {
   };
 });
 
-/** Its shards are not in the order of the slots. */
+/** A key whose shards are not in the order of the drive slots. */
 const KEY = ['a', 'b', 'c', 'd'].find((key) => hashOrder(`bucket/${key}`, 4)[0] !== 1)!;
 const distribution = hashOrder(`bucket/${KEY}`, 4);
-/** Slots by their shard: those of the data come first. */
+/** The drive slots in shard order, so the slots with data shards come first. */
 const SLOTS = [1, 2, 3, 4].map((shard) => distribution.indexOf(shard));
 const erasure = { ...erasureOf(2, 2), distribution };
 const ABSENT = 'file-not-found';
@@ -46,7 +46,7 @@ const version =
 const one = version(1);
 const both = (shard: number): XlVersionEntry[] => [...version(2)(shard), ...one(shard)];
 
-/** All its lists are in the order of the shards. */
+/** A lookup of `KEY` on scripted drives. All lists in this class are in shard order, not in slot order. */
 class Lookup {
   readonly set: ErasureSet;
   readonly drives: readonly ScriptedDrive[];
@@ -159,7 +159,7 @@ it('a lookup finds a damaged object even if the caller passes no callback for da
   expect(await new Lookup(ABSENT, one).find({ onDamage: undefined as never })).toBe('1 on 3');
 });
 
-it('a lookup by version ID reports whether that version is the latest, ignoring free versions', async () => {
+it('a lookup by version ID reports whether that version is the latest, ignoring free versions (records of tiered data to delete)', async () => {
   for (const [queryAll, count] of [
     [false, 2],
     [true, 4],

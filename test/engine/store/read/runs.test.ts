@@ -1,5 +1,5 @@
 // @module-tag long
-/** Objects of many blocks, which are read and written in runs as far as there are spare slabs. */
+/** Objects of many blocks, which are read and written several blocks at a time while spare buffers (slabs) are free. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
@@ -62,7 +62,7 @@ it.each(sampled([5], [4]))(
   },
 );
 
-it('frees the spare buffers (slabs) of a failed upload and of an abandoned download', async () => {
+it('the store frees the spare buffers (slabs) of a failed upload and of an abandoned download', async () => {
   await using testSet = await TestSet.begin(4);
   await testSet.put('key', content(14 * MIB));
   const opened = await openObject(testSet.context, BUCKET, 'key', { readsAll: true });
@@ -129,7 +129,7 @@ it('a shard is reconstructed into a separate buffer, so that a slow drive read o
   block.release();
 });
 
-it('frees the buffers of a block only when all its reads have ended, including hedged (duplicate) ones', () => {
+it('the buffers of a block are freed only when all its reads have ended, including hedged (duplicate) ones', () => {
   using slabs = watchSlabs();
   const block = blockMemory();
   for (const shard of [0, 1, 2]) block.lend(shard);

@@ -1,4 +1,7 @@
-/** Objects that a real server moved to a tier, with copies that it restored, and free versions that it left where some were removed. */
+/**
+ * Objects that a real MinIO server moved to a tier. It restored some of them to the drives, and removed others, which
+ * left free versions (records of tiered data to delete).
+ */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +21,7 @@ const versionsOn = (drive: string, bucket: string, key: string): Version[] => {
   return existsSync(file) ? parseXlMeta(readFileSync(file)).versions.map(decodeVersion) : [];
 };
 
-/** What each drive has of each key. */
+/** Returns the versions of each key on each drive. */
 const allVersions = ({ fixture: { drives, manifest } }: FixtureDeployment): Map<string, Version[]> =>
   new Map(
     drives.flatMap((drive, i) =>
@@ -66,7 +69,7 @@ describe('objects on a tier', () => {
     }
   });
 
-  it('are listed and described; only their bytes are refused, with the name of the tier', async () => {
+  it('can be listed and have readable metadata, but reading their data from the drives fails with an error that names the tier', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     const info = await store.stat('versionsopen', MOVED, {});
@@ -122,7 +125,7 @@ describe('objects on a tier', () => {
     expect(freeOn(fixture, 'plainopen', 'cold/3').map(({ length }) => length)).toEqual([1, 1, 1, 1]);
   });
 
-  it('do not exist once only their free version is left', async () => {
+  it('do not exist once only their free version (the record of tiered data to delete) is left', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     await expect(store.stat('plainopen', 'cold/0', {})).rejects.toMatchObject({ code: NOT_THERE });
@@ -150,7 +153,7 @@ describe('objects on a tier', () => {
     expect(freeOn(fixture, 'versionsopen', MOVED).flat()).toEqual([]);
   });
 
-  it('allow deleting a bucket that holds only free versions', async () => {
+  it('do not prevent deleting their bucket once only their free versions (records of tiered data to delete) are left', async () => {
     await using fixture = new FixtureDeployment('2025-tiered');
     const store = storeOver(fixture);
     for (const key of Object.keys(fixture.fixture.manifest.buckets['plainopen']!.objects))

@@ -24,7 +24,7 @@ const states = (item: HealItem | undefined, when: 'before' | 'after'): string =>
   (item?.drives ?? []).map((drive) => drive[when]).join(' ');
 const PARITY: Readonly<Record<number, number>> = { 4: 2, 6: 3, 8: 4, 16: 4 };
 
-/** Assigns a damage to each chosen slot, varying with the choice. */
+/** Assigns one kind of damage to each of `slots`. Different values of `turn` give different assignments. */
 const rotate = (damages: readonly Damage[], slots: readonly number[], turn: number): [number, Damage][] =>
   slots.map((slot, i) => [slot, damages[(turn + i * (1 + (turn % 3))) % damages.length]!]);
 
@@ -89,25 +89,28 @@ describe('healing an object', () => {
     [6, 500_000],
     [8, 5000],
     [16, 5000],
-  ])('beyond parity on %d drives changes nothing and reports why', async (size, bytes) => {
-    await using testSet = await TestSet.begin(size);
-    await testSet.put('key', content(bytes));
-    await testSet.idle();
-    const files = new ObjectFiles(testSet, BUCKET, 'key');
-    const slots = Array.from({ length: PARITY[size]! + 1 }, (_, i) => (i * (size === 6 ? 1 : 3) + 1) % size);
-    const damages: readonly Damage[] = bytes > 200_000 ? DAMAGES : META_DAMAGES;
-    for (const damage of damages) {
-      for (const slot of slots) files.damage(slot, damage);
-      const damaged = new ObjectFiles(testSet, BUCKET, 'key');
-      for (const item of await heal(testSet, 'key')) {
-        expect(['failed', 'dangling']).toContain(item.outcome);
-        expect(item.reason).not.toBe('');
+  ])(
+    'changes nothing and reports why if more of its %d drives are damaged than the parity allows',
+    async (size, bytes) => {
+      await using testSet = await TestSet.begin(size);
+      await testSet.put('key', content(bytes));
+      await testSet.idle();
+      const files = new ObjectFiles(testSet, BUCKET, 'key');
+      const slots = Array.from({ length: PARITY[size]! + 1 }, (_, i) => (i * (size === 6 ? 1 : 3) + 1) % size);
+      const damages: readonly Damage[] = bytes > 200_000 ? DAMAGES : META_DAMAGES;
+      for (const damage of damages) {
+        for (const slot of slots) files.damage(slot, damage);
+        const damaged = new ObjectFiles(testSet, BUCKET, 'key');
+        for (const item of await heal(testSet, 'key')) {
+          expect(['failed', 'dangling']).toContain(item.outcome);
+          expect(item.reason).not.toBe('');
+        }
+        expect(damaged.changed()).toEqual([]);
+        files.restore();
       }
-      expect(damaged.changed()).toEqual([]);
-      files.restore();
-    }
-    expect(await testSet.get('key')).toEqual(content(bytes));
-  });
+      expect(await testSet.get('key')).toEqual(content(bytes));
+    },
+  );
 
   it("replaces a drive's stale inline object with the large one of the same version ID", async () => {
     await using testSet = await TestSet.begin(4);
@@ -393,7 +396,7 @@ describe('healing an object', () => {
     expect(await heal(testSet, 'key')).toMatchObject([{ outcome: 'ok' }]);
   });
 
-  it('heals under concurrent overwrites without losing any', async () => {
+  it('does not lose an overwrite that runs concurrently', async () => {
     await using testSet = await TestSet.begin(4);
     await testSet.put('key', content(300_000));
     await testSet.idle();

@@ -131,7 +131,7 @@ it.each<[XlVersionEntry, Partial<SurveyedVersion>]>([
   expect(inlineStreams(version, version.state as AgreedState, [0])).toEqual(new Map());
 });
 
-it('a heal writes a delete marker as it is', () => {
+it('a heal copies a delete marker unchanged to a drive that lacks it', () => {
   const marker = markerEntry(1);
   const version = surveyed([[marker], [marker], 'absent', 'absent']);
   expect(changeFor(version, version.state as AgreedState, 2, new Map())).toEqual({ kind: 'put', entry: marker });

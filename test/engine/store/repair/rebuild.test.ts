@@ -1,4 +1,4 @@
-/** The rebuild of shards: from which pieces, and in which memory. */
+/** The rebuild of shards: which source blocks it uses, and that it frees its working memory. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -13,7 +13,7 @@ import { erasureOf } from '../../../support/doubles/scripted-drive.js';
 import { BUCKET, content, TestSet } from '../../../support/drives/test-set.js';
 import { until } from '../../../support/wait.js';
 
-it('rebuilds each block of an inline shard from the pieces that match their hashes', () => {
+it('a heal rebuilds each block of an inline shard from those source blocks that match their bitrot hashes', () => {
   const version = { size: 2501, erasure: { ...erasureOf(2, 2), blockSizeBytes: 1000 } } as ObjectVersion;
   const streams = encodeInline(content(version.size), version.erasure);
   const source = (index: number, flipped?: number): CheckedShard => {

@@ -52,7 +52,7 @@ class Bucket {
     return this.store.updateBucket(BUCKET, new Map(entries));
   }
 
-  /** An old version, newer than those before it. */
+  /** Writes a version that is dated long ago, but later than the versions written before it. */
   put(options: Partial<PutOptions> = {}): Promise<ObjectInfo> {
     const origin = { modTimeNs: LONG_AGO_NS + this.#age++ };
     return this.store.put(BUCKET, 'key', body(content(10)), {
@@ -130,14 +130,14 @@ describe.each([
     expect(await bucket.history()).toBe(after);
   });
 
-  it('deletes in a replicating bucket once replication is complete', async () => {
+  it('takes place in a bucket with replication rules if no version awaits replication', async () => {
     const bucket = await Bucket.open({ ...documents, ReplicationConfigXML: REPLICATION });
     await bucket.write(before);
     await bucket.scan();
     expect(await bucket.history()).toBe(after);
   });
 
-  it('waits for replication while the bucket replicates', async () => {
+  it('skips versions that await replication, until the replication rules of the bucket are removed', async () => {
     const bucket = await Bucket.open({ ...documents, ReplicationConfigXML: REPLICATION });
     await bucket.write(pending);
     await bucket.scan();

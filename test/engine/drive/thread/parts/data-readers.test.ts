@@ -20,7 +20,7 @@ it('a drive closes part files beyond the limit of open files, and reopens them f
   for (const id of ids) {
     mkdirSync(join(partOf(id), '..'), { recursive: true });
     writeFileSync(partOf(id), `shard ${id}`);
-    // Reader 0 is that of a request worker, for which only the open file keeps the data.
+    // Reader 0 belongs to a request worker. Its file must stay open, because nothing else keeps its data readable.
     readers.open(id, 'bkt', `key${id}`, 'data', id === 0 ? 1 : undefined);
   }
   for (const id of [...ids, ...ids]) expect(read(id)).toBe(`shard ${id}`);

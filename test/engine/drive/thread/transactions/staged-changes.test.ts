@@ -76,7 +76,7 @@ describe('when two servers change one object', () => {
 });
 
 describe('after a crash', () => {
-  it('removes what MinIO and unfinished writes left in the work area, and nothing else', async () => {
+  it('the drive removes the files that MinIO and unfinished writes left in .minio.sys/tmp, and nothing else', async () => {
     const tmp = join(root, SYSTEM_VOLUME, 'tmp');
     for (const path of [
       '.trash/one/xl.meta',
@@ -99,14 +99,14 @@ describe('after a crash', () => {
     expect(existsSync('/etc/passwd')).toBe(true);
   });
 
-  it('reports which changes were staged and which were committed', async () => {
+  it('the drive reports which changes were only staged (prepared for a commit) and which were committed', async () => {
     const staged = putOf({}, 'staged');
     await drive.stage('t1', 'bucket', 'a/staged', staged);
     const dataDir = randomUUID();
     await drive.createPart('t2', dataDir, 1).close();
     await drive.stage('t2', 'bucket', 'a/committed', putOf({ dataDir }));
     await drive.commit('t2', { leavesTrace: true });
-    // A transaction with nothing left to do leaves no trace.
+    // A committed transaction that needs no cleanup is not reported.
     await drive.stage('t4', 'bucket', 'a/inline', putOf({}, 'x'));
     await drive.commit('t4');
     await change(drive, 'bucket', 'a/gone', putOf({}, 'x'));
@@ -142,7 +142,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual(['key']);
   });
 
-  it('drops a change that was staged before the object changed again', async () => {
+  it('the drive discards a staged change if the object was changed after the staging', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({ modTimeNs: 1n }, 'stale'));
     await new Promise((resolve) => setTimeout(resolve, 20));
     await change(drive, 'bucket', 'key', putOf({ modTimeNs: 2n }, 'newer'));
@@ -155,7 +155,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('drops a change that was staged before a removal, whether or not the object existed', async () => {
+  it('the drive discards a staged change if its key was deleted after the staging, whether or not the object existed', async () => {
     await drive.stage('late', 'bucket', 'absent', putOf({ modTimeNs: 1n }, 'late'));
     await change(drive, 'bucket', 'absent', { kind: 'remove', versionId: 'null' });
     await change(drive, 'bucket', 'removed', putOf({ modTimeNs: 1n }, 'first'));
@@ -170,7 +170,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual([]);
   });
 
-  it('drops a change that an earlier process staged before a later change, even before recovery', async () => {
+  it('the drive discards a change that the crashed process staged if the object is changed again before recovery runs', async () => {
     const dataDir = randomUUID();
     await drive.createPart('late', dataDir, 1).close();
     await drive.stage('late', 'bucket', 'absent', putOf({ modTimeNs: 1n, dataDir }));
@@ -190,7 +190,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('removes the data of a commit interrupted by a power loss if the object changes before recovery', async () => {
+  it('the drive removes the data of a commit that a power loss interrupted, if the object changes before recovery', async () => {
     const dataDir = randomUUID();
     await drive.createPart('torn', dataDir, 1).close();
     await drive.stage('torn', 'bucket', 'key', putOf({ modTimeNs: 1n, dataDir }));
@@ -203,7 +203,7 @@ describe('after a crash', () => {
     expect(readdirSync(join(root, SYSTEM_VOLUME, 'tmp'))).toEqual([]);
   });
 
-  it('removes the data of a commit interrupted by drive removal if the object changes before recovery', async () => {
+  it('the drive removes the data of a commit that was interrupted by unplugging the drive, if the object changes before recovery', async () => {
     const dataDir = randomUUID();
     await drive.createPart('torn', dataDir, 1).close();
     await drive.stage('torn', 'bucket', 'key', putOf({ modTimeNs: 1n, dataDir }));
@@ -228,7 +228,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual(['key']);
   });
 
-  it('immediately reports a change whose commit failed because the drive was replaced', async () => {
+  it('the drive immediately reports a staged change as abandoned if its commit failed because another drive was temporarily in its place', async () => {
     const format = join(root, SYSTEM_VOLUME, 'format.json');
     const carry = (id: string): void =>
       writeFileSync(
@@ -268,7 +268,7 @@ describe('after a crash', () => {
     );
   });
 
-  it('drops an incompletely written change', async () => {
+  it('the drive discards a staged change whose file is truncated', async () => {
     await drive.stage('t1', 'bucket', 'key', putOf({}, 'cut short'));
     await drive.close();
     const [name] = readdirSync(join(root, SYSTEM_VOLUME, 'tmp'));

@@ -1,4 +1,7 @@
-/** The drives of a set have the same file names, so one that takes another's place has the same transactions. */
+/**
+ * All drives of a set use the same file names for a transaction. If one drive is mounted in place of another, a cleanup
+ * that was meant for the first drive could therefore delete files of the second.
+ */
 import { randomUUID } from 'node:crypto';
 import fs, { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';

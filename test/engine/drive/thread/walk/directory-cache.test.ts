@@ -50,7 +50,7 @@ describe('the names in a directory', () => {
     expect(reads).toBe(4);
   });
 
-  it('are current, however soon after a read they change', async () => {
+  it('include a new file, however soon after the previous read of the directory it was created', async () => {
     for (let index = 0; index < 300; index++) writeFileSync(join(folder, `n${index}`), '');
     for (let index = 0; index < 10; index++) {
       await sleep(95 + index);

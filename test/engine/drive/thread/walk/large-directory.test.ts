@@ -122,10 +122,10 @@ describe('a large directory', () => {
     folders.clear();
   });
 
-  it('misses no key after the event queue has overflowed', async () => {
+  it('is listed with a new key even after the inotify event queue has overflowed', async () => {
     await list({}, 1);
     const limit = process.platform === 'linux' ? readFileSync('/proc/sys/fs/inotify/max_queued_events', 'utf8') : 0;
-    // The kernel merges equal consecutive events.
+    // Alternate between two directories, because the kernel merges equal consecutive events.
     for (let index = 0; index <= Math.min(Number(limit), 100_000); index++)
       utimesSync(folderOf(keyOf(10 + (index % 2))), 1, 1);
     put('big/after-overflow');

@@ -6,7 +6,7 @@ import { NameSet } from '../../../../../src/engine/drive/thread/walk/name-set.js
 
 const LETTERS = ['a', 'b', '-', 'é', '\uffee', '\u{1F600}'];
 
-/** The names from a position on, and where the covered range ends. */
+/** Returns the names in the set that sort at or after `from`, and the end of the range of names that the set covers. */
 function namesFrom(set: NameSet, from: string): { names: string[]; end: string | undefined } {
   const names: string[] = [];
   let position: string | undefined = from;

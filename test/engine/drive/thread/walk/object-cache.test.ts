@@ -9,7 +9,7 @@ import { ThreadCalls, type WalkResponse } from '../../../../../src/engine/drive/
 import { briefOf, encodeVersion, readBrief, serializeXlMeta } from '../../../../../src/shared/format/index.js';
 import { putOf } from '../../../../support/contracts/drive-samples.js';
 
-/** The xl.meta of an object of that size. */
+/** Returns the xl.meta of an object of `size` bytes. */
 function metaOf(size: number): Uint8Array {
   return serializeXlMeta({ versions: [putOf({ size }).entry], inline: new Map() });
 }
@@ -88,7 +88,7 @@ describe('an object summary', () => {
   };
   const text = (value: string): Uint8Array => new Uint8Array(Buffer.from(value));
 
-  it('has all that a listing shows', () => {
+  it('has the modification time, size, ETag and checksum that a listing shows', () => {
     const modTimeNs = 1_798_093_061_148_000_000n;
     const etag = '5d41402abc4b2a76b9719d911017c592-3';
     const shown = { modTimeMs: 1_798_093_061_148, size: 2 ** 40 + 1, etag };
