@@ -19,12 +19,12 @@ const BUCKET = { name: 'versioned', keepsOlder: true };
 const VERSIONS = 3;
 
 interface Crash {
-  /** The pool whose last disk counts the file calls. */
+  /** The pool on whose last disk the file calls are counted until the crash. */
   readonly side: 'source' | 'destination';
   readonly losesPower: boolean;
 }
 
-/** False if the move has ended before the file call. */
+/** Returns false if the move finished before it reached the file call at which the node was to crash. */
 async function moveWithCrash(clients: Clients, left: number, { side, losesPower }: Crash): Promise<boolean> {
   const { cluster, contents } = clients;
   const [name = ''] = cluster.names;

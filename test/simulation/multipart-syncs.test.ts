@@ -56,7 +56,7 @@ async function untilPowerFails(
   return new Map([...disks[0]!.files()].map(([path, { bytes }]) => [path, Buffer.from(bytes)]));
 }
 
-it('syncs each drive eight times for an upload of two parts', async () => {
+it('a multipart upload of two parts syncs each drive eight times', async () => {
   await untilPowerFails(1, 4, async ({ disks, drives }) => {
     for (const drive of drives) for (const volume of ['.minio.sys', BUCKET]) await drive.makeVolume(volume);
     const id = '7b0f6a52-3c1d-4e8f-9a27-5d4c3b2a1f00';
@@ -97,7 +97,7 @@ it.each([
         const [data, meta] = ['part.1', 'part.1.meta'].map((name) => files.get(`/.minio.sys/upload/data/${name}`));
         const where = `seed ${seed}, after ${calls} calls`;
         if (isAcknowledged) expect({ data, meta }, where).toEqual(uploads[1]);
-        // Empty metadata counts as none, which is acceptable only if no acknowledged upload made way for it.
+        // Empty metadata means that the part is missing, which is acceptable only if no acknowledged part was replaced.
         else if (meta !== undefined && (meta.length > 0 || isReplacement))
           expect(uploads, where).toContainEqual({ data, meta });
       }

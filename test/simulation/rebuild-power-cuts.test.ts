@@ -16,7 +16,7 @@ const BUCKET = { name: 'plain', keepsOlder: false };
 const KEYS = Array.from({ length: 72 }, (_, index) => `key-${String(index).padStart(2, '0')}`);
 const CHANGING = KEYS.filter((_, index) => index % 6 === 3);
 const UNCHANGED = KEYS.filter((key) => !CHANGING.includes(key));
-/** The rebuild then lasts for several checkpoints. */
+/** A drive delay that makes the rebuild last for several checkpoints. */
 const SLOW_DRIVE_MS = 100;
 
 function trackerOf(disk: Disk): HealingTracker | undefined {
@@ -102,7 +102,7 @@ const SHAPES: readonly ClusterShape[] = [
 const RUNS = SHAPES.flatMap((shape) => Array.from({ length: scaled(1, 20) }, (_, i) => ({ ...shape, seed: i + 1 })));
 
 it.each(RUNS)(
-  'a rebuild on $nodes nodes leaves no incomplete object, and checkpoints only durable ones (seed $seed)',
+  'a drive rebuild on $nodes nodes with power failures leaves no incomplete object, and its checkpoints cover only objects that are durable (seed $seed)',
   async ({ seed, ...shape }) => {
     const world = new World(seed);
     const cluster = new Cluster(world, shape);

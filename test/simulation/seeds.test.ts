@@ -52,7 +52,7 @@ it.each([...Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + in
 
 // CI runs seed 5, which grows one node to three.
 it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + 4 + index))(
-  'a resize loses and hides no object, and either completes or says what it needs (seed %i)',
+  'resizing a cluster neither loses nor hides an object, and either completes or reports what it needs to continue (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),
 );

@@ -1,5 +1,5 @@
 // @module-tag long
-/** Runs the contract of all drives against the simulated drives, in simulated time. */
+/** Runs the tests that every drive implementation must pass against the simulated drives, in simulated time. */
 import { LocalDrive } from '../../src/engine/drive/index.js';
 import { describeDrive } from '../support/contracts/drive.js';
 import { Disk } from '../support/simulation/disk.js';

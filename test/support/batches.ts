@@ -1,4 +1,4 @@
-/** Divides the cases of a slow property among several tests, so that none does more work than its time limit is meant for. */
+/** Divides the runs of a slow property-based test among several tests, so that each stays within its time limit. */
 import fc from 'fast-check';
 
 export interface Batch {

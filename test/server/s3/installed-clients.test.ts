@@ -27,7 +27,7 @@ function putWithQueryHeader(path: string, name: string, value: string): Promise<
   return follow('PUT', presign({ method: 'PUT', path, query, signedHeaders: { [name]: value } }));
 }
 
-it('the server applies a signed header from the query, with the limits of a header', async () => {
+it('a signed header that a presigned URL carries as a query parameter is applied and validated like a real header', async () => {
   expect((await putWithQueryHeader('/photos/typed', 'content-type', 'text/csv')).status).toBe(200);
   expect((await send('HEAD', '/photos/typed')).headers['content-type']).toBe('text/csv');
   expect((await putWithQueryHeader('/photos/a', 'content-md5', md5('other'))).code).toBe('BadDigest');
@@ -56,7 +56,7 @@ it.each(['0', '3'])(
   },
 );
 
-it('the server verifies a presigned URL beside a foreign Authorization header', async () => {
+it('the server verifies a presigned URL even if the request also has a non-S3 Authorization header, such as a bearer token', async () => {
   const foreign = { authorization: 'Bearer application' };
   const target = presign({ method: 'GET', path: '/photos/cat' });
   expect((await follow('GET', target, foreign)).body).toBe('meow');

@@ -31,7 +31,7 @@ it(
         `<PartNumber>${index + 1}</PartNumber>`,
       ]),
     );
-    // The parts were not uploaded.
+    // The parts were never uploaded, so InvalidPart shows that the XML itself was accepted.
     expect(
       (await send('POST', `/data/table?uploadId=${uploadId}`, indented('CompleteMultipartUpload', parts))).code,
     ).toBe('InvalidPart');
@@ -67,7 +67,7 @@ it(
 );
 
 it(
-  'deletes 1,000 keys under the largest bucket policy and a policy for 600 folders',
+  'DeleteObjects deletes 1,000 keys under a bucket policy near the size limit and a user policy for 600 prefixes',
   { tags: ['soak', 'long'] },
   async () => {
     const [server, send] = await start();

@@ -44,7 +44,7 @@ describe('the router', () => {
     expect(routed(method, url, headers)).toBe(operation);
   });
 
-  it('reaches every operation of the table', () => {
+  it('routes a matching request to each operation in its routing table', () => {
     for (const row of operations) {
       const path = { service: '/', bucket: '/b', object: '/b/k' }[row.level];
       const query = [...(row.query ?? []), ...(row.equals ? [row.equals.join('=')] : [])].join('&');

@@ -7,7 +7,7 @@ import { AccessServer, keysOf, policyOf } from '../../support/servers/access-fix
 const READ = { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::*' };
 const FORM = { 'content-type': 'application/x-www-form-urlencoded' };
 
-it('issues credentials only for a complete request that a user has signed', async () => {
+it('STS issues credentials only for a complete request that a user has signed', async () => {
   const server = await AccessServer.start();
   const [ada, app] = [await server.addUser('ada', READ), keysOf('app')];
   await server.admin('PUT', 'add-service-account', { ...app, targetUser: 'ada' });

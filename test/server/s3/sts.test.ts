@@ -138,7 +138,7 @@ describe('a user of an OpenID provider', () => {
       expect(await rightsOf(await clientFor({ Action, [name]: token }, isForm), 'ada-l')).toBe('writes');
   });
 
-  it('has the policies of the provider’s role if it has one', async () => {
+  it('gets the policies of the provider’s role if the provider is configured with a role', async () => {
     const { token } = await provider.signIn('eve', 'staff');
     const Action = 'AssumeRoleWithWebIdentity';
     const RoleArn = `arn:minio:iam:::role/${createHash('sha1').update('staff').digest('base64url')}`;
@@ -171,7 +171,7 @@ describe('a user of an OpenID provider', () => {
 });
 
 describe('a user of an LDAP directory', () => {
-  it("has the user's and the groups' policies, fully or restricted", async () => {
+  it('gets the policies of the user and their groups, which a session policy can restrict', async () => {
     expect(await rightsOf(await clientFor(login('ada')), 'ada')).toBe('reads, writes');
     expect(await rightsOf(await clientFor(login('zoë')), 'zoë')).toBe('reads');
     const Policy = JSON.stringify(POLICIES['reads']);
@@ -193,14 +193,14 @@ describe('a user of an LDAP directory', () => {
   });
 });
 
-it('answers SlowDown after repeated wrong LDAP passwords', async () => {
+it('STS answers SlowDown after repeated wrong LDAP passwords', async () => {
   const statuses: number[] = [];
   for (let attempt = 0; attempt < 10 && !statuses.includes(503); attempt++)
     statuses.push((await ask(login('nobody', 'guess'))).status);
   expect([...statuses.slice(0, 3), statuses.at(-1)]).toEqual([400, 400, 400, 503]);
 });
 
-it('logs each refusal with the reason, and without secrets', async () => {
+it('STS logs each refused request with the reason, and without secrets', async () => {
   await ask({ Action: 'AssumeRoleWithWebIdentity', WebIdentityToken: 'x.y.z' });
   await ask({ Action: 'AssumeRoleWithCertificate' });
   await ask(login('ada', 'eve-secret'));

@@ -93,7 +93,7 @@ describe('syntax', () => {
   it('agrees with csv-parse on input and output, wherever the chunks end', async () => {
     const field = fc.string({ unit: fc.constantFrom('a', 'é', '😀', ',', '"', '\n', '\r\n', ' '), maxLength: 5 });
     const rows = fc.array(fc.tuple(field, field), { minLength: 1, maxLength: 8 });
-    // Fills the sample at the start of the object, which is read in one piece.
+    // The first 64 KiB are read in one piece to detect the format, so the test data must start after them.
     const padding = `#${'-'.repeat(66_000)}`;
     const property = fc.asyncProperty(
       rows,
@@ -147,7 +147,7 @@ describe('ScanRange', () => {
     expect(source.readBytes).toBeLessThan(300_000);
   });
 
-  it('refuses to end inside a record of several lines', async () => {
+  it('is refused if it ends inside a record that spans several lines', async () => {
     const range = { start: 0, end: 3 };
     await expect(query(ALL, 'a\n"x\ny"\n', { range })).rejects.toMatchObject({ code: 'UnsupportedScanRangeInput' });
   });

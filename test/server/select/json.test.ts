@@ -61,7 +61,7 @@ it.each(['31/01/2024', '45322'])(
 );
 
 it('a query on JSON reads the same values as JSON.parse, however the input is split into chunks', async () => {
-  // Fills the sample at the start of the object, which is read in one piece.
+  // The first 64 KiB are read in one piece to detect the format, so the test data must start after them.
   const head = Buffer.from(`{"other":"${'x'.repeat(66_000)}",`);
   const property = fc.asyncProperty(
     fc.array(fc.jsonValue({ stringUnit: 'binary', maxDepth: 3 })),

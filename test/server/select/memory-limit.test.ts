@@ -26,7 +26,7 @@ it('a query refuses a Parquet row group that exceeds the hard memory limit, and 
   });
   expect(await firstRow('c0, c1')).toBe('0,0\n');
 
-  // The file itself stands for the memory of other requests.
+  // The file that this test holds in memory already fills this limit, as the memory of other requests would.
   charges.residentBytesMax = source.size;
   await expect(firstRow('c0')).rejects.toMatchObject({ code: 'SlowDown' });
   await until(() => charges.memory.used === 0);

@@ -81,7 +81,7 @@ it('a worker that exits lets another process run its large query', async () => {
   expect(await finish(waiting)).toBe('1234567\n');
 });
 
-it('a large query whose client stops reading yields to a query of another process', async () => {
+it('a large query whose client stops reading fails with RequestTimeout, so that a query of another process can run', async () => {
   const stalled = start(worker().turn, { rows: 500_000, stallMs: 200 });
   while ((await stalled.results.next()).value?.records.length === 0);
   expect(await finish(start(worker().turn))).toBe('1234567\n');

@@ -65,13 +65,16 @@ it.each([
   ['UUID is not 16 bytes', () => parquet([{ ...leaf('a'), 10: { 14: {} } }], { a: Buffer.alloc(1000) })],
   ['VARIANT has more than', () => variant('010000', '130000f001')],
   ['VARIANT has more than', () => variant('c10000f001', '00')],
-  // Both items of each array are the next array.
+  // 40 nested arrays, in which both items point to the next array, so the decoded size doubles at each level.
   ['VARIANT has more than', () => variant('010000', `${'0302000000'.repeat(40)}00`)],
-])('a query refuses a value before it fills the heap: %s', async (message, file) => {
-  await expect(query(ALL, file(), OPTIONS)).rejects.toThrow(message);
-});
+])(
+  'a query refuses an oversized Parquet value before it fills the heap, with an error that contains "%s"',
+  async (message, file) => {
+    await expect(query(ALL, file(), OPTIONS)).rejects.toThrow(message);
+  },
+);
 
-it('a query survives GeoParquet metadata that does not fit in the heap', async () => {
+it('a query fails with OverMaxQueryMemory, instead of crashing, if GeoParquet metadata does not fit in the heap', async () => {
   const options = { signal: new AbortController().signal, queue: new QueryQueue({ heapMb: 64 }) };
   const run = async (): Promise<void> => {
     const source = sourceOf(geo(nested(4_000_000), POINT));

@@ -101,7 +101,7 @@ describe('values', () => {
     await expect(valueOf(expression)).rejects.toThrow(message);
   });
 
-  it('calculates with 64-bit integers like BigInt', async () => {
+  it('arithmetic on 64-bit integers gives the same results as BigInt, and fails on overflow', async () => {
     const operand = fc.oneof(
       fc.bigInt(-(2n ** 63n), 2n ** 63n - 1n),
       fc.bigInt(-(2n ** 53n), 2n ** 53n),
@@ -116,7 +116,7 @@ describe('values', () => {
     await fc.assert(property, { seed: 1, numRuns: 100 });
   });
 
-  it('matches LIKE patterns as a regular expression does', async () => {
+  it('a LIKE pattern matches the same strings as the equivalent regular expression', async () => {
     const word = (...units: string[]) => fc.string({ unit: fc.constantFrom(...units), maxLength: 6 });
     const property = fc.asyncProperty(
       word('a', 'b', '😀'),
@@ -149,14 +149,14 @@ describe('queries', () => {
     expect(await query(expression, PEOPLE)).toBe(rows);
   });
 
-  it('compares two CSV columns as numbers or timestamps if they hold them', async () => {
+  it('compare two CSV columns as numbers or timestamps if both contain such values', async () => {
     const table = 'a,b\n9,10\n100,20\n5,\nb,a\n2020-01-01T01:00+02:00,2020-01-01T00:00Z\n';
     expect(await query('SELECT * FROM S3Object WHERE a > b', table)).toBe('100,20\nb,a\n');
     expect(await query('SELECT a FROM S3Object WHERE 50 BETWEEN b AND a LIMIT 1', table)).toBe('100\n');
     expect(await query("SELECT a FROM S3Object WHERE a = '7'", 'a\n007\n7\n')).toBe('7\n');
   });
 
-  it('keeps 64-bit integers exact in conditions and aggregates', async () => {
+  it('keep 64-bit integers exact in conditions and aggregates', async () => {
     const table = 'id\n1234567890123456789\n1234567890123456790\n';
     expect(await query('SELECT id FROM S3Object WHERE id IN (1, 1234567890123456790)', table)).toBe(
       '1234567890123456790\n',
@@ -166,13 +166,13 @@ describe('queries', () => {
     );
   });
 
-  it('names repeated output columns by their position', async () => {
+  it('name a repeated output column by its position, such as _2', async () => {
     expect(await query('SELECT a, a, a + 1 FROM S3Object', 'a\n1', { output: AS_JSON })).toBe(
       '{"a":"1","_2":"1","_3":2}\n',
     );
   });
 
-  it('accepts keywords of functions as column names', async () => {
+  it('accept keywords such as case, count and year as column names', async () => {
     expect(await query('SELECT case, count, s.from, year FROM S3Object s', 'case,count,from,year\n1,2,3,4')).toBe(
       '1,2,3,4\n',
     );
@@ -201,20 +201,23 @@ describe('large expressions', () => {
   const count = (condition: string): Promise<string> =>
     query(`SELECT COUNT(*) FROM S3Object WHERE ${condition}`, 'a\n1\n');
 
-  it('evaluates each operand of nested BETWEEN once', async () => {
+  it('with nested BETWEEN evaluate each operand once', async () => {
     expect(await count(`${'('.repeat(100)}a${' BETWEEN FALSE AND TRUE)'.repeat(100)}`)).toBe('1\n');
   });
 
-  it('does not count a long chain of operators against the nesting limit', async () => {
+  it('may be a long chain of operators, which does not count against the nesting limit', async () => {
     expect(await count(`${'a = 0 OR '.repeat(5000)}${'1 + '.repeat(5000)}a = 5001`)).toBe('1\n');
   });
 
-  it.each(['(', 'NOT ', '- ', 'LOWER(', '[', 'a[0]'])('refuses 10,000 levels of %s', async (opening) => {
-    const condition = opening === 'a[0]' ? `a${'[0]'.repeat(10_000)}` : opening.repeat(10_000);
-    await expect(count(condition)).rejects.toMatchObject({ code: 'UnsupportedSqlStructure' });
-  });
+  it.each(['(', 'NOT ', '- ', 'LOWER(', '[', 'a[0]'])(
+    'are refused if they nest 10,000 levels of %s',
+    async (opening) => {
+      const condition = opening === 'a[0]' ? `a${'[0]'.repeat(10_000)}` : opening.repeat(10_000);
+      await expect(count(condition)).rejects.toMatchObject({ code: 'UnsupportedSqlStructure' });
+    },
+  );
 
-  it('refuses to build huge strings and rows', async () => {
+  it('are refused if they would build a huge string or row', async () => {
     const table = `a\n${'x'.repeat(1_000_000)}`;
     for (const separator of [' || ', ', '])
       await expect(query(`SELECT ${Array(100).fill('a').join(separator)} FROM S3Object`, table)).rejects.toMatchObject({

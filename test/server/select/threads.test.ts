@@ -101,7 +101,7 @@ function limitBuffers(bytes: number): void {
   onTestFinished(() => void (charges.buffers.max = Infinity));
 }
 
-it('S3 Select runs queries that exceed the whole memory one after the other, and leaves room for uploads', async () => {
+it('S3 Select runs queries one at a time if each needs more than the memory budget, and leaves part of the budget for uploads', async () => {
   limitBuffers(48 * MIB);
   const queue = new QueryQueue();
   const file = sourceOf(parquetFile(12, 3), MIB);
@@ -123,7 +123,7 @@ it('S3 Select runs queries that exceed the whole memory one after the other, and
   await until(() => charges.memory.used === 0);
 });
 
-it('a query waits for the memory of other requests, and is refused at the deadline', async () => {
+it('a query waits until other requests release memory, and is refused if that takes too long', async () => {
   limitBuffers(100 * MIB);
   const queue = new QueryQueue();
   charges.buffers.add(90 * MIB);

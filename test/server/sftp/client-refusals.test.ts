@@ -20,7 +20,7 @@ import { until } from '../../support/wait.js';
 const PYTHON = join(import.meta.dirname, '../../../node_modules/.cache/test-python/bin/python');
 const ROOT = { accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
 const ADA = keysOf('ada');
-/** Without `confirm`, as a user who may only write has to call it. */
+/** Uploads with `confirm=False`, because a user with only write permission cannot stat the file afterwards. */
 const PARAMIKO = `
 import sys, paramiko
 port, user, password, source, target = sys.argv[1:]

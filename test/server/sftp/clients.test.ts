@@ -79,7 +79,7 @@ async function countOf(prefix: string): Promise<number | undefined> {
     .KeyCount;
 }
 
-it('sftp copies a tree to one node and from the other, across key exchanges', async () => {
+it('sftp uploads a directory tree to one node and downloads it from the other, while the SSH session is repeatedly rekeyed', async () => {
   await succeeds(
     first.sftp([`cd ${HOME}`, 'ls', `put -rp ${local('tree')} new`, 'rename new sftp'], '-oRekeyLimit=2M'),
   );

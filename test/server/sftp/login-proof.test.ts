@@ -41,7 +41,7 @@ class SshKey {
     return Buffer.concat([sshString(this.type), this.#fields()]);
   }
 
-  /** As ssh2 passes the signature of a plain key. */
+  /** The signature without its SSH wrapper, which is how the ssh2 library passes it for a plain public key. */
   bareSignature(data: Buffer, dsaEncoding: 'der' | 'ieee-p1363' = 'der'): Buffer {
     return sign(SIGNATURE_ALGORITHMS.get(this.algorithm)!.hash, data, { key: this.#privateKey, dsaEncoding });
   }

@@ -62,7 +62,7 @@ it('the SFTP server accepts the passwords of users and access keys, but not temp
   ]);
 });
 
-it('throttles wrong passwords, also in concurrent logins and for user names with a suffix such as =ldap', async () => {
+it('the SFTP server throttles wrong passwords, also in concurrent logins and for user names with a suffix such as =ldap', async () => {
   let nowMs = 0;
   const authority = {
     ready: () => {},

@@ -1,5 +1,8 @@
 // @module-tag long
-/** Random SFTP operations, mixed with S3 writes and cut connections. The oracle is a map of keys, and S3 is the witness. */
+/**
+ * Random SFTP operations, mixed with S3 writes and cut connections. An in-memory map holds the expected objects, which
+ * are compared with the bucket through the S3 API.
+ */
 import { createHash } from 'node:crypto';
 import { GetObjectCommand, ListObjectsV2Command, PutObjectCommand } from '@aws-sdk/client-s3';
 import type { Stats } from 'ssh2';
@@ -40,7 +43,7 @@ it.each(SEEDS)(
     const pick = <T>(items: readonly T[]): T => items[below(items.length)]!;
     const keysIn = (directory: string): string[] => [...model.keys()].filter((key) => key.startsWith(`${directory}/`));
     const move = (from: string, to: string): unknown => model.set(to, model.get(from)!).delete(from);
-    /** A directory outlasts its last entry. */
+    /** A directory still exists after its last entry is removed, because a directory marker is created for it. */
     const keepParent = (key: string): void => {
       const parent = key.replace(/\/?[^/]*$/, '');
       if (parent !== '' && keysIn(parent).length === 0) model.set(`${parent}/`, Buffer.alloc(0));
@@ -141,7 +144,8 @@ it.each(SEEDS)(
       async list(_, directory) {
         const names = keysIn(directory).map((key) => /^[^/]*\/?/.exec(key.slice(directory.length + 1))![0]);
         expect(await session.status('stat', `docs/${directory}`)).toBe(names.length === 0 ? 'missing' : 'ok');
-        // An upload right after that would add a marker, which refusals-model.test.ts covers.
+        // An upload right after the stat of its directory would add a directory marker, so stat another path first.
+        // refusals-model.test.ts covers that case.
         await session.call('stat', 'docs');
         const listed = session.names(`docs/${directory}`);
         if (names.length === 0) expect(await statusOf(listed)).toBe('missing');

@@ -26,7 +26,7 @@ const allow = (Action: string | string[], path = '*'): object => ({
   Resource: `arn:aws:s3:::${path}`,
 });
 
-describe('as with S3', () => {
+describe('over SFTP, as over S3,', () => {
   it('transfers are audited and send events', async () => {
     const received: Record<string, unknown>[] = [];
     const hook = createServer((request, response) => {
@@ -74,24 +74,28 @@ describe('as with S3', () => {
       .toEqual(['s3:ObjectCreated:Copy', 's3:ObjectCreated:Put', 's3:ObjectCreated:Put', 's3:ObjectRemoved:Delete']);
   });
 
-  it('uploads and renames are replicated, with the redirect location of a website', { tags: ['soak'] }, async () => {
-    const [server, target] = [await startSftp(), await startSftp()];
-    const body = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
-    for (const one of [server, target]) await one.status(ROOT, 'PUT', '/docs?versioning', { body });
-    const withKeys = (url: string): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
-    const words = ['replicate', 'add', 'srv/docs', '--priority=1', `--remote-bucket=${withKeys(target.url)}/docs`];
-    expect(
-      await runClient(process.execPath, [MTS, ...words], { HOME: testFolder(), MC_HOST_srv: withKeys(server.url) }),
-    ).toMatchObject({ isOk: true });
-    const [session, replica] = [await Session.open(server), await Session.open(target)];
-    await session.call('writeFile', 'docs/large', patterned(2 * MIB, 1));
-    await server.status(ROOT, 'PUT', '/docs/a', { headers: { 'x-amz-website-redirect-location': '/new' } });
-    await session.call('rename', 'docs/a', 'docs/b');
-    await expect.poll(() => replica.names('docs'), PATIENT).toEqual(['b', 'large']);
-    expect(await target.s3().send(new HeadObjectCommand({ Bucket: 'docs', Key: 'b' }))).toMatchObject({
-      WebsiteRedirectLocation: '/new',
-    });
-  });
+  it(
+    "uploads and renames are replicated, and a rename keeps the object's website redirect location",
+    { tags: ['soak'] },
+    async () => {
+      const [server, target] = [await startSftp(), await startSftp()];
+      const body = '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>';
+      for (const one of [server, target]) await one.status(ROOT, 'PUT', '/docs?versioning', { body });
+      const withKeys = (url: string): string => url.replace('//', `//${ROOT.accessKey}:${ROOT.secretKey}@`);
+      const words = ['replicate', 'add', 'srv/docs', '--priority=1', `--remote-bucket=${withKeys(target.url)}/docs`];
+      expect(
+        await runClient(process.execPath, [MTS, ...words], { HOME: testFolder(), MC_HOST_srv: withKeys(server.url) }),
+      ).toMatchObject({ isOk: true });
+      const [session, replica] = [await Session.open(server), await Session.open(target)];
+      await session.call('writeFile', 'docs/large', patterned(2 * MIB, 1));
+      await server.status(ROOT, 'PUT', '/docs/a', { headers: { 'x-amz-website-redirect-location': '/new' } });
+      await session.call('rename', 'docs/a', 'docs/b');
+      await expect.poll(() => replica.names('docs'), PATIENT).toEqual(['b', 'large']);
+      expect(await target.s3().send(new HeadObjectCommand({ Bucket: 'docs', Key: 'b' }))).toMatchObject({
+        WebsiteRedirectLocation: '/new',
+      });
+    },
+  );
 
   it('the quota counts uploads of unknown size, and a rename that exceeds it keeps the source', async () => {
     const server = await startSftp();
@@ -346,12 +350,16 @@ it('the SFTP server limits handles, waiting writes, packets, sessions and pendin
   expect(await (await Session.open(server)).names('/')).toEqual(['docs/']);
 });
 
-it('uploads and renames a file above the 5 GiB of one S3 request', { tags: ['soak'], timeout: 3_600_000 }, async () => {
-  const session = await Session.open(await startSftp({ MINIO_COMPRESSION_ENABLE: 'on' }));
-  const [handle, piece, size] = [await session.openFile('docs/a.txt', 'w'), Buffer.alloc(16 * MIB), 5 * 1024 * MIB];
-  for (let at = 0; at < size; at += piece.length) await session.write(handle, at, piece);
-  await session.write(handle, size, 'end');
-  await session.call('close', handle);
-  await session.call('rename', 'docs/a.txt', 'docs/b.txt');
-  expect(String(await session.read(await session.openFile('docs/b.txt', 'r'), size, 9))).toBe('end');
-});
+it(
+  'the SFTP server uploads and renames a file above the 5 GiB limit of a single S3 request',
+  { tags: ['soak'], timeout: 3_600_000 },
+  async () => {
+    const session = await Session.open(await startSftp({ MINIO_COMPRESSION_ENABLE: 'on' }));
+    const [handle, piece, size] = [await session.openFile('docs/a.txt', 'w'), Buffer.alloc(16 * MIB), 5 * 1024 * MIB];
+    for (let at = 0; at < size; at += piece.length) await session.write(handle, at, piece);
+    await session.write(handle, size, 'end');
+    await session.call('close', handle);
+    await session.call('rename', 'docs/a.txt', 'docs/b.txt');
+    expect(String(await session.read(await session.openFile('docs/b.txt', 'r'), size, 9))).toBe('end');
+  },
+);

@@ -1,7 +1,7 @@
 // @module-tag long
 /**
- * Random uploads to drop folders while quotas, policies and folders change. The model says which request is refused, which
- * is never the close, because curl, Paramiko and sshfs ignore its status.
+ * Random uploads to upload-only folders while quotas, policies and folders change. A model predicts which request is
+ * refused. That must never be the request that closes the file, because curl, Paramiko and sshfs ignore its status.
  */
 import { createHash } from 'node:crypto';
 import { ListObjectsV2Command } from '@aws-sdk/client-s3';
@@ -16,7 +16,7 @@ import { scaled } from '../../support/soak.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 const SEEDS = Array.from({ length: scaled(1, 100) }, (_, index) => FIRST_SEED + index);
-/** The user's policy names the last one. */
+/** The folder `named` appears in the user's policy, so it exists even when it is empty. */
 const FOLDERS = ['inbox', 'in', 'named'];
 const WRITING = { Effect: 'Allow', Action: 's3:PutObject', Resource: ['arn:aws:s3:::*', 'arn:aws:s3:::d*/named/*'] };
 const DENIAL = { Effect: 'Deny', Action: 's3:PutObject', Resource: 'arn:aws:s3:::docs/*' };
@@ -48,7 +48,7 @@ class Model {
 }
 
 it.each(SEEDS)(
-  'either refuses an upload before the client closes the file, or stores it, seed %i',
+  'the SFTP server either refuses an upload before the client closes the file, or stores it, seed %i',
   { timeout: 600_000 },
   async (seed) => {
     const server = await startSftp();
@@ -104,7 +104,7 @@ it.each(SEEDS)(
 
     const steps: Record<string, (folder: string, key: string) => Promise<unknown>> = {
       upload: (_, key) => upload(key),
-      /** As `put FILE FOLDER` does. */
+      /** Stats the folder and then uploads into it, as the sftp command `put FILE FOLDER` does. */
       async drop(folder, key) {
         const found = await partner.call<Stats>('stat', `docs/${folder}`).catch(() => undefined);
         expect(found?.isDirectory() === true, `stat ${folder}`).toBe(model.isFolder(folder));

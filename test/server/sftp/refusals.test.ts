@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 
 import { Session, startSftp, statusOf } from '../../support/servers/sftp-fixture.js';
 
-it('the SFTP server refuses to remove, merge or misuse files and directories, and leaves them as they are', async () => {
+it('the SFTP server refuses invalid operations, such as removing a non-empty directory or renaming one onto another, and leaves the files unchanged', async () => {
   const session = await Session.open(await startSftp());
   const files = ['docs/one/a', 'docs/two/a'];
   for (const path of files) await session.call('writeFile', path, path);

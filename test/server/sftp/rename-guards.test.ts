@@ -1,4 +1,4 @@
-/** A rename is both a server-side copy and a writer under a lock, so it needs the guards of both. */
+/** A rename copies and then deletes under a lock, so it must detect both a replaced source and a lost lock. */
 import { afterEach, expect, it, vi } from 'vitest';
 
 import { StorageError } from '../../../src/shared/base/index.js';

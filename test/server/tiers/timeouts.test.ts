@@ -59,7 +59,7 @@ beforeEach(async () => {
     clock,
     random: systemRandom,
     log: silentLog,
-    // Only what is due at once runs, so nothing is retried.
+    // Only tasks without a delay are run, so nothing is retried.
     schedule: (run, ms) => {
       const timer = ms === 0 ? setTimeout(run) : undefined;
       return () => clearTimeout(timer);
@@ -117,7 +117,7 @@ it("after one transition to an unresponsive tier times out, the scanner queues t
   isStalled = true;
   expect(await scan()).toEqual(['A1', 'A2', 'A3']);
   expect([...remote.values()]).toEqual(['B1']);
-  // The request, and the probe that shows that its object is not the cause.
+  // Two requests time out: the one for the object, and a probe that shows that the whole tier is unresponsive.
   expect(timeouts).toBe(2);
   expect(store.tiering.activity()?.queued).toBe(3);
 });
@@ -129,7 +129,7 @@ it("the cleanup of a deleted bucket's tiered data waits for only one object on a
   await store.deleteBucket(BUCKET, { force: true });
   store.tiering.start();
   await expect.poll(() => [...remote.values()], SOON).toEqual(['A1', 'A2', 'A3']);
-  // The request, and the probe that shows that its object is not the cause.
+  // Two requests time out: the one for the object, and a probe that shows that the whole tier is unresponsive.
   expect(timeouts).toBe(2);
 
   isStalled = false;

@@ -17,7 +17,7 @@ const UNIT_MS: Record<string, number> = {
   y: 31536e6,
 };
 
-/** The syntax of each place in released versions. */
+/** The duration syntax that earlier releases accepted in each context. */
 const RELEASED = {
   commandLine:
     /^(\d+(\.\d+)? ?((ns|us|µs|ms|s|m|h|d|w|y)|(sec|min|second|minute|hour|day|week|year)s?)(?![a-z])( (?!$))?)+$/,
@@ -26,7 +26,7 @@ const RELEASED = {
   resyncAndEnvironment: /^(\d+(\.\d+)?(ms|s|m|h))+$/,
 };
 
-/** The admin API added up whatever matched these units. */
+/** How earlier releases parsed durations in the admin API: they added up every number with one of these units. */
 function sum(text: string, units = 'ns|us|µs|ms|s|m|h'): number {
   const components = [...text.matchAll(new RegExp(`([\\d.]+) ?(${units})`, 'g'))];
   return components.reduce((ms, [, count, unit]) => ms + Number(count) * UNIT_MS[unit!]!, 0);

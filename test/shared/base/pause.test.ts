@@ -5,7 +5,7 @@ import { scheduleAligned } from '../../../src/shared/base/index.js';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('aligned polls run at the same moment, once per interval, whenever they start and however long they take', () => {
+it('polls that use scheduleAligned all run at the same moment, once per interval, whenever they start and however long they take', () => {
   const poll = fc.record({ startMs: fc.nat(1999), workMs: fc.integer({ min: 10, max: 1900 }) });
   fc.assert(
     fc.property(fc.array(poll, { minLength: 2 }), (polls) => {
@@ -32,7 +32,7 @@ it('aligned polls run at the same moment, once per interval, whenever they start
   );
 });
 
-it('an aligned poll whose timer fired early is repeated after one interval', () => {
+it('scheduleAligned waits a whole interval if it is called just before an interval ends, as happens when a timer fires early', () => {
   vi.advanceTimersByTime(1999);
   const times: number[] = [];
   scheduleAligned(() => times.push(performance.now()), 2000);

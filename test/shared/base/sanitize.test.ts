@@ -13,7 +13,7 @@ it.each([
   'Signature=hunter2&X-Amz-Server-Side-Encryption-Customer-Key=hunter2',
   'amqp://events:hun@ter2hunter2@broker/',
   'host=db password=hunter2 user=mts',
-])('redacts the secret in %s', (text) => {
+])('sanitizing redacts the secret in %s', (text) => {
   expect(sanitize(text)).not.toContain('hunter2');
   expect(sanitize(sanitize(text))).toBe(sanitize(text));
 });
@@ -23,7 +23,7 @@ it('sanitizing keeps what is not secret', () => {
   expect(sanitize(text)).toBe(text);
 });
 
-it('escapes line breaks, terminal codes and direction overrides', () => {
+it('sanitizing escapes line breaks, terminal codes and direction overrides', () => {
   expect(sanitize('a\nb\r\u001b[2J\u009b\u2028\u202e')).toBe('a\\nb\\r\\u001b[2J\\u009b\\u2028\\u202e');
 });
 

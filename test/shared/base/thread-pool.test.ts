@@ -54,7 +54,7 @@ it('a thread pool keeps the first thread after the others have stopped', async (
   expect(workers).toHaveLength(4);
 });
 
-it('a thread pool stops the first thread after its own idle time', async () => {
+it('a thread pool stops its first thread after a separate idle timeout, and keeps using the other threads', async () => {
   const { workers, request } = openPool(2, 3_600_000, 1);
   const [, second] = await Promise.all([request(), request(), once(workers[0]!, 'exit')]);
   expect(await request()).toBe(second);

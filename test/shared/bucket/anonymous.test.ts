@@ -7,7 +7,7 @@ import {
   type SettableAccess,
 } from '../../../src/shared/bucket/anonymous.js';
 
-/** The policy after these steps, `prefix=access` each. */
+/** Returns the bucket policy after these steps. Each step has the form `prefix=access`. */
 const after = (steps: readonly string[], policy?: BucketPolicy): BucketPolicy | undefined =>
   steps.reduce<BucketPolicy | undefined>((now, step) => {
     const [prefix = '', access = ''] = step.split('=');

@@ -111,7 +111,7 @@ describe('lifecycle expiration', () => {
     expect(gone([ofRed, butOne], [object(50), red, object(30), object(20)], 90)).toEqual([3, 1]);
   });
 
-  it("applies to a delete marker after the shorter of its rule's two periods", () => {
+  it('applies to a delete marker after the days of Expiration or of DelMarkerExpiration, whichever are fewer', () => {
     expect(gone([rule({ expiration: { days: 9 }, deleteMarkerDays: 3 })], [marker(5)], 10)).toEqual([0]);
   });
 
@@ -164,7 +164,7 @@ describe('lifecycle expiration', () => {
     expect(gone([unlimited], [object(1, { size: 0 })], 9)).toEqual([0]);
   });
 
-  it('matches the bucket model for any versions and rules', () => {
+  it('agrees with a reference model of a bucket for random versions and rules', () => {
     const days = fc.integer({ min: 1, max: 6 });
     const version = fc.record({
       daysAfter: fc.nat(4),
@@ -181,7 +181,7 @@ describe('lifecycle expiration', () => {
           const before = model.versionsOf('a').length;
           if (isMarker) model.hide('a', `${i}`);
           else model.put('a', { id: `${i}`, size, tags, retention: undefined });
-          // Where there is nothing to hide, no marker is made.
+          // The model creates no delete marker if there is no version to hide.
           if (model.versionsOf('a').length === before) continue;
           const facts = isMarker ? { size: 0, tags: new Map<string, string>() } : { size, tags: new Map(tags) };
           kept.unshift({ id: `${i}`, modTimeMs: model.clock.now(), isDeleteMarker: isMarker, ...facts });

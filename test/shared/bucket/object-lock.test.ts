@@ -118,7 +118,7 @@ describe('the retention and legal hold documents of a version', () => {
     for (const hold of ['ON', 'OFF'] as const) expect(parseLegalHold(Buffer.from(legalHoldDocument(hold)))).toBe(hold);
   });
 
-  it('remove a retention with the zero date of Go clients, and may turn off an event hold', () => {
+  it('mean no retention if they have only the date 0001-01-01, which Go clients send for an unset date, or only EventHold set to OFF', () => {
     expect(parseRetention(bytes('Retention/RetainUntilDate', '0001-01-01T00:00:00Z'))).toBeUndefined();
     expect(parseRetention(bytes('Retention/EventHold', 'OFF'))).toBeUndefined();
   });
@@ -180,13 +180,13 @@ describe('the lock of a version', () => {
     },
   );
 
-  it('keeps its retention when the legal hold changes, and takes no retention in the past', () => {
+  it('keeps its retention when the legal hold changes, and refuses a retention date in the past', () => {
     const current = { retention: compliance(5) };
     expect(changedLock(current, { legalHold: 'OFF' }, { nowMs: NOW_MS })).toEqual({ ...current, legalHold: 'OFF' });
     expect(() => changedLock({}, { retention: governance(-1) }, { nowMs: NOW_MS })).toThrow(withCode('retention-past'));
   });
 
-  it('is named in errors', () => {
+  it('is described for error messages as not locked, under legal hold, or by its retention mode and date', () => {
     expect([{}, { legalHold: 'ON' } as const, { retention: compliance(0) }].map(lockText)).toEqual([
       'not locked',
       'under legal hold',

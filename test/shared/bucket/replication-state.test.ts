@@ -48,6 +48,9 @@ it('a version awaits only targets that the bucket still replicates to', () => {
   expect(awaitsReplication(version(sent('PENDING')), { ...plain, documents: new Map() })).toBe(false);
 });
 
-it.each([EARLY, LATE, '2025-03-01T10:00:10.12Z'])('writes the time %s as Go does', (text) => {
-  expect(nsToRfc3339(rfc3339ToNs(text)!)).toBe(text);
-});
+it.each([EARLY, LATE, '2025-03-01T10:00:10.12Z'])(
+  'the replication timestamp %s is formatted as Go formats it',
+  (text) => {
+    expect(nsToRfc3339(rfc3339ToNs(text)!)).toBe(text);
+  },
+);

@@ -13,7 +13,7 @@ const stored = (inner: string): readonly bucket.LifecycleRule[] =>
 const dueIn = (rules: readonly bucket.LifecycleRule[]): number =>
   bucket.expiries(rules, 'key', [{ modTimeMs: 1, isDeleteMarker: false, size: 1, tags: new Map() }]).length;
 
-describe('a new document', () => {
+describe('a bucket configuration document in a request', () => {
   it.each([
     [xml('Filter', 'tmp/') + DAYS, 'Rule[1]/Filter: expected elements, found the text "tmp/"'],
     [xml('Filter/Prefix/Value', 'a') + DAYS, 'Filter/Prefix: expected text, found the element Value'],
@@ -38,7 +38,7 @@ describe('a new document', () => {
     xml('Expiration', xml('Days', '1') + xml('Date', '0001-01-01T00:00:00Z')),
     xml('Prefix', 'k') + xml('Filter/Prefix', '') + DAYS,
     xml('Filter/And/Prefix', 'k') + xml('NoncurrentVersionExpiration', '') + DAYS,
-  ])('with the unset fields of an SDK is accepted: %s', (inner) => {
+  ])('is accepted with the empty or zero values that an SDK sends for unset fields: %s', (inner) => {
     const parsed = bucket.parseLifecycle(lifecycle(inner));
     bucket.checkLifecycle(parsed);
     expect(bucket.lifecycleDocument(parsed)).toContain(`${DAYS}</Rule>`);
@@ -79,7 +79,7 @@ describe('a stored document', () => {
     expect(dueIn(stored(xml('Expiration/Date', '2001-01-01T00:00:00Z')))).toBe(1);
   });
 
-  it('loads with empty conditions', () => {
+  it('still applies a lifecycle rule whose filter has empty And and Tag elements', () => {
     const filter = xml('Filter', xml('Prefix', 'k') + xml('And', '') + xml('Tag', xml('Key', '') + xml('Value', '')));
     expect(dueIn(stored(filter + DAYS))).toBe(1);
   });

@@ -96,7 +96,7 @@ describe('inactivity', () => {
   const OPTIONS = { idleTimeoutMs: 500 };
   const PAUSE_MS = 2000;
 
-  it.concurrent('of the reader is not a timeout', async ({ expect }) => {
+  it.concurrent('of the code that reads a response body does not cause a timeout', async ({ expect }) => {
     const data = 'x'.repeat(20_000_000);
     const use = async (s3: S3): Promise<void> => {
       const { body } = await s3.get('bkt', 'k');
@@ -106,7 +106,7 @@ describe('inactivity', () => {
     await withServer([answer(200, data)], use, {}, OPTIONS);
   });
 
-  it.concurrent("of a request's source is not a timeout", async ({ expect }) => {
+  it.concurrent('of the stream that supplies a request body does not cause a timeout', async ({ expect }) => {
     async function* open(): AsyncGenerator<Buffer> {
       yield Buffer.alloc(200_000);
       await sleep(PAUSE_MS);
@@ -121,7 +121,9 @@ describe('inactivity', () => {
     await withServer([answer(200)], use, {}, OPTIONS);
   });
 
-  it.concurrent('of a server that adds or removes sites is not a timeout', async ({ expect }) => {
+  it.concurrent('of a server that is adding or removing replication sites does not cause a timeout', async ({
+    expect,
+  }) => {
     const late: Reply = (_request, response) => void setTimeout(() => response.end('{"status":"done"}'), PAUSE_MS);
     const use = async (s3: S3): Promise<void> => {
       const admin = new ReplicationAdmin(s3);
@@ -131,7 +133,9 @@ describe('inactivity', () => {
     await withServer([late, late], use, {}, OPTIONS);
   });
 
-  it.concurrent('of the server is a timeout, also after a pause of the reader', async ({ expect }) => {
+  it.concurrent('of the server causes a timeout, even if the client had paused reading the response', async ({
+    expect,
+  }) => {
     const stalled: Reply = (_request, response) => void response.writeHead(200, { 'content-length': 9 }).write('1');
     const use = async (s3: S3): Promise<void> => {
       const { body } = await s3.get('bkt', 'k');

@@ -1,4 +1,4 @@
-/** What a join may remove beyond the plan that was confirmed. */
+/** Adding a site to site replication can remove data. These tests limit removals that the operator did not confirm. */
 import { expect, it } from 'vitest';
 
 import { JoinPlan } from '../../../src/shared/client/join/plan.js';

@@ -1,4 +1,4 @@
-/** Ways of S3 servers other than MinIO, each as its answers are. */
+/** How the client handles the quirks of S3 servers other than MinIO. A fake server imitates their responses. */
 import { once } from 'node:events';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
@@ -311,7 +311,7 @@ test('keys count as deleted if a server lists only the failures', async () => {
   });
 });
 
-test('reports a wrong scheme as such: http to a TLS server, and https to a plain server', async () => {
+test('the error says that the URL scheme is wrong if the client uses http with a TLS server, or https with a plain server', async () => {
   await withServer([answer(400, 'Client sent an HTTP request to an HTTPS server.')], async (s3) => {
     await expect(s3.headBucket('bkt')).rejects.toMatchObject({ code: 'BadRequest' });
     await expect(s3.listObjects('bkt')).rejects.toThrow(/requires TLS: .* https:\/\//);

@@ -69,7 +69,7 @@ describe('a policy that MinIO stores differently', () => {
     expect(await write('named', OLD, NARROWER)).toMatchObject({ stored: OLD });
   });
 
-  it('stays if only its order differs', async () => {
+  it('is kept if only the order of its statements differs', async () => {
     const reordered = policyOf(...(SENT as { Statement: object[] }).Statement.toReversed());
     expect(await write('named', OLD, reordered)).toEqual({ stored: reordered, error: '' });
   });

@@ -54,7 +54,7 @@ describe('a server whose headers are ambiguous', () => {
   test('is not assumed to be a generic S3 service: calls that depend on whether it is MinIO or mts fail', async () => {
     await withServer([answer(403, '<html>403 Forbidden</html>')], async (s3, asked) => {
       await expect(acceptsReplicas(s3)).rejects.toThrow('Cannot determine whether');
-      // For MinIO, the change of a secret key would also enable the user.
+      // Adding a user depends on the product, because on MinIO, changing a user's secret key also enables the user.
       const { users } = new (await loadIdentities()).Identities(s3);
       await expect(users.add('ada', 'ada-secret')).rejects.toThrow('Cannot determine whether');
       expect(asked.filter(({ method }) => method !== 'GET')).toEqual([]);

@@ -42,7 +42,7 @@ describe('withRetry', () => {
     },
   );
 
-  it('sends a request of a transfer five times in all', async () => {
+  it('sends a failing S3 request five times in all, including the retries of the S3 client itself', async () => {
     await withServer(
       Array.from({ length: 25 }, () => answer(503)),
       async (s3, requests) => {
@@ -60,7 +60,7 @@ describe('withRetry', () => {
   });
 });
 
-it('recognizes transient errors, also as causes', () => {
+it('an error is recognized as transient by its status or code, or by those of its cause', () => {
   expect(isTransient(Object.assign(new Error(''), { status: 503 }))).toBe(true);
   expect(isTransient(Object.assign(new Error(''), { status: 400, code: 'RequestTimeout' }))).toBe(true);
   expect(

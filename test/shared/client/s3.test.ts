@@ -52,7 +52,7 @@ test.each([
   },
 );
 
-test('reconnects if the connection breaks before the response', async () => {
+test('the S3 client reconnects if the connection breaks before the response', async () => {
   await withServer([(_asked, response) => void response.destroy(), answer(200)], async (s3, asked) => {
     await s3.headBucket('bkt');
     expect(asked).toHaveLength(2);
@@ -103,7 +103,7 @@ test('a HEAD error without a body still identifies the missing resource', async 
   });
 });
 
-test('signs again for the region of a bucket, and remembers the region', async () => {
+test("the S3 client signs a request again for the bucket's region, and remembers the region", async () => {
   const wrong = answer(400, error('AuthorizationHeaderMalformed', '<Region>eu-north-1</Region>'));
   await withServer([wrong, answer(200)], async (s3, asked) => {
     await s3.delete('bkt', 'k');
@@ -112,7 +112,7 @@ test('signs again for the region of a bucket, and remembers the region', async (
   });
 });
 
-test('discovers the region with a GET if a HEAD is rejected without details', async () => {
+test('the S3 client discovers the region with a GET if a HEAD is rejected without details', async () => {
   await withServer(
     [answer(400), answer(400, error('AuthorizationHeaderMalformed', '<Region>eu-north-1</Region>')), answer(200)],
     async (s3, asked) => {
@@ -200,7 +200,7 @@ test('an S3v2 alias signs with version 2', async () => {
   );
 });
 
-test('an alias without keys sends no signature', async () => {
+test('an alias without credentials sends no signature', async () => {
   await withServer(
     [answer(200)],
     async (s3, asked) => {

@@ -7,7 +7,7 @@ const read = (document: object) => readConfigJson(JSON.stringify(document), 'con
 const credential = { accessKey: 'minio', secretKey: 'minio123' };
 const KEYS = { MINIO_ROOT_USER: 'minio', MINIO_ROOT_PASSWORD: 'minio123' };
 
-/** As servers of June 2017 wrote it, with one target set up. */
+/** A config.json as MinIO wrote it in June 2017, with one notification target. */
 const V18 = {
   version: '18',
   credential,
@@ -100,7 +100,7 @@ describe('config.json', () => {
     expect(read({ version: String(version), ...members })).toMatchObject({ environment: KEYS, faults: [] });
   });
 
-  it('of 2019 may be stored on the drives', () => {
+  it('that MinIO of 2019 stored on the drives yields its region and storage class', () => {
     const document = {
       version: '33',
       credential,

@@ -115,7 +115,7 @@ describe('the displayed configuration', () => {
     },
   );
 
-  it("begins with the environment's overrides", () => {
+  it('begins with a comment line for each environment variable that overrides a setting', () => {
     expect(shown({}, 'site', { MINIO_SITE_REGION: 'eu-1' })).toBe('# MINIO_SITE_REGION=eu-1\nsite name= region= \n');
   });
 

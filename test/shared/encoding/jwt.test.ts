@@ -5,7 +5,7 @@ import { decodeJwt, signJwt, verifyJwt } from '../../../src/shared/encoding/inde
 const SECRET = 'secret-key';
 const CLAIMS = { sub: 'user', iss: 'prometheus' };
 
-it('signs tokens that another implementation accepts', async () => {
+it('JWT signing produces tokens that another implementation accepts', async () => {
   const { payload } = await jwtVerify(signJwt(CLAIMS, SECRET), Buffer.from(SECRET), { algorithms: ['HS512'] });
   expect(payload).toEqual(CLAIMS);
 });

@@ -6,7 +6,7 @@ import { Arena, LARGE_SLAB_SIZE, SMALL_SLAB_SIZE, type Slab } from '../../../src
 const arenaOf = (slots: number) => new Arena({ sizeBytes: slots * LARGE_SLAB_SIZE });
 
 describe('an arena, which hands out fixed-size buffers (slabs) of shared memory,', () => {
-  it('holds the stripe of a 1 MiB block of any shape, with its hashes, in a large slab', () => {
+  it('fits all shards of a 1 MiB block and their hashes into one large slab, for any number of data and parity shards', () => {
     for (let k = 1; k <= 15; k++) {
       for (let m = 0; m <= Math.min(k, 16 - k); m++)
         expect((Math.ceil(2 ** 20 / k) + 32) * (k + m)).toBeLessThanOrEqual(LARGE_SLAB_SIZE);
@@ -61,7 +61,7 @@ describe('an arena, which hands out fixed-size buffers (slabs) of shared memory,
     next.release();
   });
 
-  it('has no slab above the large size', () => {
+  it('returns no slab for a request that is larger than a large slab', () => {
     expect(arenaOf(2).tryAcquire(LARGE_SLAB_SIZE + 1)).toBeUndefined();
   });
 

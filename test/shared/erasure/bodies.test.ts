@@ -12,7 +12,7 @@ const bodies = {
   reference: openBody('reference', arena.memory),
 };
 
-/** Shards one behind the other in one slab, at odd addresses. */
+/** Allocates consecutive shards at unaligned addresses in one buffer (slab) of the shared memory arena. */
 function arenaMemory(): { allocate(size: number): Uint8Array; release(): void } {
   let slab: Slab | undefined;
   let used = 1;
@@ -77,7 +77,7 @@ describe('full blocks', () => {
 });
 
 describe('the SIMD implementation', () => {
-  it('codes shards that lie partly in the arena', () => {
+  it('computes correct parity if only some of the shards are in the shared memory arena', () => {
     const slab = arena.tryAcquire(100)!;
     slab.bytes.set(noise(100, 1));
     const data = [slab.bytes, noise(100, 2)];

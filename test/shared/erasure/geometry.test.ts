@@ -39,7 +39,7 @@ describe('sizes of shard files', () => {
     },
   );
 
-  it('rounds the shard size of a block up', () => {
+  it('use a shard size that is rounded up if a block does not divide evenly', () => {
     expect(shardSize(MIB, 3)).toBe(349_526);
     expect(shardSize(0, 3)).toBe(0);
   });
@@ -57,7 +57,7 @@ const sizeOf = ({ shape, blocks, tail }: { shape: BlockShape; blocks: number; ta
   blocks * shape.blockSizeBytes + (tail % shape.blockSizeBytes);
 
 describe('blocks', () => {
-  it('are contiguous in the part, as are their frames in the shard file', () => {
+  it('are contiguous in the part, and their frames (hash and shard) are contiguous in the shard file', () => {
     fc.assert(
       fc.property(part, (drawn) => {
         const { shape } = drawn;
@@ -101,13 +101,13 @@ describe('blocks', () => {
     );
   });
 
-  it('of a range inside one block are that block', () => {
+  it('that hold a range are a single block if the range lies inside it', () => {
     expect([...blocksOf(3 * MIB, MIB + 5, 10, { dataShards: 2, blockSizeBytes: MIB })]).toEqual([
       { index: 1, offset: MIB, size: MIB, shardSize: MIB / 2, frameOffset: 32 + MIB / 2, from: 5, to: 15 },
     ]);
   });
 
-  it('of an empty range are empty', () => {
+  it('are not returned for an empty range', () => {
     expect([...blocksOf(MIB, 5, 0, { dataShards: 2, blockSizeBytes: MIB })]).toEqual([]);
     expect([...blocksOf(0, 0, 0, { dataShards: 2, blockSizeBytes: MIB })]).toEqual([]);
   });

@@ -8,7 +8,7 @@ const identity = (size: number) =>
   Array.from({ length: size }, (_, row) => Uint8Array.from({ length: size }, (_, column) => Number(row === column)));
 const byte = fc.integer({ min: 0, max: 255 });
 
-/** Shift and add, reduced by 0x11D. */
+/** Reference multiplication in GF(2^8): shifts and adds, then reduces by the polynomial 0x11D. */
 function slowProduct(a: number, b: number): number {
   let product = 0;
   for (let bit = 0; bit < 8; bit++) {
@@ -56,10 +56,10 @@ describe('the encoding matrix', () => {
 });
 
 describe('inversion', () => {
-  it('gives the matrix whose product is the identity', () => {
+  it('gives a matrix whose product with the original is the identity matrix', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: 12 }), fc.integer({ min: 0, max: 4 }), fc.integer(), (k, m, seed) => {
-        // Any k rows of the encoding matrix are regular.
+        // Any k rows of the encoding matrix form an invertible matrix.
         const rows = [...encodingMatrix(k, m)]
           .sort((a, b) => ((a[0] ?? 0) ^ (seed & 255)) - ((b[0] ?? 0) ^ (seed & 255)))
           .slice(0, k);
@@ -74,7 +74,7 @@ describe('inversion', () => {
 });
 
 describe('the decoding matrix', () => {
-  it('recovers each of the shards that it decodes from', () => {
+  it('maps each shard that is present to itself', () => {
     const encoding = encodingMatrix(5, 3);
     const present = [0, 2, 5, 6, 7];
     const decoding = decodingMatrix(encoding, present);

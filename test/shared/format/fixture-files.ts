@@ -32,7 +32,7 @@ export function filesOf(fixture: string): readonly FixtureFile[] {
   });
 }
 
-/** A file that a 2025 server wrote onto drives that are no fixture as a whole. */
+/** Reads a single file that MinIO wrote, from a drive that is not kept as a complete fixture. */
 export function singleFile(name: string): Uint8Array {
   return new Uint8Array(readFileSync(join(import.meta.dirname, '../../support/fixtures/single-files', name)));
 }

@@ -31,7 +31,7 @@ function refusal(value: unknown): string {
 }
 
 describe('format.json', () => {
-  it('of every 2025 drive is read and written back to the same bytes', () => {
+  it('of every drive that MinIO of 2025 wrote is read and written back to the same bytes', () => {
     for (const fixture of [...FIXTURES_2025, '2021-xl4']) {
       const files = filesOf(fixture).filter((file) => /drives\/d\d+\/\.minio\.sys\/format\.json$/.test(file.path));
       expect(files.length, fixture).toBeGreaterThan(0);

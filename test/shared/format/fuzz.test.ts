@@ -50,7 +50,7 @@ const entries = xlMetas.flatMap((bytes) => parseXlMeta(bytes).versions);
 const systemBytes = (wanted: RegExp): Uint8Array[] =>
   FIXTURES_2025.flatMap((fixture) => systemObjects(fixture, wanted)).map(({ bytes }) => bytes);
 
-/** Makes the checksum of a mutated xl.meta fit, so that the damage gets past it. */
+/** Recomputes the checksum of a mutated xl.meta, so that the damage reaches the code behind the checksum test. */
 function withFittingChecksum(bytes: Uint8Array): Uint8Array {
   if (bytes.length < 18 || bytes[6] !== 3 || bytes[8] !== 0xc6) return bytes;
   const fixed = Buffer.from(bytes);
@@ -61,7 +61,7 @@ function withFittingChecksum(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(fixed);
 }
 
-/** Everything that is done with an xl.meta read from a drive. */
+/** Runs the operations that the server applies to an xl.meta after reading it from a drive. */
 function useAll(meta: XlMeta): void {
   for (const entry of meta.versions) {
     entryDataDir(entry);

@@ -15,7 +15,7 @@ const written = (write: (writer: MsgpackWriter) => void): string => {
 const oracle = (write: (writer: MsgpackWriter) => void): unknown =>
   decode(Buffer.from(written(write), 'hex'), { useBigInt64: true });
 
-/** Any value that both sides know, written with our writer. */
+/** A value that both our MessagePack implementation and the reference library support. */
 type Value = null | boolean | number | string | Uint8Array | Value[] | Map<string, Value>;
 const { value: anyValue } = fc.letrec<{ value: Value }>((tie) => ({
   value: fc.oneof(
@@ -56,7 +56,7 @@ function write(writer: MsgpackWriter, value: Value): void {
   }
 }
 
-/** Reads what is known to have the shape of `like`. */
+/** Reads a value that is known to have the same structure as `like`. */
 function readLike(reader: MsgpackReader, like: Value): Value {
   if (like === null) return reader.takeNil() ? null : 'not nil';
   if (typeof like === 'boolean') return reader.bool();
@@ -79,7 +79,7 @@ const asMaps = (value: unknown): unknown => {
   if (typeof value === 'bigint') return Number(value);
   if (typeof value === 'object' && value !== null)
     return new Map(Object.entries(value).map(([name, inner]) => [name, asMaps(inner)]));
-  // Minus zero is no integer.
+  // MessagePack integers have no negative zero, so compare it as 0.
   return value === 0 ? 0 : value;
 };
 

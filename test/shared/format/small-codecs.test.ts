@@ -47,7 +47,7 @@ const fromHex = (text: string): Uint8Array => new Uint8Array(Buffer.from(text.re
 describe('.metadata.bin', () => {
   const files = FIXTURES_2025.flatMap((fixture) => systemObjects(fixture, /buckets\/[^/]+\/\.metadata\.bin$/));
 
-  it('of every 2025 bucket is read and written back to the same bytes', () => {
+  it('of every bucket that MinIO of 2025 wrote is read and written back to the same bytes', () => {
     expect(files.length).toBeGreaterThan(8);
     for (const { name, bytes } of files) {
       const metadata = decodeBucketMetadata(bytes);
@@ -131,7 +131,7 @@ describe('part.N.meta', () => {
     expect(decodePartMeta(encodePartMeta(part))).toEqual(part);
   });
 
-  it('of 2022 to 2024, the record of the upload with one part, is read', () => {
+  it('is read in the format of 2022 to 2024, which is a record of the whole upload that lists one part', () => {
     const old = singleFile('2022-part.5.meta');
     expect(decodePartMeta(old)).toEqual({
       etag: '07bbce687a7814e758f8e4ad82231e3f',
@@ -179,7 +179,7 @@ describe('.healing.bin', () => {
 });
 
 describe('pool.bin', () => {
-  it('of every 2025 deployment is read and written back to the same bytes', () => {
+  it('of every deployment that MinIO of 2025 wrote is read and written back to the same bytes', () => {
     const files = FIXTURES_2025.flatMap((fixture) => systemObjects(fixture, /\/pool\.bin$/));
     expect(files.length).toBeGreaterThan(3);
     for (const { name, bytes } of files) {
@@ -244,7 +244,7 @@ describe('checksum records', () => {
     expect(hex(encodeChecksumRecord(decoded!))).toBe(record);
   });
 
-  it('of an object that mc uploaded to 2025 round-trips', () => {
+  it('of an object that mc uploaded to MinIO of 2025 round-trip', () => {
     const [entry] = parseXlMeta(singleFile('legacy-slot-1.xl.meta')).versions;
     const record = findName(decodeVersion(entry!).metaSys, CHECKSUM_RECORD_KEY)!;
     const [decoded] = decodeChecksumRecords(record);
@@ -295,7 +295,7 @@ describe('names on a drive', () => {
     expect(decodeObjectPath('a/dir')).toBe('a/dir');
   });
 
-  it('of uploads are those of the 2025 servers', () => {
+  it('for multipart uploads are the same as those that MinIO of 2025 uses', () => {
     for (const fixture of FIXTURES_2025) {
       const folders = new Set(
         filesOf(fixture).flatMap((file) => /multipart\/[0-9a-f]{64}\/([^/]+)\/xl\.meta$/.exec(file.path)?.[1] ?? []),
@@ -329,7 +329,7 @@ describe('names on a drive', () => {
   });
 });
 
-describe('identities and times', () => {
+describe('UUIDs, version IDs and times', () => {
   it('round-trip through their bytes', () => {
     fc.assert(
       fc.property(fc.uuid(), (uuid) => {

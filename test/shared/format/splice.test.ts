@@ -28,7 +28,7 @@ const versionOf = (versionId: string, modTimeNs: bigint): ObjectVersion => ({
   metaSys: new Map(),
 });
 
-describe('an xl.meta that is spliced in memory', () => {
+describe('an xl.meta that is spliced (one version is changed without decoding the others)', () => {
   it('equals one that is decoded and encoded again', () => {
     const step = fc.record({
       versionId: fc.constantFrom(...IDS),

@@ -7,7 +7,7 @@ interface SystemObject {
   readonly bytes: Uint8Array;
 }
 
-/** Objects below `.minio.sys` whose path fits; the newest version where drives hold it inline. */
+/** Returns the newest version of each object below `.minio.sys` whose path matches `wanted`, if its data is inline. */
 export function systemObjects(fixture: string, wanted: RegExp): SystemObject[] {
   const shards = new Map<string, { pieces: Map<number, Uint8Array>; dataShards: number; size: number }>();
   for (const { path, bytes } of filesOf(fixture)) {

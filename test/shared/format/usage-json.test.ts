@@ -41,7 +41,7 @@ describe('.usage.json', () => {
     expect(decoded.buckets.get('a')?.sizeHistogram.get('BETWEEN_64_KB_AND_256_KB')).toBe(2);
   });
 
-  it('puts sizes and counts into their ranges', () => {
+  it('assigns object sizes and version counts to their histogram ranges', () => {
     expect([0, 1023, 1024, 1024 * 1024 - 1, 1024 * 1024, 2 ** 40].map(sizeRange)).toEqual([
       'LESS_THAN_1024_B',
       'LESS_THAN_1024_B',

@@ -37,7 +37,7 @@ function versionOf(bytes: Uint8Array): ObjectVersion {
   return version as ObjectVersion;
 }
 
-/** Without what belongs to one drive. */
+/** The version without its part file hashes, which differ from drive to drive. */
 function shared(version: ObjectVersion): unknown {
   return { ...version, parts: version.parts.map((part) => ({ ...part, fileHash: undefined })) };
 }
@@ -191,7 +191,7 @@ describe('xl.json', () => {
     const seconds = new Date(Number(legacy!.header.modTimeNs / 1_000_000n)).toISOString().slice(0, 19);
     written.stat.modTime = `${seconds}.${String(legacy!.header.modTimeNs % 1_000_000_000n).padStart(9, '0')}Z`;
     const [entry] = parseXlMeta(bytesOf(written)).versions;
-    // At the end is the release that wrote it.
+    // The last four bytes of a record identify the release that wrote it, so they are not compared.
     expect(hex(entry!.record.subarray(0, -4))).toBe(hex(legacy!.record.subarray(0, -4)));
   });
 });

@@ -74,7 +74,7 @@ const MARKER: DeleteMarker = {
 };
 const EMPTY: XlMeta = { versions: [], inline: new Map() };
 
-/** A whole file of another minor version, made around records. */
+/** Builds a complete xl.meta with the given minor format version from version records. */
 function fileOfMinor(minor: number, records: readonly Uint8Array[], inline = new Uint8Array(0)): Uint8Array {
   const index = new MsgpackWriter();
   index.mapLength(1);
@@ -90,7 +90,7 @@ function fileOfMinor(minor: number, records: readonly Uint8Array[], inline = new
   return file.toBytes();
 }
 
-/** The file with its index changed and the checksum made to fit. */
+/** Returns the xl.meta `ONE_BYTE` with a changed index and a recomputed checksum. */
 function withIndex(change: (index: Uint8Array) => Uint8Array): Uint8Array {
   const index = change(ONE_BYTE.slice(13, 13 + 359));
   const file = new MsgpackWriter();
@@ -157,7 +157,7 @@ describe('a known xl.meta', () => {
     expect(parseXlMeta(serializeXlMeta(mixed))).toEqual(mixed);
   });
 
-  it('has the known signature for a delete marker too', () => {
+  it('with a delete marker has the expected version signature', () => {
     expect(hex(signatureOfVersion(MARKER))).toBe('86f2f7f5');
   });
 });
@@ -201,7 +201,7 @@ describe('encoding a version', () => {
       metaSys: new Map(metaSys.map(([name, value]) => [name, new Uint8Array(value)])),
     }));
 
-  it('loses nothing of any object', () => {
+  it('preserves every field of any object version', () => {
     fc.assert(
       fc.property(anyObject, fc.integer({ min: 1, max: 16 }), (version, shardIndex) => {
         const entry = encodeVersion(version, { shardIndex });
@@ -362,7 +362,7 @@ describe('versions of an object', () => {
 describe('xl.meta of earlier releases', () => {
   const files = filesOf('2021-xl4').filter((file) => file.path.endsWith('/xl.meta'));
 
-  it('of 2021 (minor 2) reads with headers computed and versions sorted, and can be kept in the newest form', () => {
+  it('of 2021 (minor format version 2) is read with computed headers and sorted versions, and can be rewritten in the current format', () => {
     expect(files.length).toBeGreaterThan(50);
     let sorted = 0;
     for (const { path, bytes } of files) {
@@ -454,7 +454,8 @@ describe('xl.meta of earlier releases', () => {
       bytes: singleFile(name),
       meta: parseXlMeta(singleFile(name)),
     }));
-    // It covers the hashes of the whole part files, which differ from drive to drive: only the new version has equal headers.
+    // The signature of a legacy version covers the hashes of its part files, which differ from drive to drive. So only
+    // the newer version has the same header on both drives.
     const [one, two] = metas.map(({ meta }) => meta.versions.map((entry) => hex(entry.headerBytes)));
     expect(one![0]).toBe(two![0]);
     expect(one![1]).not.toBe(two![1]);
@@ -570,7 +571,7 @@ describe('damage to an xl.meta', () => {
 
 it('serializing an xl.meta in the old header format does not modify the entries that it is given', () => {
   const encoded = encodeVersion(MARKER, { shardIndex: 1 });
-  // The slice of a Buffer is a view.
+  // Use a Buffer, because its slice() shares memory with the original instead of copying it.
   const entry = { ...encoded, headerBytes: Buffer.from(encoded.headerBytes) };
   serializeXlMeta({ ...EMPTY, versions: [entry] });
   expect(hex(entry.headerBytes)).toBe(hex(encoded.headerBytes));

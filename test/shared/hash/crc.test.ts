@@ -5,7 +5,7 @@ import { combineCrcs, crc, createCrc, type CrcName } from '../../../src/shared/h
 const names: readonly CrcName[] = ['crc32', 'crc32c', 'crc64nvme'];
 const hex = (bytes: Uint8Array) => Buffer.from(bytes).toString('hex');
 
-/** Bit by bit from the definition. */
+/** Computes the CRC bit by bit from its definition, as a reference. */
 function obviousCrc(name: CrcName, data: Uint8Array): string {
   const polynomial = { crc32: 0xedb88320n, crc32c: 0x82f63b78n, crc64nvme: 0x9a6c9329ac4bc9b5n }[name];
   const digits = name === 'crc64nvme' ? 16 : 8;
@@ -82,7 +82,7 @@ describe.each(names)('%s', (name) => {
     );
   });
 
-  it('of many large parts is joined without their bytes', () => {
+  it('of many large parts is computed from the CRCs and sizes of the parts, without their data', () => {
     const size = 5 * 1024 * 1024 + 3;
     const part = Buffer.alloc(size, 'part');
     const whole = createCrc(name);
@@ -97,7 +97,7 @@ describe.each(names)('%s', (name) => {
     ).toBe(hex(whole.finish()));
   });
 
-  it('of parts beyond 4 GiB is joined associatively', () => {
+  it('of parts larger than 4 GiB is the same whichever two neighbouring parts are combined first', () => {
     const [a, b, c] = ['a', 'b', 'c'].map((text) => ({ crc: crc(name, Buffer.from(text)), size: 5 * 2 ** 30 + 1 })) as [
       P,
       P,
@@ -108,7 +108,7 @@ describe.each(names)('%s', (name) => {
     expect(hex(combineCrcs(name, [left, c]))).toBe(hex(combineCrcs(name, [a, right])));
   });
 
-  it('refuses to join a value of another length', () => {
+  it('refuses to combine a part CRC that has the wrong number of bytes', () => {
     expect(() => combineCrcs(name, [{ crc: new Uint8Array(3), size: 1 }])).toThrow('bytes');
   });
 });

@@ -140,7 +140,7 @@ describe('digest threads', () => {
     expect(inHex(await next.finish())).toEqual(expected(['md5'], new Uint8Array()));
   });
 
-  it('refuse chunks after the end', async () => {
+  it('refuse further chunks for a digest that has been finished', async () => {
     const digest = createDigest(['md5'], { threaded: true });
     await digest.finish();
     await expect(digest.update(new Uint8Array(1))).rejects.toThrow('receives no more data');

@@ -21,11 +21,11 @@ describe('highwayHash256', () => {
       counting(1024 * 1024),
       '655ac5e9dbfc3448bdf9dab8a3b8097f9c201245e21b2b6767a856b5b30cd648',
     ],
-  ])('hashes %s as real servers do', (_, data, hash) => {
+  ])('hashes %s as MinIO does', (_, data, hash) => {
     expect(hex(highwayHash256(data))).toBe(hash);
   });
 
-  it('passes the chained self test', () => {
+  it('gives the known result if it repeatedly hashes all of its earlier hashes', () => {
     let message = Buffer.alloc(0);
     for (let i = 0; i < 32; i++) message = Buffer.concat([message, highwayHash256(message)]);
     expect(hex(message.subarray(-HIGHWAY_HASH_SIZE))).toBe(
@@ -53,7 +53,7 @@ describe('highwayHash256', () => {
     expect(hex(highwayHash256(shared))).toBe(hex(highwayHash256(counting(size))));
   });
 
-  it('writes the hash to the head of a frame', () => {
+  it('can write the hash into the same buffer, in front of the hashed data', () => {
     const frame = new Uint8Array(new SharedArrayBuffer(HIGHWAY_HASH_SIZE + 3));
     frame.set([1, 2, 3], HIGHWAY_HASH_SIZE);
     highwayHash256Into(frame, frame.subarray(HIGHWAY_HASH_SIZE));

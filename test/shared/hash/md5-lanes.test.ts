@@ -17,7 +17,7 @@ function bytes(length: number, at = 0): Uint8Array {
   return source.subarray(at, at + length);
 }
 
-/** Hashes what was added, to the end. */
+/** Runs the lanes until all added chunks are hashed. */
 function workOff(lanes: Md5Lanes): void {
   for (let step = 0; !lanes.isIdle; step++) lanes.work(3 - (step % 3));
 }
@@ -61,7 +61,7 @@ describe('MD5 in SIMD lanes', () => {
   });
 
   it.each(Array.from({ length: MD5_LANES_MAX + 1 }, (_, i) => i + 1))(
-    'is that of node:crypto for %i bodies of lengths around the edges of windows',
+    'matches node:crypto for %i bodies whose lengths are near a multiple of the input window size',
     (count) => {
       for (const windows of [1, 2, 4, 5]) {
         for (const more of [-65, -64, -1, 0, 1, 55, 56, 64]) {
@@ -72,7 +72,7 @@ describe('MD5 in SIMD lanes', () => {
     },
   );
 
-  it('counts the length in more bits than 32', { tags: ['long'] }, () => {
+  it('is correct for a body above 512 MiB, whose length in bits does not fit into 32 bits', { tags: ['long'] }, () => {
     const chunk = bytes(1024 * 1024);
     const stream = new Md5Stream(kernel);
     const hash = createHash('md5');
@@ -134,7 +134,7 @@ describe('MD5 in SIMD lanes', () => {
     );
   });
 
-  it('gives every body a turn when there are more than MD5 lanes', () => {
+  it('gives every body a turn when there are more bodies than lanes', () => {
     const lanes = new Md5Lanes(kernel);
     const served = new Set<number>();
     for (let body = 0; body < 2 * MD5_LANES_MAX; body++) {

@@ -14,11 +14,11 @@ describe('sipHash24', () => {
     ['v/three', 0x5bff4093b7fb7c87n],
     ['config/config.json', 0x0aa8703ddfa69a11n],
     ['dir__XLDIR__', 0x8c7ec16de7e67fadn],
-  ])('hashes the key %s as real servers do', (key, hash) => {
+  ])('hashes the key %s as MinIO does', (key, hash) => {
     expect(sipHash24(deploymentId, Buffer.from(key))).toBe(hash);
   });
 
-  it('gives the value of the paper for the bytes 0 to 14', () => {
+  it('gives the test vector from the SipHash paper for the bytes 0 to 14', () => {
     expect(
       sipHash24(
         Uint8Array.from({ length: 16 }, (_, i) => i),
@@ -27,7 +27,7 @@ describe('sipHash24', () => {
     ).toBe(0xa129ca6149be45e5n);
   });
 
-  it('refuses a key of another length', () => {
+  it('refuses a hash key of the wrong length', () => {
     expect(() => sipHash24(new Uint8Array(15), new Uint8Array())).toThrow('16 bytes');
   });
 });

@@ -6,7 +6,7 @@ describe('xxHash', () => {
   it.each([
     ['', 0xef46db3751d8e999n, 0x2d06800538d394c2n],
     ['hello world', 0x45ab6734b21e6968n, 0xd447b1ea40e6988bn],
-  ])('hashes "%s" as xl.meta needs it', (text, hash64, hash3) => {
+  ])('gives the known XXH64 and XXH3 values for "%s"', (text, hash64, hash3) => {
     expect(xxh64(Buffer.from(text))).toBe(hash64);
     expect(xxh3(Buffer.from(text))).toBe(hash3);
   });

@@ -11,7 +11,7 @@ import {
 } from '../../../src/shared/health/index.js';
 
 interface Faults {
-  /** By endpoint: `n0/d1`. */
+  /** The faults of each drive, keyed by its endpoint, such as `n0/d1`. */
   readonly drives?: Readonly<Record<string, Partial<DriveFacts>>>;
   readonly nodes?: Readonly<Record<string, Partial<NodeFacts>>>;
 }

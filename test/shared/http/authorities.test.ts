@@ -13,7 +13,7 @@ let dir: string;
 const pem = one.cert;
 beforeAll(() => {
   dir = mkdtempSync(join(tmpdir(), 'mts-test-authorities-'));
-  // A folder beside the certificates, as Kubernetes mounts them.
+  // Kubernetes puts a `..data` directory beside the certificates that it mounts.
   mkdirSync(join(dir, 'certs/CAs/..data'), { recursive: true });
   writeFileSync(join(dir, 'ca.crt'), pem);
 });

@@ -19,7 +19,7 @@ interface Body {
   readonly pace: 'fast' | 'late' | 'turns' | 'slow';
   /** The reader stops after this share, and the rest is discarded. */
   readonly share: number;
-  /** It stops without ending its iterator. */
+  /** The reader stops without ending its iterator. */
   readonly isAbandoned?: boolean;
 }
 
@@ -97,7 +97,7 @@ async function pipeline(bodies: readonly Body[]): Promise<string[]> {
 it('pipelined requests arrive intact, whatever the pace of their readers', async () => {
   await fc.assert(
     fc.asyncProperty(connections, async (all) => {
-      // A server that closes the connection before the end of a request may reset it.
+      // End with a tiny request that is read fully: closing a connection with unread data could reset it.
       const sent = all.map((bodies) => [...bodies, { offset: 0, size: 1, pace: 'fast', share: 1 } as const]);
       expect(await Promise.all(sent.map(pipeline))).toEqual(sent.map((bodies) => bodies.map(() => 'ok')));
     }),

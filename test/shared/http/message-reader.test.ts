@@ -45,13 +45,13 @@ it.each([
     await once(message, sent.length === 3 ? 'end' : 'data');
     discardBody(message);
     await expect(reader.next()).rejects.toThrow('interrupted');
-    // A late end of the reader does not stop the flow.
+    // Ending the reader afterwards must not pause the message whose body is being discarded.
     await reader.return();
     expect(message.isPaused()).toBe(false);
   },
 );
 
-it('the reader of an HTTP body stops reading ahead of its reader, however small the chunks are', async () => {
+it('the reader of an HTTP body limits how far it reads ahead of its consumer, however small the chunks are', async () => {
   const server = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => server.close().closeAllConnections());
   await once(server, 'listening');

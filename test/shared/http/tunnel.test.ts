@@ -150,7 +150,7 @@ describe('the S3 client behind a forwarding proxy', () => {
   test.each([
     ['GET', 'no-cache'],
     ['HEAD', 'no-cache'],
-    // It would be stored with the object.
+    // On a PUT, Cache-Control would be stored as metadata of the object.
     ['PUT', 'none'],
   ])(
     'sends Cache-Control: no-cache with reads, but not with a PUT, which would store it: %s',

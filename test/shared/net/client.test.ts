@@ -22,15 +22,18 @@ it('the server treats forwarded headers as unverified while no proxies are confi
   });
 });
 
-it.each([[[]], [['10.0.0.0/8']]])('the server ignores the headers of a peer that is not among %j', (proxies) => {
-  expect(client('203.0.113.9', FORGED, proxies)).toEqual({
-    address: '203.0.113.9',
-    unverifiedAddresses: [],
-    isLocal: false,
-    isSecure: false,
-    scheme: 'http',
-  });
-});
+it.each([[[]], [['10.0.0.0/8']]])(
+  'the server ignores the forwarding headers of a peer that is not among the trusted proxies %j',
+  (proxies) => {
+    expect(client('203.0.113.9', FORGED, proxies)).toEqual({
+      address: '203.0.113.9',
+      unverifiedAddresses: [],
+      isLocal: false,
+      isSecure: false,
+      scheme: 'http',
+    });
+  },
+);
 
 describe('behind a trusted proxy', () => {
   const behind = (headers: IncomingHttpHeaders): ClientInfo => client('::ffff:10.0.0.1', headers, ['10.0.0.0/24']);

@@ -34,22 +34,25 @@ async function open(handler: RequestHandler, isTls = false) {
 
 const bodyOf = (response: Buffer): Buffer => response.subarray(response.indexOf('\r\n\r\n') + 4);
 
-it.each([false, true])('closing waits for the unsent bytes of an ended response (TLS: %s)', async (isTls) => {
-  const responses: ServerResponse[] = [];
-  const { listener, dial } = await open((_, response) => responses.push(response), isTls);
-  const [slow, quick] = [dial(), dial()];
-  for (const [index, socket] of [slow, quick].entries()) {
-    socket.write(GET);
-    await expect.poll(() => responses.length).toBe(index + 1);
-  }
-  responses[0]!.end(DATA);
-  const closed = listener.close(3_600_000);
-  // The end of another request makes the listener look for idle connections again.
-  responses[1]!.end();
-  await once(quick, 'data');
-  expect(bodyOf(await buffer(slow))).toEqual(DATA);
-  await closed;
-});
+it.each([false, true])(
+  'closing the listener waits for the unsent bytes of an ended response (TLS: %s)',
+  async (isTls) => {
+    const responses: ServerResponse[] = [];
+    const { listener, dial } = await open((_, response) => responses.push(response), isTls);
+    const [slow, quick] = [dial(), dial()];
+    for (const [index, socket] of [slow, quick].entries()) {
+      socket.write(GET);
+      await expect.poll(() => responses.length).toBe(index + 1);
+    }
+    responses[0]!.end(DATA);
+    const closed = listener.close(3_600_000);
+    // The end of another request makes the listener look for idle connections again.
+    responses[1]!.end();
+    await once(quick, 'data');
+    expect(bodyOf(await buffer(slow))).toEqual(DATA);
+    await closed;
+  },
+);
 
 it('the listener serves uploads that offer an upgrade to HTTP/2, on one connection', async () => {
   const sockets = new Set<Socket>();

@@ -72,7 +72,7 @@ it.each([
   expect((await answer).split('\r\n\r\n')[1]).toBe(path);
 });
 
-describe('a listener and bad clients', () => {
+describe('a listener with slow or misbehaving clients', () => {
   it('refuses more than 8 KiB of headers with 400', async () => {
     const { answer } = await raw(await open(ok), `GET / HTTP/1.1\r\nHost: x\r\nX-Big: ${'a'.repeat(9000)}\r\n\r\n`);
     expect(await answer).toMatch(/^HTTP\/1.1 400 [\s\S]*<Code>RequestHeaderSectionTooLarge</);

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { bytesOfFileSystem, diskIdOf } from '../../../src/shared/platform/index.js';
 
 it.each([{ bsize: 2 ** 20, frsize: 4096 }, { bsize: 4096, frsize: 0 }, { bsize: 4096 }])(
-  'the size of a file system counts blocks in their own unit, not in the transfer size (%j)',
+  'the size of a file system is computed with the statfs block size frsize, and with bsize only if frsize is 0 or missing (%j)',
   (units) => {
     expect(bytesOfFileSystem({ blocks: 10, bfree: 4, bavail: 3, ...units })).toEqual({
       totalBytes: 40_960,

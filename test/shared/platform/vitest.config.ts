@@ -1,4 +1,4 @@
-/** Without the setup of the other suites, which needs Linux. */
+/** Runs the platform tests without the setup that the other test suites use, because that setup needs Linux. */
 import { defineConfig } from 'vitest/config';
 
 export default defineConfig({

@@ -101,7 +101,7 @@ it.each([
   ['aws:CurrentTime', [NOON], 'noon', 'a time'],
   ['s3:max-keys', ['10'], 'ten', 'a whole number'],
 ])(
-  'describes the possible values of the key %s if a condition compares it with an impossible one',
+  'the expected kind of value for the condition key %s is reported if a condition compares the key with a value that it can never have',
   (key, possible, impossible, expected) => {
     for (const value of possible) expect(expectedInstead(key, value)).toBeUndefined();
     expect(expectedInstead(key, impossible)).toContain(expected);

@@ -108,7 +108,7 @@ it.each([
     };
     const key = `${tenant(1999)}/${'year=2026/month=01/'.repeat(50)}part.csv`;
     const budget = new EvaluationBudget();
-    // Beyond this, a shortfall of the allowance would have used up the reserve.
+    // By this many steps, decisions that exceeded their own allowance would have used up the request's shared reserve.
     for (let count = 0; count < 1000 && budget.spent < 10_000_000; count++)
       expect(
         decide([policy], {

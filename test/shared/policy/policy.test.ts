@@ -27,7 +27,7 @@ interface Recorded {
   readonly policy: object;
   /** True, or why the real server refused to store it. */
   readonly stored: true | string;
-  /** `y` or `n` for each request. */
+  /** One letter for each request: `y` if MinIO allowed it, `n` if MinIO denied it. */
   readonly allowed?: string;
 }
 
@@ -74,7 +74,7 @@ function mayUnder(policy: Policy, on: Recorded['on'], args: Request['args'], rul
   return (action, more = {}, bucket = String(args['Bucket'] ?? ''), key = String(args['Key'] ?? '')) => {
     const conditionValues = { ...(on === 'user' ? ADA : NOBODY), ...more };
     const options = { action: `s3:${action}`, bucket, key, conditionValues: (name: string) => conditionValues[name] };
-    // ListBuckets names no bucket, and asks for each one.
+    // ListBuckets has no Bucket argument. MinIO also checks each bucket, but AWS checks only s3:ListAllMyBuckets.
     const request = { ...options, awsAction: args['Bucket'] === undefined ? 's3:ListAllMyBuckets' : undefined };
     return (
       (on === 'user' ? decide([policy], request, rules) : decideForBucket(policy, '', request, rules)) === 'allowed'
@@ -82,7 +82,7 @@ function mayUnder(policy: Policy, on: Recorded['on'], args: Request['args'], rul
   };
 }
 
-/** What a server asks of a policy for each call. */
+/** The permission checks that a server makes for each S3 operation. */
 const CALLS: Readonly<Record<string, (may: May, args: Request['args'], on: Recorded['on']) => boolean>> = {
   list_buckets: (may, _args, on) =>
     on === 'user' &&
@@ -173,7 +173,7 @@ describe('policies', () => {
     }
   });
 
-  it("deny more under AWS's rules than under MinIO's only for the listed requests, and are then reported", () => {
+  it("never allow more under AWS's rules than under MinIO's, and the few that allow less are reported with the reason", () => {
     const narrowed = answered.flatMap(([index, one]) => {
       const answers = answersOf(one, 'aws');
       const changed = head.requests.filter((_, at) => answers[at] !== one.allowed?.[at]);

@@ -76,7 +76,7 @@ const DEPTH = { timeout: scaled(360_000, 900_000) };
 const describeCase = (seed: number, policies: Policies, { awsActions, bucket, key, context }: Probe): string =>
   `seed ${seed}: ${awsActions.join('+')} on ${bucket}/${key} with ${JSON.stringify([context, policies])}`;
 
-/** These requests narrow under so many ordinary policies that no policy is reported for them. */
+/** So many ordinary policies allow these requests only on MinIO that the server reports no policy because of them. */
 const isUnreported = ({ action, key }: Probe): boolean =>
   key.includes('${') || key.endsWith('/') || action.startsWith('kms:');
 
@@ -98,7 +98,7 @@ it(
         const expected = before && awsAllows([...policies.identity, ...denialsFor(policies, probe)], probe);
         counts.allowed += Number(now);
         counts.narrowed += Number(before && !now);
-        // The server refuses this with a check of its own.
+        // The server refuses s3:DeleteObjectVersion in a separate check, so no report is expected for it.
         const isRefusedBefore = probe.awsActions.includes('s3:DeleteObjectVersion');
         if ((await byMinio(probe)) !== before) wrong.push(`MinIO's rules: ${describeCase(seed, policies, probe)}`);
         else if (now !== expected) wrong.push(`${now}: ${describeCase(seed, policies, probe)}`);
@@ -114,25 +114,29 @@ it(
   },
 );
 
-it('suggests corrected statements that the server accepts and no longer reports', DEPTH, () => {
-  let count = 0;
-  const wrong: string[] = [];
-  for (const seed of SEEDS) {
-    const { identity, bucket: ofBucket } = generatePolicies(seed, isAccepted);
-    for (const [statement, bucket] of [
-      ...identity.map((one) => [one, undefined] as const),
-      ...ofBucket.map((one) => [one, 'docs'] as const),
-    ]) {
-      const { corrected = [] } = narrowingsOf(documentOf([statement]), bucket !== undefined)[0] ?? {};
-      count += corrected.length;
-      const [left] = narrowingsOf(documentOf(corrected), bucket !== undefined);
-      if (left !== undefined || !corrected.every((one) => isAccepted(one as ReferenceStatement, bucket)))
-        wrong.push(`seed ${seed}: ${JSON.stringify([statement, corrected])} ${left?.reason ?? 'is refused'}`);
+it(
+  'the corrections suggested for a policy that grants less than on MinIO are accepted by the server, and are no longer reported',
+  DEPTH,
+  () => {
+    let count = 0;
+    const wrong: string[] = [];
+    for (const seed of SEEDS) {
+      const { identity, bucket: ofBucket } = generatePolicies(seed, isAccepted);
+      for (const [statement, bucket] of [
+        ...identity.map((one) => [one, undefined] as const),
+        ...ofBucket.map((one) => [one, 'docs'] as const),
+      ]) {
+        const { corrected = [] } = narrowingsOf(documentOf([statement]), bucket !== undefined)[0] ?? {};
+        count += corrected.length;
+        const [left] = narrowingsOf(documentOf(corrected), bucket !== undefined);
+        if (left !== undefined || !corrected.every((one) => isAccepted(one as ReferenceStatement, bucket)))
+          wrong.push(`seed ${seed}: ${JSON.stringify([statement, corrected])} ${left?.reason ?? 'is refused'}`);
+      }
     }
-  }
-  expect(wrong.slice(0, 10)).toEqual([]);
-  expect(count).toBeGreaterThan(SEEDS.length / 10);
-});
+    expect(wrong.slice(0, 10)).toEqual([]);
+    expect(count).toBeGreaterThan(SEEDS.length / 10);
+  },
+);
 
 /** Names that a careless correction would reach: other buckets, and keys that end like a bucket's name. */
 const NEIGHBORS: readonly Probe[] = PROBES.flatMap((probe): Probe[] => {
@@ -152,7 +156,7 @@ const NEIGHBORS: readonly Probe[] = PROBES.flatMap((probe): Probe[] => {
   })),
 );
 
-it('suggests no correction that grants more than the policy did on MinIO', DEPTH, () => {
+it('no suggested correction of a policy grants more than the policy did on MinIO', DEPTH, () => {
   let count = 0;
   const wrong: string[] = [];
   for (const seed of seedsUpTo(scaled(600, 10_000))) {

@@ -42,7 +42,7 @@ it.each([
   );
 });
 
-it('policy validation refuses mixed services, and a principal that the policy of an identity would ignore', () => {
+it('policy validation refuses a statement that mixes admin and S3 actions, and a Principal in an identity policy', () => {
   expect(() => validatePolicy(policy({ Action: ['admin:Heal', 's3:GetObject'] }))).toThrow('not a valid admin action');
   expect(() => validatePolicy(policy({ Principal: { AWS: 'ada' } }))).toThrow('only for bucket policies');
 });
@@ -77,7 +77,7 @@ it('policy validation accepts what AWS and the SDKs write, and gives the form th
   });
 });
 
-it('still loads a stored policy that would be refused today', () => {
+it('a stored policy still loads even if validation would refuse it as a new policy', () => {
   const directory = new Directory();
   directory.learn('policies/old/policy.json', { Policy: policy({ Comment: 'for the docs team' }) });
   const options = { action: 's3:GetObject', bucket: 'docs', key: 'a', conditionValues: () => undefined };

@@ -12,7 +12,7 @@ interface Scene {
   readonly isEmpty?: boolean;
   /** The release of MinIO. Without it, the server is mts. */
   readonly minio?: string;
-  /** By the start of a request, the status and error code with which it fails. */
+  /** Requests that fail: maps the beginning of a request to the status and error code of its response. */
   readonly failures?: Readonly<Record<string, readonly [number, string]>>;
 }
 
@@ -151,16 +151,19 @@ describe('a bucket setting in a provisioning file', () => {
     ],
     [rules({ Filter: { Prefix: 'a/' }, Transition: { Days: 1, StorageClass: 'COLD' }, ...ABORT }), 'lifecycle'],
     [policy('Allow', 's3:GetObject'), 'policy', 'DELETE'],
-  ])('%j is shown as declared, written once, and removed by an empty document', async (settings, resource, removal) => {
-    const [[field, after]] = Object.entries(settings) as [[string, unknown]];
-    const { changes, writes, warnings } = await apply(settings, { before: {} });
-    expect(changes).toMatchObject([{ action: 'update', fields: [{ field, before: undefined }] }]);
-    if (field === 'lifecycle') expect(changes[0]!.fields[0]!.after).toMatchObject(after as object);
-    else expect(changes[0]!.fields[0]!.after).toEqual(after);
-    expect([writes, warnings]).toEqual([[`PUT ${resource}`], []]);
-    if (removal !== undefined)
-      expect((await apply({ [field]: {} }, { before: settings })).writes).toEqual([`${removal} ${resource}`]);
-  });
+  ])(
+    'such as %j appears in the plan as declared, is written with one request, and is removed if the file sets it to {}',
+    async (settings, resource, removal) => {
+      const [[field, after]] = Object.entries(settings) as [[string, unknown]];
+      const { changes, writes, warnings } = await apply(settings, { before: {} });
+      expect(changes).toMatchObject([{ action: 'update', fields: [{ field, before: undefined }] }]);
+      if (field === 'lifecycle') expect(changes[0]!.fields[0]!.after).toMatchObject(after as object);
+      else expect(changes[0]!.fields[0]!.after).toEqual(after);
+      expect([writes, warnings]).toEqual([[`PUT ${resource}`], []]);
+      if (removal !== undefined)
+        expect((await apply({ [field]: {} }, { before: settings })).writes).toEqual([`${removal} ${resource}`]);
+    },
+  );
 
   it.each<[string, object, object, string[]]>([
     ['omitted settings', { ...VERSIONED, tags: { a: 'b' } }, {}, []],
@@ -224,7 +227,7 @@ describe('a new bucket', () => {
     });
   });
 
-  it('needs a name that is valid today', async () => {
+  it('is refused if its name breaks the current naming rules, as Old_Name does', async () => {
     await expect(apply({ name: 'Old_Name' })).rejects.toThrow('buckets[0].name');
   });
 

@@ -1,4 +1,7 @@
-/** The checks before the first write of a run: unfinished holds, LDAP, and the caller's own access. */
+/**
+ * The checks before a provisioning run first writes: for temporary deny-all policies (holds) that an interrupted run
+ * left, for LDAP, and for the caller's own access.
+ */
 import { describe, expect, it } from 'vitest';
 import { checkBucketLockout } from '../../../src/shared/provision/identities/lockout.js';
 import { HOLD_POLICY, type Plan } from '../../../src/shared/provision/index.js';
@@ -67,7 +70,7 @@ describe('the temporary deny-all policy (hold) that an interrupted run left on a
   });
 });
 
-describe('MinIO with LDAP', () => {
+describe('provisioning a MinIO server that uses LDAP', () => {
   const minio = { info: { services: { ldap: { status: 'online' } } } };
 
   it.each<[string, Export, object]>([
@@ -75,14 +78,14 @@ describe('MinIO with LDAP', () => {
     ['groups[0]', team('read'), group({ policies: ['write'] })],
     ['accessKeys[0]', {}, newKey()],
   ])(
-    'is refused a change that it would apply to an LDAP name instead of a built-in one: %s',
+    'refuses a change that MinIO would apply to an LDAP name instead of a built-in one: %s',
     async (place, server, file) => {
       await expect(planOf(server, file, { minio })).rejects.toThrow(`${place}: MinIO uses LDAP`);
       expect((await planOf(server, file, { minio: { info: { services: { ldap: {} } } } })).changes).toHaveLength(1);
     },
   );
 
-  it('is assumed to be possible, and the run refused, if the server does not report whether it uses LDAP', async () => {
+  it('is assumed if the server does not report whether it uses LDAP, so a change of a user is refused', async () => {
     await expect(planOf({}, ann({ policies: [] }), { minio: {} })).rejects.toThrow('admin:ServerInfo');
   });
 

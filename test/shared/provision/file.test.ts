@@ -96,11 +96,14 @@ it.each([
   ['the limit is 32 levels', '['.repeat(100_000)],
   ['too deep nesting through an alias', 'users: &a [*a]'],
   ['at most 100000 aliases', ['x-0: &a0 a', ...bomb].join('\n')],
-])('mts apply refuses a file with "%s", without showing a secret', async (message, content) => {
-  const error = String(await read(content, { EMPTY: '' }).then(() => 'accepted', String));
-  expect(error).toContain(message);
-  expect(error).not.toContain('hunter22');
-});
+])(
+  'mts apply refuses an invalid file with an error that contains "%s" and shows no secret',
+  async (message, content) => {
+    const error = String(await read(content, { EMPTY: '' }).then(() => 'accepted', String));
+    expect(error).toContain(message);
+    expect(error).not.toContain('hunter22');
+  },
+);
 
 it('mts apply reads 2,000 users that share an anchor', async () => {
   const users = Array.from({ length: 2000 }, (_, index) => `- {accessKey: user${index}, policies: *p}`);

@@ -1,4 +1,4 @@
-/** The plans for users, groups, policies and access keys, against a server that is given by its IAM export. */
+/** The plans for users, groups, policies and access keys, against a fake server built from an IAM export. */
 import { describe, expect, it } from 'vitest';
 import { BUILT_IN_DOCUMENTS } from '../../../src/shared/policy/index.js';
 import { applyPlan, exportServer, HOLD_POLICY, makePlan } from '../../../src/shared/provision/index.js';
@@ -135,7 +135,7 @@ describe('the comparison of a provisioning file with the server', () => {
     ['must not contain "=" or ","', {}, bob({ accessKey: DN })],
     ['accessKeys[0].expiration', ownKey(), key({ expiration: '9000-01-01' })],
     ['only the root user can give the root user', {}, newKey({ user: 'arn:aws:iam:::root' })],
-  ])('refuses a file with "%s"', async (message, server, file) => {
+  ])('refuses an invalid file with an error that contains "%s"', async (message, server, file) => {
     const credentials = { accessKey: message.startsWith('only the root') ? 'ann' : 'root' };
     await expect(planOf(server, file, { credentials })).rejects.toThrow(message);
   });
@@ -304,7 +304,7 @@ describe('the admin requests that apply a file', () => {
     expect(parts).toEqual([400, 400, 200]);
   });
 
-  it('keep a named policy within the size limit of MinIO, or are not made', async () => {
+  it("keep a named policy within MinIO's size limit at every step, and the plan is refused if that is impossible", async () => {
     const denying = (first: number, count: number): object => ({
       ...NO_READ,
       Resource: Array.from({ length: count }, (_, index) => `arn:aws:s3:::logs/${first + index}`),
@@ -453,7 +453,7 @@ describe('the temporary deny-all policy (hold) for a user', () => {
 describe('the export', () => {
   const exported = (server: Export): ReturnType<typeof exportServer> => exportServer(serverWith(server).target);
 
-  it('declares only what a file can apply, in order and with one variable for each secret', async () => {
+  it('is a provisioning file with sorted entries and one environment variable for each secret, without expired keys or dangling references', async () => {
     const { document, warnings } = await exported({
       policies: { readonly: BUILT_IN_DOCUMENTS['readonly']!, writeonly: policyOf(READ) },
       users: { 'a.b': {}, 'a-b': { status: 'disabled' } },
@@ -492,7 +492,7 @@ describe('the export', () => {
     async (server) => expect((await exported(server)).warnings).toEqual([expect.stringContaining('not exported')]),
   );
 
-  it('is refused while a user has the hold policy', async () => {
+  it('is refused while a user has the temporary deny-all policy of a running or interrupted run', async () => {
     await expect(exported(HELD)).rejects.toThrow('is running or was interrupted');
   });
 });

@@ -1,4 +1,4 @@
-/** A server that is given by its IAM export, and entries for its files. */
+/** A fake server whose state is built from an IAM export, and helpers that create entries for the export files. */
 import { Readable } from 'node:stream';
 import { S3Error } from '../../../src/shared/client/index.js';
 import type { IdentityCalls } from '../../../src/shared/client/identities/calls.js';
@@ -57,7 +57,7 @@ export function shown(value: unknown): string {
 interface Options {
   readonly prunes?: boolean;
   readonly credentials?: { readonly accessKey: string; readonly sessionToken?: string };
-  /** The server is a MinIO with these answers, and refuses the other questions. */
+  /** Makes the server act as MinIO. It returns these responses, and refuses the info requests that have none here. */
   readonly minio?: { readonly info?: object; readonly account?: object; readonly isSite?: boolean };
   /** Replaces the response to a request. */
   readonly responses?: Readonly<Record<string, () => Promise<unknown>>>;

@@ -1,5 +1,8 @@
 // @module-tag long
-/** Runs the steps of generated plans on a model, in a random order within each stage. The test beside MinIO calibrates the model. */
+/**
+ * Runs the steps of generated plans on a model, in a random order within each stage.
+ * test/beside-minio/provisioning.test.ts checks the model against a real MinIO server.
+ */
 import { expect, it } from 'vitest';
 import { HOLD_POLICY } from '../../../src/shared/provision/identities/holds.js';
 import { readIdentities } from '../../../src/shared/provision/identities/state.js';
@@ -97,7 +100,7 @@ async function statesBetween(before: State, after: State, random: Random): Promi
   const [state, states] = [structuredClone(before), [before]];
   const target = targetOn(state, () => void states.push(structuredClone(state)));
   const wanted = await readIdentities(targetOn(after));
-  // The file declares every other user, so that both kinds of hold occur.
+  // The file declares every second user, so that both declared and undeclared users get the temporary deny-all policy.
   const users = new Map([...wanted.users].filter((_, index) => index % 2 === 0));
   const transition = new Transition(await readIdentities(target), wanted, { ...wanted, users, buckets: new Map() });
   const steps = [

@@ -30,7 +30,7 @@ describe('an expiration of an access key that is too early for the server to acc
   );
 });
 
-describe('a MinIO site that cannot reach a peer', () => {
+describe('provisioning a MinIO site that cannot reach a peer site', () => {
   const [ONLINE, OFFLINE] = [{ peers: ['two'] }, { peers: ['two'], obstacle: 'MinIO cannot reach site two' }];
   const server = { ...ownKey(), ...team('write') };
   const run = (file: object, states: object[], prunes = false): Promise<string[]> =>
@@ -80,7 +80,8 @@ describe('an access key that is already disabled on a MinIO site', () => {
   it('is disabled again if a peer has another status', async () =>
     expect(await run(differing('KEY'))).toEqual([expect.stringMatching(/^accessKeys.edit KEY .*newStatus=off/)]));
 
-  it('is not changed if only another account differs', async () => expect(await run(differing('OTHER'))).toEqual([]));
+  it('is not changed if the sites differ only in another access key', async () =>
+    expect(await run(differing('OTHER'))).toEqual([]));
 
   it('fails the run if a peer is offline', () =>
     expect(run({ 'sites.reach': { peers: ['two'], obstacle: 'offline' } })).rejects.toThrow('Start the missing site'));

@@ -1,4 +1,7 @@
-/** Which policies need a confirmation on a bucket with objects, and what a start keeps of a declined policy or rule. */
+/**
+ * Which policy changes need a confirmation on a bucket with objects, and which parts of an unconfirmed policy or
+ * lifecycle change the server still applies at startup.
+ */
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { startServer, type RunningServer } from '../../../src/server/main/start-server.js';
 import { silentLog } from '../../../src/shared/base/index.js';

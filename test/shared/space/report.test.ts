@@ -59,7 +59,7 @@ it('the space report sums the erasure sets, counts a shared file system once, an
   ]);
 });
 
-it('the space report uses its own count of inodes if a file system has none, and reports no negative age', () => {
+it('the space report uses its own count of inodes if a file system reports none, and never gives its figures a negative age', () => {
   const fileSystems = [
     { id: 'btrfs', atMs: 0, ...use(100, 0) },
     { id: 'xfs', atMs: 0, ...use(100, 50) },

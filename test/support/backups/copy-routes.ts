@@ -1,4 +1,4 @@
-/** The contract of all copy routes: an object with every property arrives with them, or the route says what it drops. */
+/** Tests every way to copy objects (a route): the copy keeps all properties, except those that the route lists. */
 import type { S3 } from '@aws-sdk/client-s3';
 import { hash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
@@ -88,7 +88,7 @@ interface Route {
   /** The properties that the manual says are not kept. */
   readonly drops?: string;
   readonly warnings?: readonly string[];
-  /** The last line exits with 1. */
+  /** The last command in `lines` exits with 1. */
   readonly fails?: boolean;
   readonly isOnlyForMts?: true;
 }
@@ -145,7 +145,7 @@ const ROUTES: Readonly<Record<string, Route>> = {
   },
 };
 
-/** These routes share their copy code with another one. */
+/** These routes share their copy code with another route, so between two mts servers they are left to soak tests. */
 const IN_SOAK = [
   'cp --preserve',
   'mirror --backup-dir',
@@ -160,7 +160,7 @@ const IN_SOAK = [
 /** These routes decide for themselves what the target's software supports. */
 const BY_PRODUCT = ['a batch push', 'replication', 'convert'];
 
-/** @param minio the program of the second server, which is otherwise mts too */
+/** @param minio the MinIO executable to run as the second server; without it, both servers are mts */
 export function testCopyRoutes(minio?: string, proxy?: ReverseProxy): void {
   const servers = {} as Record<'a' | 'b', { process: ServerProcess; address: Address; s3: S3; site: Site }>;
   let folder: ReturnType<typeof temporaryFolder>;

@@ -62,7 +62,7 @@ export class GuideRun implements AsyncDisposable {
     return output;
   }
 
-  /** Runs commands without the cost of a process. */
+  /** Runs mts commands in this process, which is faster than starting one for each. */
   async mts(...commands: readonly string[]): Promise<void> {
     for (const command of commands) {
       const { code, stdout, stderr } = await runMts(command.split(' '), this.#aliases);
@@ -70,7 +70,7 @@ export class GuideRun implements AsyncDisposable {
     }
   }
 
-  /** Every bucket setting comes after the objects, and would change or refuse their copies. */
+  /** Writes objects, and then bucket settings that would alter or refuse their copies if they were copied first. */
   async fill(alias: string, site: Site): Promise<void> {
     await site.makeBucket('worm', true);
     const locked = (key: string, headers: Record<string, string>): Promise<string> =>
@@ -128,7 +128,7 @@ async function putParts(
   await s3.completeUpload('history', key, id, await Promise.all(parts), { sizeBytes: sizes.reduce((a, b) => a + b) });
 }
 
-/** Takes a version, a lock, a setting and a user from `new`, and expects the check to count each as a problem. */
+/** Removes a version, a legal hold, a quota and a user from the alias `new`, and expects the check to report each. */
 export async function expectLossesFound(run: GuideRun, check: string): Promise<void> {
   await run.mts(
     'rm --version-id null new/history/report',
@@ -139,11 +139,14 @@ export async function expectLossesFound(run: GuideRun, check: string): Promise<v
   const output = await run.follow([check], 1);
   for (const line of [/"report".*missing/, /"held".*legalHold/, /quota: missing/, /^user "anna": missing/m])
     expect(output).toMatch(line);
-  // The fifth is the user's policy.
+  // The fifth problem is the removed user's policy.
   expect(output).toContain('5 problems');
 }
 
-/** Follows the migration to new drives. @param program the old server, if it is not mts */
+/**
+ * Runs the commands of the guide for migrating to new drives.
+ * @param program the executable of the old server, if it is not mts
+ */
 export async function followMove(blocks: readonly string[], program?: string): Promise<void> {
   await using run = new GuideRun();
   const [old, next] = await Promise.all([run.start('old', program === undefined ? {} : { program }), run.start('new')]);

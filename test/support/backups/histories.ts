@@ -54,7 +54,10 @@ const currentOf = async (s3: S3, bucket: string): Promise<string[]> =>
     isLatest && content ? `${key} ${content}` : [],
   );
 
-/** The same server as another service, or for a user who may not set version IDs. It fails the writes that `fails` picks. */
+/**
+ * Starts a proxy that, depending on `kind`, makes the server look like another S3 service, denies setting version IDs,
+ * or fails HEAD requests for versions. It also fails each write for which `fails` returns true.
+ */
 async function proxyTo(server: Address, kind: string, fails: () => boolean): Promise<Address> {
   const proxy = createServer((incoming, response) => {
     const { method, headers, url } = incoming;
@@ -118,7 +121,7 @@ export function testHistories(server: () => Address, seed: number): void {
     expect([code, await historyOf(s3, to)]).toMatchObject([1, [{ key: 'a' }]]);
   });
 
-  it(`mirror --rewind restores a time, and rolls a bucket back without removing a version (seed ${seed})`, async () => {
+  it(`mirror --rewind restores the objects as they were at a given time, and rolls a bucket back without removing a version (seed ${seed})`, async () => {
     const [s3, random, Bucket] = [sdkOf(server()), new Random(`${seed}/rewind`), `rewind-${seed}`];
     using programs = new Programs({ a: server() });
     await makeBucket(s3, Bucket, () => s3.putObject({ Bucket, Key: 'null', Body: 'null version' }));

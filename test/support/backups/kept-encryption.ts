@@ -19,7 +19,7 @@ const SOURCES = {
 } as const;
 const KINDS = Object.keys(SOURCES) as (keyof typeof SOURCES)[];
 
-/** @param program the server, which is otherwise mts */
+/** @param program the server executable to run instead of mts */
 export function testKeptEncryption(program?: string): void {
   const servers: ServerProcess[] = [];
   const aliases: Record<string, string> = {};
@@ -114,7 +114,7 @@ export function testKeptEncryption(program?: string): void {
     },
   );
 
-  it('a user who may not read the default of the bucket keeps the encryption too', async () => {
+  it("a copy keeps the encryption even if the user may not read the bucket's default encryption", async () => {
     const { bucket } = await scene();
     const Statement = [
       { Effect: 'Allow', Principal: '*', Action: ['s3:ListBucket'], Resource: [`arn:aws:s3:::${bucket}`] },

@@ -27,7 +27,7 @@ export class Programs implements Disposable {
   readonly #wrapper: string[] = [];
   readonly #mts = [process.execPath, MTS];
 
-  /** @param servers by the name of their alias and of their rclone remote */
+  /** @param servers each key becomes the name of an mts alias and of an rclone remote */
   constructor(servers: Readonly<Record<string, Address>>, { isUnprivileged = false, env = {} } = {}) {
     Object.assign(this.#env, env);
     for (const [name, { url, accessKey, secretKey }] of Object.entries(servers)) {
@@ -60,7 +60,7 @@ export class Programs implements Disposable {
     return ended(spawn(program!, args, { cwd: this.root, env: this.#env, timeout: WAIT_MS, killSignal: 'SIGKILL' }));
   }
 
-  /** Runs a line of words that must succeed. */
+  /** Runs a command line, split at spaces, and throws if it fails. */
   async ok(line: string, ...more: readonly string[]): Promise<Ended> {
     const result = await this.run(...line.split(' ').filter(Boolean), ...more);
     if (result.code !== 0) throw new Error(`${line} exited with ${result.code}\n${result.stdout}${result.stderr}`);

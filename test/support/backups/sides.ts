@@ -24,7 +24,7 @@ export interface Side extends Disposable {
   argument(tool: string, name: string): string;
   add(entries: readonly Entry[]): Promise<void>;
   rename(from: string, to: string): Promise<void>;
-  /** A full side takes no large file. */
+  /** While the directory or bucket is full, writing a large file to it fails. */
   setFull(isFull: boolean): Promise<void>;
   contents(): Promise<Contents>;
 }

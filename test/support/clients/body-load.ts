@@ -19,9 +19,9 @@ const BUCKET = 'vault';
 const STREAM_BYTES = 8 * 1024 * 1024;
 /** The limit of encrypted bodies. */
 const SEALED_BYTES = 262_272;
-/** These take no body, and start a measurement when they are called. */
+/** These admin calls take no body, and start a measurement when they are called. */
 const MEASUREMENTS = /^(speedtest|profile)/;
-/** What the admin calls want to know before they read their body. */
+/** The query parameters that admin calls require before they read their body. */
 const PARAMETERS = `?accessKey=alice&bucket=${BUCKET}&name=one`;
 
 export interface BodyRoute {
@@ -58,7 +58,7 @@ export class BodyLoad implements AsyncDisposable {
     return load;
   }
 
-  /** The rows of the routing tables that refuse an oversized body, with the limit that they name, and the other parsers. */
+  /** Finds the routes that parse a body, in the routing tables and elsewhere, each with its size limit. */
   async routes(): Promise<readonly BodyRoute[]> {
     const found: BodyRoute[] = [];
     const add = async (route: Omit<BodyRoute, 'sizeMax'>): Promise<void> => {
@@ -99,7 +99,7 @@ export class BodyLoad implements AsyncDisposable {
     return found.toSorted((a, b) => Number(a.isOfSites ?? false) - Number(b.isOfSites ?? false));
   }
 
-  /** Prepares the requests. The function sends them and returns their statuses, with 0 for a broken connection. */
+  /** Returns a function that sends the prepared requests and returns their statuses, with 0 for a broken connection. */
   async prepare(route: BodyRoute, shape: string): Promise<() => Promise<number[]>> {
     if (route.isOfSites === true && !this.#peer.listening) await this.#joinSites();
     const sent = route.requestWith(route.shapes[shape]?.(route.sizeMax) ?? Buffer.alloc(0));

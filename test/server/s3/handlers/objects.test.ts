@@ -302,7 +302,7 @@ onEachStore((backend) => {
       expect(await classOf('reduced-no-more', { StorageClass: 'STANDARD' })).toBeUndefined();
     });
 
-    it('onto itself change metadata or tags, and nothing else', async () => {
+    it('of an object onto itself replace its metadata or tags, and are refused if they change nothing', async () => {
       expect((await failureOf(copy('source'))).code).toBe('InvalidRequest');
       await copy('source', { MetadataDirective: 'REPLACE', Metadata: { c: '3' } });
       const got = await s3.send(new GetObjectCommand({ Bucket, Key: 'source' }));
@@ -355,7 +355,7 @@ onEachStore((backend) => {
       },
     );
 
-    it('show the ETag in a header, too, as with MinIO', async () => {
+    it('also return the ETag as a response header, as MinIO does', async () => {
       const headers = { 'x-amz-copy-source': 'photos/summed' };
       const spec = { method: 'PUT', target: '/photos/dest', body: '', timeMs: Date.now(), headers };
       expect((await request(api.port, spec)).headers['etag']).toBe('"9a0364b9e99bb480dd25e1f0284c8555"');
@@ -378,7 +378,7 @@ onEachStore((backend) => {
       for (const Key of keys) await s3.send(new PutObjectCommand({ Bucket: 'listed', Key, Body: 'x' }));
     });
 
-    it('group by delimiter and page through', async () => {
+    it('group keys by the delimiter and can be read page by page', async () => {
       const seen: string[] = [];
       let ContinuationToken: string | undefined;
       do {
@@ -395,7 +395,7 @@ onEachStore((backend) => {
       expect(seen.sort()).toEqual(['a', 'b/', 'c d', 'e+f', 'g<&>', 'h\ufffd', 'ü']);
     });
 
-    it('encode keys on request, so that every key survives', async () => {
+    it('URL-encode keys if encoding-type=url is given, so that every key can be decoded unchanged', async () => {
       const page = await s3.send(new ListObjectsCommand({ Bucket: 'listed', EncodingType: 'url' }));
       expect(page.Contents?.map(({ Key }) => decodeURIComponent(Key ?? ''))).toEqual(keys);
       expect(page.Contents?.map(({ Key }) => Key)).toContain('e%2Bf');

@@ -81,7 +81,7 @@ it('a bucket that blocks public ACLs refuses requests that include one', async (
   await expect(s3.send(acl)).rejects.toMatchObject({ name: 'AccessDenied' });
 });
 
-it('a bucket reports its object ownership, and with ACLs disabled refuses all but the owner’s', async () => {
+it('a bucket reports its object ownership, and with BucketOwnerEnforced accepts the ACL bucket-owner-full-control but refuses the ACL private', async () => {
   const Bucket = 'owned';
   const ownership = async (): Promise<ObjectOwnership | undefined> =>
     (await s3.send(new GetBucketOwnershipControlsCommand({ Bucket }))).OwnershipControls?.Rules?.[0]?.ObjectOwnership;

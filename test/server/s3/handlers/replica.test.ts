@@ -175,7 +175,7 @@ describe('a replica', () => {
   });
 
   it.each([{ 'x-amz-checksum-algorithm': 'CRC32' }, { 'x-amz-checksum-type': 'FULL_OBJECT' }])(
-    'of a multipart object verifies and keeps its full-object checksum although the parts have none: announced with %j',
+    'of a multipart object has its full-object checksum verified and kept, although the parts have none, if the upload was started with %j',
     async (announced) => {
       const target = await Target.start();
       const checksum = { 'x-amz-checksum-crc32': Buffer.from(crc('crc32', Buffer.from('part'))).toString('base64') };
@@ -237,7 +237,8 @@ describe('a metadata update', () => {
       ...retained('GOVERNANCE', 2200),
     });
 
-    // Removed tags come with the time they were set, a removed retention with empty headers.
+    // A source reports removed tags by sending only the time at which they were set, and a removed retention by
+    // sending empty object lock headers.
     const noRetention = { 'x-amz-object-lock-mode': '', 'x-amz-object-lock-retain-until-date': '' };
     await target.update(ONE, { ...changed('tagging', 3), ...noRetention, ...changed('retention', 6) });
     expect(await target.head(ONE)).not.toHaveProperty('x-amz-tagging');

@@ -1,4 +1,4 @@
-/** A checksum without a type in the drive format is verified and returned, or refused, on every route. */
+/** The on-disk format cannot store some checksum types. Each operation either verifies and returns them, or fails. */
 import { createHash } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openApi, type ApiFixture } from '../../../support/servers/api-fixture.js';
@@ -62,7 +62,7 @@ describe.each(['MD5', 'SHA512'])('a checksum of type %s, which the drive format 
     },
   );
 
-  it('of a part is compared on completion', async () => {
+  it('is compared with the checksum of the uploaded part if CompleteMultipartUpload lists it', async () => {
     const { complete } = await uploadPart({ [header]: value }, EMPTY_TAR);
     expect((await complete(`<Checksum${name}>AAAA</Checksum${name}>`)).code).toBe('InvalidPart');
     expect((await complete('<ChecksumXXHASH3>AAAA</ChecksumXXHASH3>')).code).toBe('InvalidArgument');

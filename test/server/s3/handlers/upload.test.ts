@@ -378,7 +378,7 @@ describe('a refused upload whose body is still being sent', () => {
     expect(answer).toMatchObject({ status: 404, code: 'NoSuchBucket', headers: { connection: 'close' } });
   });
 
-  it('gets its response if the client reads only after the last byte and the store refuses before the first', async () => {
+  it('gets its response even if the store refuses it before reading any data and the client reads only after sending the whole body', async () => {
     const full = await openApi({
       wrap: (store) =>
         override(store, { put: () => Promise.reject(new StorageError('quota-exceeded', 'The bucket is full')) }),

@@ -25,11 +25,14 @@ describe('the checksum record', () => {
     ['11c99465aa', { name: 'CRC32C', scope: 'FULL_OBJECT', partCount: 0, text: 'yZRlqg==' }],
     ['81028d29d5c3f6ea8ebe', { name: 'CRC64NVME', scope: 'FULL_OBJECT', partCount: 0, text: 'jSnVw/bqjr4=' }],
     ['d001aabbccdd020102030405060708', { name: 'CRC32C', scope: 'COMPOSITE', partCount: 2, text: 'qrvM3Q==-2' }],
-  ])('%s, as a real MinIO writes it, is understood', (record, { text, ...expected }) => {
-    const checksum = decodeRecord(hex(record));
-    expect(checksum).toMatchObject(expected);
-    expect(checksum && checksumText(checksum)).toBe(text);
-  });
+  ])(
+    'with the bytes %s, as MinIO writes it, is decoded to its algorithm, scope, part count and value',
+    (record, { text, ...expected }) => {
+      const checksum = decodeRecord(hex(record));
+      expect(checksum).toMatchObject(expected);
+      expect(checksum && checksumText(checksum)).toBe(text);
+    },
+  );
 
   it('round-trips for every algorithm, scope and number of parts', () => {
     const record = fc.constantFrom(...CHECKSUM_NAMES).chain((name) => {

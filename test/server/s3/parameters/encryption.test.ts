@@ -65,7 +65,7 @@ describe('a customer key (SSE-C)', () => {
 describe('encryption of a new object', () => {
   const SSE = 'x-amz-server-side-encryption';
 
-  it('follows its headers', () => {
+  it('is SSE-S3, SSE-KMS, SSE-C or none, as the request headers specify', () => {
     expect(requestedEncryption(requestWith({}))).toBeUndefined();
     for (const name of ['AES256', 'aes256'])
       expect(requestedEncryption(requestWith({ [SSE]: name }))).toEqual({ kind: 'SSE-S3' });

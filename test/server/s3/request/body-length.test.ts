@@ -18,7 +18,7 @@ afterAll(() => api.close());
 const send = (method: string, target: string, more?: Partial<RequestSpec>): Promise<RawResponse> =>
   request(api.port, { method, target, payloadHash: 'UNSIGNED-PAYLOAD', ...more });
 
-/** Returns the upload, and the target whose GET shows its effect. */
+/** Returns a function that sends the upload, and a URL path whose GET shows whether the upload took effect. */
 type Route = (bucket: string) => Promise<[upload: () => Promise<{ status: number }>, effect: string]>;
 
 const archive =

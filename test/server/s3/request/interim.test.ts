@@ -34,7 +34,10 @@ function slowDown(failure?: Error): void {
   });
 }
 
-/** The statuses of all responses, interim and final. An interim one is followed by the number of its sent pieces. */
+/**
+ * The statuses of all responses, interim and final. Each interim status is followed by the length of its
+ * x-mts-progress header.
+ */
 function statuses(more: Record<string, string>): Promise<(number | undefined)[]> {
   const [method, path] = ['PUT', '/photos/files.tar'];
   const own = { 'x-amz-meta-snowball-auto-extract': 'true', ...more };
@@ -65,7 +68,7 @@ it.each([
   },
 );
 
-it('a failure after the interim response has its own status', async () => {
+it('a tar extraction that fails after an interim response still returns its error status', async () => {
   slowDown(new StorageError('storage-full', 'The drives are full'));
   expect(await statuses({})).toEqual([...INTERIM, 507]);
 });

@@ -32,7 +32,7 @@ it.each([
   expect(encodeWords(text)).toBe(encoded);
 });
 
-it('produces encoded words of at most 75 ASCII characters that decode to the text', () => {
+it('the header encoder produces RFC 2047 encoded words of at most 75 ASCII characters that decode to the original text', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'grapheme', maxLength: 200 }), (text) => {
       const encoded = encodeWords(`${text}ü`);

@@ -118,7 +118,7 @@ describe('a signature in the Authorization header', () => {
     });
   });
 
-  it('names the right region when the client signed for another', async () => {
+  it('is refused if it was made for another region, and the error names the correct region', async () => {
     const answer = await get({ region: 'eu-west-1' });
     expect(answer).toMatchObject({ status: 400, code: 'AuthorizationHeaderMalformed' });
     expect(answer.body).toContain('<Region>us-east-1</Region>');
@@ -391,7 +391,7 @@ describe('signature version 2', () => {
     return `${path}?AWSAccessKeyId=${ACCESS_KEY}&Expires=${expires}&Signature=${signature}`;
   };
 
-  it('does not force-delete with a URL, which cannot sign that header', async () => {
+  it('is refused in a URL that is sent with x-minio-force-delete, because the URL cannot sign that header', async () => {
     await request(api.port, { method: 'PUT', target: '/photos/dir/a', body: 'x' });
     const url = presignV2('DELETE', '/photos/dir');
     expect((await send('DELETE', url, { 'x-minio-force-delete': 'true' })).code).toBe('AccessDenied');

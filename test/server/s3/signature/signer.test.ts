@@ -28,7 +28,7 @@ describe('credentials that were just created on another node', () => {
   it.each([
     ['uploader', 204],
     ['unknown', 403],
-  ])('are looked up for a form upload by %s', async (accessKey, status) => {
+  ])('are looked up when a POST form upload is signed with the access key "%s"', async (accessKey, status) => {
     const expiration = new Date(Date.now() + 3_600_000).toISOString();
     const policy = btoa(JSON.stringify({ expiration, conditions: [{ bucket: 'photos' }, { key: 'a' }] }));
     const signature = createHmac('sha1', SECRET).update(policy).digest('base64');

@@ -118,7 +118,7 @@ it('a documentation site has working links, assets and an error page', { tags: [
   expect(failures).toEqual([`${site}/no/such/page`]);
 });
 
-it('the console keeps the rules that the CLI has set, and markup stays text', async () => {
+it('editing a website in the console keeps the routing rules that the CLI has set, and HTML in a key is shown as text', async () => {
   const markup = '<img src=x onerror=alert(1)>';
   await mts('website', 'set', 'srv/rules', 'rules.json');
   await page.goto(`http://rules.localhost:${port}/a&b/${markup}`);

@@ -86,7 +86,7 @@ it("a website applies routing rules and redirects as in the examples of Amazon's
   expect(await outcome('/')).toBe('404 NoSuchWebsiteConfiguration');
 });
 
-/** @param objects the redirect location by key, or an empty one */
+/** @param objects maps each key to the object's redirect location, or to an empty string if it has none */
 function expectedOutcome(site: WebsiteConfiguration, objects: ReadonlyMap<string, string>, path: string): string {
   const statusOf = (key = ''): number => (key.includes('private') ? 403 : objects.has(key) ? 200 : 404);
   const key = /(^|\/)$/.test(path) ? path + site.IndexDocument!.Suffix : path;
@@ -176,7 +176,7 @@ it('a website applies Range and conditional headers to its pages, but not to the
     expect([await outcome('/', sent), await outcome('/missing', sent)]).toEqual([expected, '404 error']);
 });
 
-it('exposes nothing of the S3 API or the console, and escapes keys', async () => {
+it('the website endpoint exposes neither the S3 API nor the console, and HTML-escapes keys in its error pages', async () => {
   const { get, outcome, server } = await openSite(['index.html', 'private']);
   for (const query of ['list-type=2', 'tagging', 'versionId=x', 'X-Amz-Signature=x'])
     expect(await outcome(`/?${query}`)).toBe('200 index.html');
@@ -225,7 +225,7 @@ it("a website lets other origins read a response only by the bucket's CORS rules
   expect([await allowed(origin), await allowed('https://other.test')]).toEqual([[origin], [undefined]]);
 });
 
-it('a website sends the headers of a page, and none about its storage', async () => {
+it("a website sends an object's content headers and user metadata, but not its tags or the file attributes that mc stored", async () => {
   const { get, put } = await openSite([]);
   const ofPage = { 'cache-control': 'max-age=5', 'content-language': 'de', 'content-disposition': 'inline' };
   await put('a', { ...ofPage, 'x-amz-tagging': 'a=b', 'x-amz-meta-mc-attrs': 'uid:0', 'x-amz-meta-build': '7' });

@@ -149,7 +149,7 @@ describe('a heal', () => {
   );
 });
 
-describe('the feed of the dashboard', () => {
+describe("the dashboard's data source", () => {
   const { info, storage, background } = cluster();
   const usage = {
     lastUpdate: '2026-05-04T11:59:00Z',
@@ -198,7 +198,7 @@ describe('the feed of the dashboard', () => {
         healing: { itemsHealed: 2, bytesHealed: 100 },
         buckets: [{ name: 'large', bytes: 9, objects: 2 }, { name: 'small' }],
       });
-      // As MinIO tells it, apart from its info.
+      // MinIO reports the scanner state in its metrics, not in its server info.
       expect(value.scanner).toEqual({ isRunning: false, cycle: 2, finishedMs: Date.parse('2026-05-04T11:59:00Z') });
       await expect
         .poll(() => feed.value.errors[0])

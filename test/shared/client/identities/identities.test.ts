@@ -3,7 +3,7 @@ import { Identities, ldapLogin } from '../../../../src/shared/client/identities/
 import { sealPayload, unsealPayload, writeZip } from '../../../../src/shared/encoding/index.js';
 import { answer, withServer, type ReceivedRequest, type Reply } from '../../../support/doubles/fake-server.js';
 
-/** What the client of `withServer` signs with. */
+/** The secret key of the client that `withServer` creates. */
 const SECRET = 'sk';
 
 const sealed = async (value: unknown): Promise<Reply> => {
@@ -13,7 +13,7 @@ const sealed = async (value: unknown): Promise<Reply> => {
 const opened = async (asked: ReceivedRequest | undefined): Promise<unknown> =>
   JSON.parse((await unsealPayload(SECRET, asked?.body ?? Buffer.alloc(0))).toString());
 
-it('encrypts the secret key of a new user with that of the caller', async () => {
+it("the IAM client encrypts a new user's secret key with the caller's secret key", async () => {
   await withServer([answer(404, '{"Code":"XMinioAdminNoSuchUser"}'), answer(200)], async (s3, asked) => {
     await new Identities(s3).users.add('alice', 'alice12345');
     expect(asked[1]).toMatchObject({ method: 'PUT', url: '/minio/admin/v3/add-user?accessKey=alice' });
@@ -96,7 +96,7 @@ it('after an IAM import, the client disables the groups and access keys that the
   );
 });
 
-it('encrypts provider settings, and reports whether they take effect immediately', async () => {
+it('the IAM client encrypts identity provider settings, and reports whether they take effect immediately', async () => {
   await withServer([answer(200, '', { 'x-minio-config-applied': 'true' }), answer(200)], async (s3, asked) => {
     const { providers } = new Identities(s3);
     expect(await providers.add('openid', 'dex', 'client_id=x client_secret=abc')).toBe(true);

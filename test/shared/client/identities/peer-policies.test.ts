@@ -1,4 +1,4 @@
-/** When a client accepts that the peers of a MinIO site have the policies of a disabled user. */
+/** Before it enables a user on a replicated MinIO site, the client checks that all sites agree on their policies. */
 import { expect, it } from 'vitest';
 
 import { Identities, type PeerWait } from '../../../../src/shared/client/identities/index.js';

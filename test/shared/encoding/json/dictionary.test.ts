@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import { defineSchema, readDictionary } from '../../../../src/shared/encoding/index.js';
 
 const schema = defineSchema((v) => v.dictionary(v.string(), v.array(v.string())));
-/** About a megabyte, with one entry on each line and everything that could be mistaken for its end. */
+/** About a megabyte of entries, one per line. Their strings contain characters that look like the end of an entry. */
 const lines = Array.from(
   { length: 20_000 },
   (_, index) => `"name${index}": ${JSON.stringify(['},"a\\', '{[', 'x'.repeat(20)])}`,

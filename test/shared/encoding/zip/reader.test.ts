@@ -42,7 +42,7 @@ const readAtOf =
   (start, length) =>
     Promise.resolve(archive.subarray(start, start + length));
 
-/** As the store gives them: each buffer is overwritten by the next. */
+/** Yields the bytes in pieces as the object store does: each piece overwrites the buffer of the previous one. */
 async function* inPieces(bytes: Buffer): AsyncGenerator<Uint8Array> {
   const piece = Buffer.alloc(7);
   for (let at = 0; at < bytes.length; at += piece.length)

@@ -1,4 +1,4 @@
-/** The limits and the safety of the remedies, for states that are hard to cause on real servers. */
+/** The cluster status's thresholds and the safety of its advice, in states that are hard to cause on real servers. */
 import { expect, it } from 'vitest';
 import { clusterText } from '../../../../src/cli/views/admin/cluster-status.js';
 import { NO_COLOURS } from '../../../../src/cli/views/output/terminal.js';
@@ -76,7 +76,7 @@ it('the status does not advise replacing a hanging disk whose data is needed', (
   expect(textOf([], [hanging, hanging, hanging, hanging])).toMatch(/^(?!.*replace).*Do not wipe.*fsfreeze/);
 });
 
-it('advises more space if all drives of a set are nearly full, and looks for other files if only one is', () => {
+it('the status advises adding space if all drives of a set are nearly full, and points to unrelated files if only one is', () => {
   const all = Array.from({ length: 8 }, () => nearlyFull);
   expect(textOf([], all)).toMatch(/8 drives are 93% full.* Delete objects or add a pool/);
   expect(textOf([], [nearlyFull])).toMatch(/^(?!.*add a pool).*disk1 is 93% full.* It holds 4.9 TiB more/);
@@ -108,7 +108,7 @@ it('the status names the queried node if its own clock is the wrong one', () => 
   expect(textOf(nodes)).toContain(`The clock of ${nodeName(0)} is 30 s ahead`);
 });
 
-it('the status reports a starting node as one problem with its drives', () => {
+it('the status reports a starting node and its drives as one problem, without calling the drives offline', () => {
   const text = textOf([{}, { state: 'initializing' }], [{}, {}, { state: 'offline' }, { state: 'offline' }]);
   expect(text).toContain(`${nodeName(1)} is starting, with 2 drives.`);
   expect(text).not.toMatch(/is offline|are offline|Start the node|replace/i);
@@ -117,7 +117,7 @@ it('the status reports a starting node as one problem with its drives', () => {
 it.each([
   ['0.9.0', '0.10.0'],
   ['1.0.0-rc1', '1.0.0'],
-])('with nodes of the versions %s and %s, advises upgrading the older node', (older, newer) => {
+])('with nodes of the versions %s and %s, the status advises upgrading the older node', (older, newer) => {
   const nodes = [newer, older, newer, newer].map((version) => ({ version }));
   expect(textOf(nodes)).toContain(`Upgrade ${nodeName(1)} next: install ${newer} there`);
 });

@@ -18,7 +18,7 @@ const CONDITIONS: readonly NodeCondition[] = [false, true].flatMap((isDown) =>
   [undefined, 3, -1].map((hoursLeft) => ({ isDown, hoursLeft })),
 );
 
-it('a problem is critical exactly if a quorum is lost or a node is down unannounced, in every combination', () => {
+it('a problem is critical if and only if a quorum is lost or a node is down without an unexpired cordon, for every combination of node states', () => {
   const combinations = CONDITIONS.flatMap((a) => CONDITIONS.flatMap((b) => CONDITIONS.map((c) => [a, b, c])));
   for (const nodes of combinations)
     for (const isTaken of [false, true]) {

@@ -229,7 +229,7 @@ describe('a stream', () => {
       if (++taken === 50) break;
     }
     expect(await over).toBe(true);
-    // The stream that nobody reads has sent its window, the other one what was taken and its window.
+    // The unread stream sends one flow-control window. The other sends the 50 values that were read, plus one window.
     expect(sent).toBeLessThan(11 + 50 + 15);
   });
 });
@@ -294,7 +294,7 @@ describe('a connection', () => {
       .toEqual(['node dialing:9000 refused this node: answering:9000 says 4 drives, expected 6 drives']);
   });
 
-  it('is refused by a node of another name', async () => {
+  it('is refused if the node that answers has another name than the one that was dialed', async () => {
     expect(await stateOf(dialing(await node(), { as: 'somebody:9000' }), 'refused')).toContain(
       'the peer is not the node specified',
     );

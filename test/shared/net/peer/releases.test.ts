@@ -77,7 +77,7 @@ it.each([{ dialing: 3 }, { answering: 3 }])(
   },
 );
 
-it('a node of release 0.6 gets the hello and the unencrypted records that it can read', async () => {
+it('a node of release 0.6 gets a handshake in its own protocol version, and unencrypted records, which it can read', async () => {
   const { peer, takeCapture } = await throughRelay({ answering: 1 });
   await stateOf(peer, 'connected');
   expect(
@@ -89,7 +89,7 @@ it('a node of release 0.6 gets the hello and the unencrypted records that it can
   expect(takeCapture().includes('echo')).toBe(true);
 });
 
-it('a node refuses a release that is two ahead, and both nodes name the upgrade path', async () => {
+it('a node refuses a peer that is two protocol versions newer, and both nodes advise upgrading one release at a time', async () => {
   const { node, peer } = await throughRelay({ dialing: 4 });
   expect(await stateOf(peer, 'refused')).toContain('upgrade all nodes one release at a time');
   expect(node.logged.join()).toContain('upgrade all nodes one release at a time');

@@ -6,7 +6,7 @@ import { NOW_MS } from '../../../../support/doubles/admin-responses.js';
 import { dailySamples, DAY_MS, TIB } from '../../../../support/doubles/history.js';
 import { scaled } from '../../../../support/soak.js';
 
-/** The drives report no space, so the last sample has the free space. */
+/** The pools have no drives here, so the forecast takes the free space from the last sample. */
 const forecast = (samples: readonly DailySample[], pools = samples.at(-1)?.pools.length ?? 1): Forecast =>
   forecastOf(
     samples,
@@ -14,7 +14,7 @@ const forecast = (samples: readonly DailySample[], pools = samples.at(-1)?.pools
     NOW_MS,
   );
 
-it('finds a steady growth despite missing days, one import of up to three days and one deletion', () => {
+it('the forecast finds the steady growth rate despite missing days, one import that lasts up to three days and one deletion', () => {
   const histories = fc.record({
     days: fc.integer({ min: 14, max: 30 }),
     tibPerDay: fc.integer({ min: 0, max: 5 }),
@@ -42,7 +42,7 @@ it('the forecast counts data that arrives once a week as steady growth', () => {
   expect(forecast(samples).pools[0]!.bytesPerDay).toBe(10 * TIB);
 });
 
-it('needs seven samples of different days within the last 30', () => {
+it('the forecast needs samples from seven different days within the last 30 days', () => {
   const week = dailySamples(7, (day) => [day]);
   const moved = (timeOf: (sample: DailySample, day: number) => number): DailySample[] =>
     week.map((sample, day) => ({ ...sample, timeMs: timeOf(sample, day) }));
@@ -63,7 +63,7 @@ it('the forecast discards the samples from before a pool was added', () => {
   ]);
 });
 
-it('does not take a rebalance for growth', () => {
+it('the forecast does not count data that a rebalance moves between pools as growth', () => {
   const { pools } = forecast(dailySamples(10, (day) => [950 - 50 * day, 50 * day]));
   expect(pools.map(({ daysLeft }) => daysLeft)).toEqual([undefined, undefined]);
 });

@@ -49,7 +49,7 @@ it('a connection that goes silent right after a response is closed at the timeou
   const startedMs = Date.now();
   let closedMs = 0;
   const { line } = open({ pings: true, closed: () => (closedMs = Date.now() - startedMs) });
-  // The answer to a ping.
+  // Simulate the peer's response to the first ping.
   await vi.advanceTimersByTimeAsync(PEER_TIMEOUTS.pingMs + 5);
   line.emit('data', Buffer.alloc(0));
   await vi.advanceTimersByTimeAsync(2 * PEER_TIMEOUTS.deadMs);
@@ -106,7 +106,7 @@ it('a channel keeps the data of a message until the socket has written it', asyn
   expect(release).toHaveBeenCalledOnce();
 });
 
-it('the nonce of a record is its number, as release 0.6 expects', async () => {
+it('the AES-GCM nonce of an internode record is its sequence number, as release 0.6 expects', async () => {
   const key = Buffer.alloc(32, 7);
   const { records, send } = open({ pings: false, key });
   for (let count = 0; count < 300; count++) {

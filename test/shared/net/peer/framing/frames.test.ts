@@ -109,7 +109,7 @@ describe('frames', () => {
       const { pieces, shards } = outbox.take()!;
       inbox.take(Buffer.concat([...pieces, ...shards]));
       inbox.drop(id);
-      // The rest may already be on its way.
+      // More data of the dropped message may already be in transit.
       inbox.take(Buffer.concat(outbox.take()!.shards));
     }
     expect(heldCount).toBe(0);
@@ -168,7 +168,7 @@ describe('frames', () => {
   });
 });
 
-describe('sealed records', () => {
+describe('encrypted or authenticated records', () => {
   it.each(['encrypt', 'authenticate'] as const)('are refused if modified, dropped or replayed (%s)', (seal) => {
     const outbox = new Outbox();
     const writer = new RecordWriter(KEY);

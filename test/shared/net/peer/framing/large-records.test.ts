@@ -1,6 +1,6 @@
 /**
- * Large messages arrive in reads of any size, while some are canceled and a bit may be flipped. The records come from an
- * encoder of this file, which also says at which byte each message is due.
+ * Large messages arrive in reads of any size, while some are canceled and a bit may be flipped. The records come from
+ * a separate encoder in this file, which also notes after which byte each message must be delivered.
  */
 import { createCipheriv } from 'node:crypto';
 import fc from 'fast-check';
@@ -23,7 +23,7 @@ interface Message {
   readonly id: number;
   readonly head: Buffer;
   readonly data: Buffer;
-  /** The end of its last record in the stream. */
+  /** The stream offset at which the message's last record ends. */
   dueAt: number;
   memory?: Buffer;
   isDropped?: boolean;
@@ -111,7 +111,7 @@ it('the reader of internode records delivers each message intact as soon as it i
     const flipped = key && random(3) === 0 ? random(ends.length) : undefined;
     const refusedAt = flipped === undefined ? Infinity : ends[flipped]!;
     if (flipped !== undefined) {
-      // Not in the record's length, after which the reader might wait for more.
+      // Do not flip a bit in the record's length field, because the reader might then wait for more data.
       const from = (ends[flipped - 1] ?? 0) + 4;
       const at = [from + random(20), from + random(refusedAt - from), refusedAt - 1 - random(20)][random(3)]!;
       stream[at]! ^= 1 << random(8);

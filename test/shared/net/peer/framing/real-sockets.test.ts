@@ -7,7 +7,7 @@ import { RecordReader, RecordWriter } from '../../../../../src/shared/net/peer/f
 import { listeningNode, connectionTo, stateOf } from '../../../../support/servers/peers.js';
 import { socketPair } from './socket-pair.js';
 
-it('records of any size arrive intact', async () => {
+it('internode records of any size arrive intact over a TCP connection', async () => {
   const [client, accepted] = await socketPair();
   const key = new Uint8Array(32).fill(7);
   const bodies = [9, 700_000, 100, 32 * 1024, 1024 * 1024, 50, 40_000, 9].map((size) => randomBytes(size));
