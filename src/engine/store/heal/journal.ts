@@ -59,7 +59,7 @@ export interface JournalOptions {
   readonly healDiffering?: (set: ErasureSet, bucket: string, signal: AbortSignal) => Promise<unknown>;
   /**
    * Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once the request is stored,
-   * which is before the rebuild has run.
+   * which is before the rebuild has run. Does nothing if the drive is not online.
    */
   readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
 }
@@ -176,6 +176,8 @@ export class Journal {
   }
 
   async #healAll(set: ErasureSet, slot: number): Promise<void> {
+    // The drive may have gone offline during this round. No rebuild can be scheduled then, so keep its journal.
+    if (set.drives[slot]?.state !== 'online') return;
     this.options.log.info('a drive missed more writes than the heal journal recorded and requires a full heal', {
       drive: set.drives[slot]?.endpoint,
     });

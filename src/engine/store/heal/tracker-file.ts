@@ -43,7 +43,7 @@ export function freshTracker(set: ErasureSet, slot: number, drive: Drive, clock:
   return newHealingTracker({ driveId: id, poolIndex, setIndex, slot, path: endpoint, endpoint, startedNs });
 }
 
-/** Marks a drive for a rebuild. */
+/** Marks a drive for a rebuild. Does nothing if the drive is not online, or is marked already. */
 export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock): Promise<void> {
   const drive = set.drives[slot];
   if (drive?.state !== 'online' || isKnownHealing(set, drive)) return;

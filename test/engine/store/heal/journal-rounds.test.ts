@@ -147,6 +147,18 @@ it("if any drive's journal of missed writes has overflowed, a rebuild of the dri
   ]);
 });
 
+it('an overflowed journal is kept if the drive that missed the writes goes offline before its rebuild is scheduled', async () => {
+  const { drives, miss, healWholeDrive, round } = journalOf();
+  miss(1, ['a'], true);
+  miss(2, ['b'], true);
+  // Drive 2 goes offline while the rebuild of drive 1 is being scheduled.
+  healWholeDrive.mockImplementationOnce(() => Promise.resolve(void (drives[2]!.state = 'offline')));
+  expect(await round()).toEqual(['2:b']);
+  drives[2]!.state = 'online';
+  expect(await round()).toEqual([]);
+  expect(healWholeDrive.mock.calls.map(([, slot]) => slot)).toEqual([1, 2]);
+});
+
 it("the heal journal reports the longest journal on this server's drives, and the remaining time during a round", async () => {
   const { drives, miss, heal, journal, round } = journalOf(...keys(12));
   miss(1, ['a'], false, 2);
