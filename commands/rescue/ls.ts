@@ -35,7 +35,7 @@ export default class RescueLs extends ProgressCommand<typeof RescueLs> {
   protected override readonly filterUse = 'look';
 
   async run(): Promise<void> {
-    const { bucketsOf, clientSize, latestOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
+    const { bucketsOf, clientSize, currentOf, openRescue, rescuedKeys, tierAloneOf } = await loadRescue();
     const words = await this.given();
     const { drives, source } = await drivesAndSource(words);
     const selects = await keyFilter(this, source);
@@ -60,7 +60,7 @@ export default class RescueLs extends ProgressCommand<typeof RescueLs> {
           onFailure,
         })) {
           isEmpty = false;
-          this.#show(key, latestOf(key)?.salvaged, {
+          this.#show(key, currentOf(key), {
             withBucket: source.bucket === undefined,
             sizeOf: clientSize,
             tierOf: tierAloneOf,
@@ -81,7 +81,7 @@ export default class RescueLs extends ProgressCommand<typeof RescueLs> {
 
   #show(
     key: RescuedKey,
-    latest: RescuedKey['copies'][number]['versions'][number] | undefined,
+    current: RescuedKey['copies'][number]['versions'][number] | undefined,
     {
       withBucket,
       sizeOf,
@@ -98,10 +98,10 @@ export default class RescueLs extends ProgressCommand<typeof RescueLs> {
         { status: 'success', type: 'object', bucket: key.bucket, key: key.key, verdict: 'lost' },
         `${this.paint.bad('lost')} ${key.key}: no drive has readable metadata`,
       );
-    if (!this.flags.versions && latest?.version.kind === 'delete-marker') return;
+    if (!this.flags.versions && current?.version.kind === 'delete-marker') return;
     const shown = this.flags.versions
       ? all
-      : all.filter((one) => one === (latest ?? all.find(({ verdict }) => verdict === 'lost')));
+      : all.filter((one) => one === (current ?? all.find(({ verdict }) => verdict === 'lost')));
     for (const { version, verdict, isLatest } of shown) {
       const isMarker = version.kind === 'delete-marker';
       const time = new Date(Number(version.modTimeNs / 1_000_000n));

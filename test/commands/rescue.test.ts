@@ -3,6 +3,8 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync } from 'node:f
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { deleteObject } from '../../src/engine/store/write/delete.js';
+import { BUCKET, content, TestSet } from '../support/drives/test-set.js';
 import { unpackFixture } from '../support/fixtures/fixture.js';
 import { driveSnapshot } from '../support/drives/rescue-harness.js';
 import { runMts } from '../support/clients/mts.js';
@@ -60,4 +62,25 @@ it('rescue cp --dry-run reports the filtered objects that the real run saves', a
   expect(new Set(planned.map((target) => String(target).includes('/edge-')))).toEqual(new Set([true]));
   expect(await saved()).toEqual(planned);
   expect(await saved('--dry-run')).toEqual([]);
+});
+
+it('rescue cp and ls report a key as lost, not as deleted, if it was written again after its deletion and that version is lost', async () => {
+  await using testSet = await TestSet.begin(4);
+  const versioned = { versioning: 'enabled' } as const;
+  for (const key of ['deleted', 'rewritten']) {
+    await testSet.put(key, content(10), versioned);
+    await deleteObject(testSet.context, BUCKET, key, versioned);
+  }
+  const { versionId } = await testSet.put('rewritten', content(2 ** 20), versioned);
+  await testSet.idle();
+  // Only the large version has a data directory. The small ones are stored in xl.meta, and stay readable.
+  for (const folder of testSet.paths.slice(1).map((path) => join(path, BUCKET, 'rewritten')))
+    for (const name of readdirSync(folder)) if (name !== 'xl.meta') rmSync(join(folder, name), { recursive: true });
+  const copied = await runMts(['rescue', 'cp', '--json', ...testSet.paths, BUCKET, join(root, 'rewritten')], {});
+  expect(copied.objects.filter(({ key }) => key !== undefined)).toMatchObject([
+    { key: 'rewritten', versionId, outcome: 'lost' },
+  ]);
+  expect(copied.code).toBe(1);
+  const listed = await runMts(['rescue', 'ls', '--json', ...testSet.paths, BUCKET], {});
+  expect(listed.objects).toMatchObject([{ key: 'rewritten', versionId, verdict: 'lost' }]);
 });

@@ -16,7 +16,7 @@ import {
 } from '../../../engine/store/index.js';
 import { clientRead, type RescueRead } from './content.js';
 import type { KeysFor } from '../content/keys.js';
-import { latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
+import { currentOf, latestOf, rescuedKeys, type KeyInSet, type KeysOptions, type RescuedKey } from './keys.js';
 import type { Rescue } from './open.js';
 import { explainDamage } from './scan.js';
 
@@ -131,7 +131,7 @@ export async function* plannedVersions(
 ): AsyncGenerator<{ readonly sizeBytes: number }> {
   for (const bucket of buckets) {
     for await (const key of rescuedKeys(rescue, bucket, { ...options, scan: 'normal', onFailure: undefined })) {
-      if (!options.allVersions && latestOf(key)?.salvaged.version.kind === 'delete-marker') continue;
+      if (!options.allVersions && isDeleted(key)) continue;
       const objects = objectsOf(key).filter((candidate) => !isLeftover(candidate));
       for (const { salvaged } of options.allVersions ? objects : objects.slice(0, 1))
         yield { sizeBytes: clientSize(salvaged.version as ObjectVersion) };
@@ -160,16 +160,19 @@ function isLeftover({ salvaged }: Candidate): boolean {
   return salvaged.verdict === 'leftover';
 }
 
+const isDeleted = (key: RescuedKey): boolean => currentOf(key)?.version.kind === 'delete-marker';
+
 async function copyBest(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
-  const latest = latestOf(key);
-  if (latest?.salvaged.version.kind === 'delete-marker') return [];
+  if (isDeleted(key)) return [];
   const objects = objectsOf(key);
   const [newest] = objects;
   // There is nothing to copy. `unreadable` reports the key as lost if no drive can read its metadata, and returns no
   // result for a key that has only leftovers.
   if (newest === undefined || isLeftover(newest)) return unreadable(key);
   let first: CopyResult | undefined;
-  for (const candidate of objects) {
+  // If the newest readable version is a delete marker, the readable objects were deleted, so do not fall back to them.
+  const readable = latestOf(key)?.salvaged.version.kind === 'delete-marker' ? [] : objects;
+  for (const candidate of readable) {
     if (candidate.salvaged.good < candidate.salvaged.needed) continue;
     const result = await copyOne(candidate, true, options);
     if (result.outcome === 'copied' || result.outcome === 'present') {
@@ -232,8 +235,7 @@ async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<C
  * have the same key: the second object would overwrite the first in the target.
  */
 async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
-  const latest = latestOf(key);
-  if (latest?.salvaged.version.kind === 'delete-marker') return [];
+  if (isDeleted(key)) return [];
   const objects = objectsOf(key).filter((candidate) => !isLeftover(candidate));
   if (objects.length === 0) return unreadable(key);
   return Promise.all(

@@ -9,7 +9,7 @@ export { copyBucket, dryRunSink, plannedVersions, type CopyResult, type CopySink
 export { folderSink, refuseDriveAsTarget } from './folder-sink.js';
 export { applyFormats, prepareFormats } from './format.js';
 export type { FormatPlan } from './format-plan.js';
-export { bucketsOf, latestOf, rescuedKeys, type RescuedKey } from './keys.js';
+export { bucketsOf, currentOf, rescuedKeys, type RescuedKey } from './keys.js';
 export { findObject } from './one-object.js';
 export type { IdentifiedDrive } from './identify.js';
 export { openRescue, type Rescue } from './open.js';

@@ -171,3 +171,15 @@ export function latestOf({
   }
   return undefined;
 }
+
+/**
+ * The version that decides whether the key exists: the newest readable one. If that is a delete marker and a later
+ * version is lost, it is the lost version instead, because the key was written again after its deletion.
+ */
+export function currentOf(key: RescuedKey): SalvagedVersion | undefined {
+  const latest = latestOf(key)?.salvaged;
+  if (latest?.version.kind !== 'delete-marker') return latest;
+  return key.copies
+    .flatMap(({ versions }) => versions.filter(({ verdict }) => verdict === 'lost'))
+    .reduce((newest, one) => (one.version.modTimeNs > newest.version.modTimeNs ? one : newest), latest);
+}
