@@ -2,9 +2,9 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import { inspectLocations, completeArguments, inspectFormats, verifyLayout } from '../../../src/cli/offline/index.js';
-import { Session } from '../../../src/cli/operations/index.js';
+import { loadSsh, Session } from '../../../src/cli/operations/index.js';
 import { settingsFor } from '../../../src/cli/operations/ssh/ssh-config.js';
 import { formatReportText } from '../../../src/cli/views/drives/format-inspect.js';
 import { verifyText } from '../../../src/cli/views/drives/format-rebuild.js';
@@ -80,4 +80,15 @@ test('Include in ~/.ssh/config applies files in order and only within its Host b
     identityFiles: [],
     knownHostsFiles: [],
   });
+});
+
+test('a list of jump hosts in ~/.ssh/config that also applies to those hosts is refused as a loop', async () => {
+  const port = await reservePort();
+  mkdirSync(join(root, '.ssh'), { recursive: true });
+  writeFileSync(join(root, '.ssh/config'), `Host *\n ProxyJump a@127.0.0.1:${port},b@127.0.0.1:${port}\n`);
+  onTestFinished(() => rmSync(join(root, '.ssh/config')));
+  const { openSsh } = await loadSsh();
+  await expect(openSsh({ host: '127.0.0.1', port, user: 'root' }, { timeoutMs: 5000 })).rejects.toThrow(
+    'more than 4 jump hosts',
+  );
 });

@@ -124,7 +124,7 @@ async function connect(target: SshTarget, options: SshOptions, chain: Client[], 
   const port = target.port ?? settings.port ?? 22;
   const username = target.user ?? settings.user ?? localUser(target.host);
   const name = `${username}@${host}:${port}`;
-  const jump = depth === 0 && options.jump !== undefined ? options.jump : settings.proxyJump;
+  const jump = options.jump ?? settings.proxyJump;
   const sock = jump === undefined ? undefined : await throughJump(jump, { host, port }, options, chain, depth);
   const knownText = (await Promise.all(knownHostsFiles(options, settings).map(textOf))).join('\n');
   const { Client: SshClient } = (await import('ssh2')).default;
@@ -176,7 +176,7 @@ async function throughJump(
     parseSshTarget(last),
     { ...options, jump: hops.length === 0 ? undefined : hops.join(',') },
     chain,
-    hops.length === 0 ? depth + 1 : 0,
+    depth + 1,
   );
   return bounded(
     options.timeoutMs,
