@@ -54,6 +54,16 @@ test('format inspect lists the drives within the width of the terminal', async (
   expect(lines.filter((line) => line.includes(root))).toHaveLength(4);
 });
 
+test('format inspect does not claim that a drive was not specified if it may be an offline one', async () => {
+  const report = await inspectFormats(drives.slice(0, 2));
+  const offline = { path: 'node:/data', condition: 'offline', remark: '', isHealing: false } as const;
+  const text = await formatReportText({ ...report, drives: [...report.drives, offline] }, plain, 300);
+  expect(text.split('\n').filter((line) => line.includes('absent'))).toEqual([
+    expect.stringMatching(/drive 3 .* offline, or not among the specified directories/),
+    expect.stringMatching(/drive 4 .* offline, or not among the specified directories/),
+  ]);
+});
+
 test('user@host:PORT:/DIR is an SSH location', async () => {
   const port = await reservePort();
   const [seen] = await inspectLocations([`root@127.0.0.1:${port}:/data`], {

@@ -22,7 +22,7 @@ export async function formatReportText(
     drive.remark,
   ]);
   // An offline drive has a row already, and its slot is in `missing` too. So add rows for the missing slots only if
-  // there are more of them than offline drives.
+  // there are more of them than offline drives. Which slots belong to the offline drives is unknown.
   const offline = drives.filter(({ condition }) => condition === 'offline').length;
   const absent = (missing.length > offline ? missing : []).map((slot) => [
     '-',
@@ -31,7 +31,7 @@ export async function formatReportText(
     '',
     slot.driveId,
     '',
-    'not among the specified directories',
+    `${offline > 0 ? 'offline, or ' : ''}not among the specified directories`,
   ]);
   const table = await renderTableWithin(COLUMNS, [...rows, ...absent], { width, leadCount: 4 });
   return `${table}\n${isWhole ? paint.good(summary) : paint.bad(summary)}`;
