@@ -132,13 +132,14 @@ export class TaskRun<State = unknown> implements Task<State> {
     this.#total = plus(this.options.from.done, remaining);
   }
 
-  fail({ bucket, key, versionId, reason }: FailedItem, bytes = 0): void {
+  fail({ bucket, key, versionId, reason }: FailedItem, bytes = 0): boolean {
     // Count each item once: the items after the checkpoint are processed again when a task continues.
     if (this.#failures.some((known) => known.key === key && known.bucket === bucket && known.versionId === versionId))
-      return;
+      return false;
     this.#failed = plus(this.#failed, { objects: 1, bytes });
     this.#failures.push({ bucket, key, versionId, reason: reason.slice(0, REASON_LENGTH_MAX) });
     if (this.#failures.length > FAILURES_MAX) this.#failures.shift();
+    return true;
   }
 
   async pace(): Promise<void> {

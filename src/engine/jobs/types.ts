@@ -49,8 +49,11 @@ export interface Task<State = unknown> {
    * amounts and the work done before them replace `JobRequest.total`.
    */
   expect(remaining: Amount): void;
-  /** Records an item that was not processed. The job continues, and ends as `failed`. */
-  fail(item: FailedItem, bytes?: number): void;
+  /**
+   * Records an item that was not processed. The job continues, and ends as `failed`. Returns false if the item is among
+   * the recorded failures already, and so is not counted again.
+   */
+  fail(item: FailedItem, bytes?: number): boolean;
   /**
    * Pauses if a pause is due, so that foreground requests can use the drives. Call it between items, holding no lock.
    * Throws the StorageError `aborted` once `signal` has aborted.

@@ -96,8 +96,8 @@ export class Run<D extends Definition> {
 
   #fail({ key, versionId, isDeleteMarker, bytes }: Item, reason: string): void {
     const { task, definition } = this.options;
-    task.fail({ bucket: definition.bucket, key, versionId, reason }, bytes);
-    if (isDeleteMarker) task.count('deleteMarkersFailed');
+    const isCounted = task.fail({ bucket: definition.bucket, key, versionId, reason }, bytes);
+    if (isCounted && isDeleteMarker) task.count('deleteMarkersFailed');
   }
 }
 

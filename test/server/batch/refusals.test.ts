@@ -1,7 +1,9 @@
 /** A batch job decides on the state at the moment of each change, not on that of its listing. */
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 
+import { TaskRun, newRecord } from '../../../src/engine/jobs/index.js';
 import { Run } from '../../../src/server/batch/run.js';
+import { SystemClock } from '../../../src/shared/base/index.js';
 import { BatchCalls } from '../../../src/shared/client/batch/index.js';
 import type { BatchStatus, S3 } from '../../../src/shared/client/index.js';
 import { clientOf, versionsIn } from '../../support/clients/tiers.js';
@@ -109,4 +111,18 @@ it('keyrotate skips an object that was replaced by an unencrypted one after the 
   const scene = await open({ 'x-amz-server-side-encryption': 'AES256' });
   afterListing(() => overwrite(scene));
   expect([(await scene.run(ROTATE)).state, await scene.sizes()]).toEqual(['completed', [2]]);
+});
+
+it('a delete marker that fails again after its job has resumed is counted as failed once', async () => {
+  const { signal } = new AbortController();
+  const unused = { signal, lease: { signal }, throttle: {}, clock: new SystemClock() };
+  const marker = { key: 'key', versionId: 'v', isDeleteMarker: true, bytes: 0 };
+  let checkpoint = newRecord('run');
+  for (let round = 0; round < 2; round++) {
+    const task = new TaskRun({ ...unused, from: checkpoint } as never);
+    const run = new Run({ task, definition: { bucket: 'data', retry: { attempts: 1 } } } as never);
+    await run.attempt(marker, () => Promise.reject(new Error('refused')));
+    checkpoint = task.record();
+  }
+  expect(checkpoint).toMatchObject({ failed: { objects: 1 }, counters: { deleteMarkersFailed: 1 } });
 });
