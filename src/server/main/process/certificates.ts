@@ -27,16 +27,18 @@ export function followCertificate(
   const look = async (isAsked: boolean): Promise<void> => {
     try {
       const found = await load();
-      if (found === undefined || (!isAsked && isSameCertificate(found, served))) return;
-      server.setCertificate(found);
-      served = found;
-      log.info(`the certificate in ${folder} was reloaded`);
-      warnOfFaults(found, folder, log);
+      if (found !== undefined && (isAsked || !isSameCertificate(found, served))) {
+        server.setCertificate(found);
+        served = found;
+        log.info(`the certificate in ${folder} was reloaded`);
+        warnOfFaults(found, folder, log);
+      }
+      failure = { message: '', count: 0 };
     } catch (error) {
       if (!(error instanceof UsageError)) throw error;
       const { message } = error;
       failure = { message, count: failure.message === message ? failure.count + 1 : 1 };
-      // When polling, report an error only the second time that it occurs, because the certificate and the key mismatch
+      // When polling, report an error only the second time in a row, because the certificate and the key mismatch
       // briefly while their files are being replaced.
       if (isAsked || failure.count === 2) log.error(`the previous certificate remains in use: ${message}`);
     }
