@@ -30,8 +30,11 @@ export async function startListening(
   const handler = front.answer;
   const resources = availableResources();
   const count = wanted === 'auto' ? defaultWorkerCount(resources, ownFolders(layout).length) : wanted;
-  setMemoryBudget(processBudget(environment, resources.memoryBytes, count));
-  Object.assign(charges, queryMemoryLimits(resources, count));
+  const divideMemory = (workerCount: number): void => {
+    setMemoryBudget(processBudget(environment, resources.memoryBytes, workerCount));
+    Object.assign(charges, queryMemoryLimits(resources, workerCount));
+  };
+  divideMemory(count);
   if (count > 1) {
     try {
       const workers = await RequestWorkers.start({
@@ -50,6 +53,7 @@ export async function startListening(
     } catch (error) {
       if (wanted !== 'auto' || !(error instanceof NoSocketError)) throw error;
       tools.log.warn(`${error.message}; serving requests in one process (set TMPDIR to a writable directory)`);
+      divideMemory(1);
     }
   }
   const { address, certificate, clientAuthorities, trustedProxies } = settings;
