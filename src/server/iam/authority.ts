@@ -209,11 +209,11 @@ export class Authority {
   }
 
   /**
-   * The parent user of an access key or temporary credentials; empty for a built-in user. Returns `accessKey` itself if
-   * the account is unknown, or the identities are not loaded yet.
+   * The parent user of an access key or temporary credentials. Returns `accessKey` itself if it names a built-in user,
+   * if the account is unknown, or if the identities are not loaded yet.
    */
   ownerOf(accessKey: string): string {
-    return this.#loadedDirectory()?.account(accessKey)?.parent ?? accessKey;
+    return this.#loadedDirectory()?.account(accessKey)?.parent || accessKey;
   }
 
   /**

@@ -253,3 +253,8 @@ describe('an access key', () => {
     expect(() => known.requester('of-ldap', '', { isLocal: false })).toThrow('The LDAP settings do not cover');
   });
 });
+
+it('the owner of an access key or of temporary credentials is their user, and a user is its own owner', async () => {
+  const known = await authority();
+  expect(['app', 'temp', 'ada', 'unknown'].map((key) => known.ownerOf(key))).toEqual(['ada', 'ada', 'ada', 'unknown']);
+});
