@@ -46,7 +46,7 @@ export function spellValues(argv: readonly string[], flags: Readonly<Record<stri
     const flag = known.get(word);
     if (flag === undefined) return text;
     if (flag.type === 'option') return text.slice(0, text.length - value.length) + listedForm(value, flag.options);
-    const isOn = BOOLEANS[value];
+    const isOn = booleanOf(value);
     if (isOn === undefined)
       throw new UsageError(`Invalid boolean value \`${value}\` for --${word}.`, 'Use true or false.');
     return isOn ? `--${flag.name}` : `--no-${flag.name}`;

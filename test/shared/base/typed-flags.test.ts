@@ -34,9 +34,12 @@ test.each([
   },
 );
 
-test.each(['--force=maybe', '--force=', '-r=no'])('the invalid flag value in %s is refused', (typed) => {
-  expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);
-});
+test.each(['--force=maybe', '--force=', '-r=no', '--force=constructor'])(
+  'the invalid flag value in %s is refused',
+  (typed) => {
+    expect(() => spellValues([typed], flags)).toThrow(/Invalid boolean value/);
+  },
+);
 
 test('flag parsing uses the last value of a repeated option, unless the option takes several', () => {
   const options = { name: { type: 'option' }, header: { type: 'option', multiple: true } } as const;
