@@ -87,5 +87,12 @@ export function presignQueryV2(
 ): Query {
   const expires = String(Math.floor(expiresAt.getTime() / 1000));
   const signed = signature({ ...request, headers: {} }, credentials.secretKey, expires, bucketInHost);
-  return { ...request.query, AWSAccessKeyId: credentials.accessKey, Expires: expires, Signature: signed };
+  return {
+    ...request.query,
+    AWSAccessKeyId: credentials.accessKey,
+    Expires: expires,
+    Signature: signed,
+    // An mts server reads the token under this spelling, and does not expect the signature to cover it.
+    ...(credentials.sessionToken === undefined ? {} : { 'X-Amz-Security-Token': credentials.sessionToken }),
+  };
 }

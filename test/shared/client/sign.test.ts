@@ -61,3 +61,10 @@ test('version 2 presigned URLs contain the access key, expiry and signature', ()
   const query = presignQueryV2(request, credentials, new Date(1_000_000_000), '');
   expect(query).toMatchObject({ AWSAccessKeyId: credentials.accessKey, Expires: '1000000', versionId: 'v' });
 });
+
+test('version 2 presigned URLs contain the session token of temporary credentials', () => {
+  const request = { method: 'GET', host: 'h', path: '/b/k', query: {}, headers: {} };
+  const presign = (more: object) => presignQueryV2(request, { ...credentials, ...more }, new Date(0), '');
+  expect(presign({})).not.toHaveProperty('X-Amz-Security-Token');
+  expect(presign({ sessionToken: 'token' })).toEqual({ ...presign({}), 'X-Amz-Security-Token': 'token' });
+});
