@@ -43,3 +43,8 @@ it('the ilm commands add, list and remove an expiration rule, and list the objec
   expect(await run('ilm', 'rule', 'remove', 'loc/site', '--id', id)).toMatchObject({ code: 0 });
   expect(await run('ilm', 'rule', 'list', 'loc/site')).toMatchObject({ code: 1 });
 });
+
+it('ilm rule add refuses an expiration date that is not in the calendar', async () => {
+  const { code, stderr } = await run('ilm', 'rule', 'add', 'loc/site', '--expire-date', '2030-02-31');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('is not a valid date')]);
+});

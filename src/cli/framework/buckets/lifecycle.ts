@@ -88,7 +88,8 @@ export function ruleOptions(flags: FlagValues<typeof ruleFlags>, prefix: string)
 
 function dayOf(text: string): Date {
   const day = new Date(/^\d{4}-\d\d-\d\d$/.test(text) ? `${text}T00:00:00Z` : NaN);
-  if (Number.isNaN(day.getTime()))
+  // `Date` rolls a day that the month does not have, such as February 31, over into the next month.
+  if (Number.isNaN(day.getTime()) || !day.toISOString().startsWith(text))
     throw new UsageError(`\`${text}\` is not a valid date.`, 'Use the format 2030-01-31.');
   return day;
 }
