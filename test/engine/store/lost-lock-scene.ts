@@ -169,7 +169,8 @@ export class Scene implements AsyncDisposable {
   healJournal(): Promise<void> {
     const nothing = (): Promise<void> => Promise.resolve();
     const tools = { queue: new HealQueue(1), problems: new DriveProblems(this.context.log) };
-    return new Journal({ ...this.context, ...tools, heal: nothing, healWholeDrive: nothing }).round(signal);
+    const healWholeDrive = (): Promise<boolean> => Promise.resolve(true);
+    return new Journal({ ...this.context, ...tools, heal: nothing, healWholeDrive }).round(signal);
   }
 
   async interruptTransition(): Promise<void> {

@@ -59,9 +59,10 @@ export interface JournalOptions {
   readonly healDiffering?: (set: ErasureSet, bucket: string, signal: AbortSignal) => Promise<unknown>;
   /**
    * Schedules a rebuild of a drive that missed more than the journal recorded. Resolves once the request is stored,
-   * which is before the rebuild has run. Does nothing if the drive is not online.
+   * which is before the rebuild has run. False if no check of every key is to come, because the drive is not online
+   * or a rebuild has already reached its final check.
    */
-  readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<void>;
+  readonly healWholeDrive: (set: ErasureSet, slot: number) => Promise<boolean>;
 }
 
 interface Pending {
@@ -176,12 +177,11 @@ export class Journal {
   }
 
   async #healAll(set: ErasureSet, slot: number): Promise<void> {
-    // The drive may have gone offline during this round. No rebuild can be scheduled then, so keep its journal.
-    if (set.drives[slot]?.state !== 'online') return;
+    // Keep the journal until a rebuild is certain to find the missed writes. A later round tries again.
+    if (!(await this.options.healWholeDrive(set, slot))) return;
     this.options.log.info('a drive missed more writes than the heal journal recorded and requires a full heal', {
       drive: set.drives[slot]?.endpoint,
     });
-    await this.options.healWholeDrive(set, slot);
     await onEachDrive(set, (drive) => drive.forgetMissed(slot, 'all'));
   }
 

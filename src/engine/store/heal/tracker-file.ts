@@ -2,7 +2,7 @@
  * The healing tracker, `.minio.sys/buckets/.healing.bin`: the file in MinIO's format in which a drive records the
  * progress of its rebuild (the heal of the whole drive).
  */
-import { isStorageError, type Clock } from '../../../shared/base/index.js';
+import { isStorageError, orUndefined, type Clock } from '../../../shared/base/index.js';
 import { isKnownHealing, type ErasureSet } from '../../cluster/index.js';
 import type { Drive } from '../../drive/index.js';
 import {
@@ -43,12 +43,21 @@ export function freshTracker(set: ErasureSet, slot: number, drive: Drive, clock:
   return newHealingTracker({ driveId: id, poolIndex, setIndex, slot, path: endpoint, endpoint, startedNs });
 }
 
-/** Marks a drive for a rebuild. Does nothing if the drive is not online, or is marked already. */
-export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock): Promise<void> {
+/**
+ * Marks a drive for a rebuild. Does nothing if the drive is not online, or is marked already. Returns true if the
+ * rebuild's final check is still to come, which finds every key that the drive has missed so far.
+ */
+export async function healWholeDrive(set: ErasureSet, slot: number, clock: Clock): Promise<boolean> {
   const drive = set.drives[slot];
-  if (drive?.state !== 'online' || isKnownHealing(set, drive)) return;
+  if (drive?.state !== 'online') return false;
+  if (isKnownHealing(set, drive)) {
+    const tracker = await orUndefined(readTracker(drive));
+    // The final check follows the last queued bucket. Both lists are empty until the rebuild begins.
+    return tracker !== undefined && (tracker.queuedBuckets.length > 0 || tracker.healedBuckets.length === 0);
+  }
   await writeTracker(drive, freshTracker(set, slot, drive, clock));
   set.setHealing(drive, true);
+  return true;
 }
 
 /** The tracker with some counters incremented. */

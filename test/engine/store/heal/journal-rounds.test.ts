@@ -1,14 +1,17 @@
 /** Which entries a round of the heal journal heals, and which it removes afterwards. */
 import { describe, expect, it, vi } from 'vitest';
 
-import { silentLog, StorageError } from '../../../../src/shared/base/index.js';
+import { silentLog, StorageError, SystemClock } from '../../../../src/shared/base/index.js';
 import { LocalLocker, type Deployment } from '../../../../src/engine/cluster/index.js';
 import { DriveProblems } from '../../../../src/engine/store/heal/drive-problems.js';
 import { HealQueue } from '../../../../src/engine/store/repair/heal-queue.js';
 import { Journal, type JournalOptions } from '../../../../src/engine/store/heal/journal.js';
+import * as trackerFile from '../../../../src/engine/store/heal/tracker-file.js';
 import type { HealItem } from '../../../../src/engine/store/repair/types.js';
 import { isBehind } from '../../../../src/engine/store/read/missed-by.js';
 import { scriptedSet } from '../../../support/doubles/scripted-drive.js';
+
+const clock = new SystemClock();
 
 /** The outcome of a version, and its state on drive 1 before and after. */
 function item(text: string): HealItem {
@@ -19,6 +22,12 @@ function item(text: string): HealItem {
 /** Drive 0 has the journal, in which drive 1 has missed changes of these paths. */
 function journalOf(...paths: string[]) {
   const { set, drives } = scriptedSet([], [], [], []);
+  // A drive's only file is its healing tracker.
+  for (const drive of set.drives)
+    drive!.writeFile = (_volume, _path, bytes) => {
+      drive!.readFile = () => Promise.resolve(bytes);
+      return Promise.resolve();
+    };
   const miss = (slot: number, missed: readonly string[], isAll = false, holder = 0): void => {
     const changes = missed.map((path) => ({ volume: 'bucket', path }));
     drives[holder]!.missed.push({ slot, count: changes.length, isAll, changes });
@@ -26,7 +35,9 @@ function journalOf(...paths: string[]) {
   if (paths.length > 0) miss(1, paths);
   const log = { ...silentLog, info: vi.fn(), warn: vi.fn() };
   const heal = vi.fn<JournalOptions['heal']>((_, confirm) => confirm([item('healed')], new Set()));
-  const healWholeDrive = vi.fn<JournalOptions['healWholeDrive']>(() => Promise.resolve());
+  const healWholeDrive = vi.fn<JournalOptions['healWholeDrive']>((_, slot) =>
+    trackerFile.healWholeDrive(set, slot, clock),
+  );
   const problems = new DriveProblems(silentLog);
   const deployment = { pools: [{ sets: [set] }] } as unknown as Deployment;
   const queue = new HealQueue(1);
@@ -148,16 +159,40 @@ it("if any drive's journal of missed writes has overflowed, a rebuild of the dri
 });
 
 it('an overflowed journal is kept if the drive that missed the writes goes offline before its rebuild is scheduled', async () => {
-  const { drives, miss, healWholeDrive, round } = journalOf();
+  const { set, drives, miss, healWholeDrive, round } = journalOf();
   miss(1, ['a'], true);
   miss(2, ['b'], true);
   // Drive 2 goes offline while the rebuild of drive 1 is being scheduled.
-  healWholeDrive.mockImplementationOnce(() => Promise.resolve(void (drives[2]!.state = 'offline')));
+  healWholeDrive.mockImplementationOnce(() => {
+    drives[2]!.state = 'offline';
+    return Promise.resolve(true);
+  });
   expect(await round()).toEqual(['2:b']);
   drives[2]!.state = 'online';
   expect(await round()).toEqual([]);
-  expect(healWholeDrive.mock.calls.map(([, slot]) => slot)).toEqual([1, 2]);
+  expect(set.isHealing(set.drives[2]!)).toBe(true);
 });
+
+it.each([
+  ['has not begun', [], [], []],
+  ['has buckets left', ['second'], ['first'], []],
+  ['is in its final check', [], ['first', 'second'], ['1:a']],
+])(
+  'an overflowed journal is cleared only if a check of every key is still to come: the rebuild %s',
+  async (_, queuedBuckets, healedBuckets, left) => {
+    const { set, miss, round } = journalOf();
+    const drive = set.drives[1]!;
+    const tracker = { ...trackerFile.freshTracker(set, 1, drive, clock), queuedBuckets, healedBuckets };
+    await trackerFile.writeTracker(drive, tracker);
+    set.setHealing(drive, true);
+    miss(1, ['a'], true);
+    expect(await round()).toEqual(left);
+    expect(await trackerFile.readTracker(drive)).toMatchObject({ queuedBuckets, healedBuckets });
+    // The rebuild finishes. A journal that was kept causes another.
+    set.setHealing(drive, false);
+    expect([await round(), set.isHealing(drive)]).toEqual([[], left.length > 0]);
+  },
+);
 
 it("the heal journal reports the longest journal on this server's drives, and the remaining time during a round", async () => {
   const { drives, miss, heal, journal, round } = journalOf(...keys(12));

@@ -59,7 +59,7 @@ describe('the journal', () => {
         if (path === 'broken') throw new StorageError('read-quorum', 'too few drives have it');
         await confirm([{ outcome: 'ok', drives: [] } as never], new Set());
       },
-      healWholeDrive: () => Promise.resolve(),
+      healWholeDrive: () => Promise.resolve(true),
     });
     const note = (path: string): Promise<void> => testSet.drives[0]!.noteMissed([2], { volume: BUCKET, path });
     const rounds = async (count: number): Promise<void> => {
