@@ -1,5 +1,6 @@
 // @module-tag long
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import {
   existsSync,
   mkdirSync,
@@ -16,7 +17,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openRescue, prepareFormats, scanDrives, type CopyResult } from '../../../src/cli/offline/rescue/index.js';
 import { ofFixture, unpackFixture, type Fixture, type FixtureVersion } from '../../support/fixtures/fixture.js';
+import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { updateMetadata } from '../../../src/engine/store/write/update-metadata.js';
+import { encodeFormatJson } from '../../../src/shared/format/index.js';
 import { BUCKET, content, TestSet } from '../../support/drives/test-set.js';
 import {
   scrambleDrives,
@@ -254,6 +257,32 @@ describe('a drive of another deployment among the drives', () => {
     await rescue.close();
     expect(report.objects.leftover).toBe(0);
     rmSync(into, { recursive: true });
+  });
+
+  it('has the versions of a deleted key with the same name reported as not saved, if all versions are copied', async () => {
+    await using own = await TestSet.begin(4);
+    await using stranger = await TestSet.begin(1);
+    const versioned = { versioning: 'enabled' } as const;
+    await own.put('key', content(10));
+    const { versionId } = await stranger.put('key', content(20), versioned);
+    await deleteObject(stranger.context, BUCKET, 'key', versioned);
+    for (const testSet of [own, stranger]) {
+      await testSet.idle();
+      const ids = testSet.paths.map(() => randomUUID());
+      const format = {
+        isSingle: ids.length === 1,
+        deploymentId: randomUUID(),
+        sets: [ids],
+        algorithm: 'SIPMOD+PARITY',
+      } as const;
+      for (const [slot, path] of testSet.paths.entries())
+        writeFileSync(join(path, '.minio.sys/format.json'), encodeFormatJson({ ...format, driveId: ids[slot]! }));
+    }
+    const save = (allVersions: boolean): Promise<CopyResult[]> =>
+      saveAll([...stranger.paths, ...own.paths], join(root, `namesake-${allVersions}`), { allVersions });
+    const copied = { outcome: 'copied', size: 10 };
+    expect(await save(false)).toMatchObject([copied]);
+    expect(await save(true)).toMatchObject([copied, { outcome: 'failed', versionId }]);
   });
 });
 

@@ -235,7 +235,7 @@ async function copyMarker(candidate: Candidate, options: CopyOptions): Promise<C
  * have the same key: the second object would overwrite the first in the target.
  */
 async function refuseNamesake(key: RescuedKey, options: CopyOptions): Promise<CopyResult[]> {
-  if (isDeleted(key)) return [];
+  if (!options.allVersions && isDeleted(key)) return [];
   const objects = objectsOf(key).filter((candidate) => !isLeftover(candidate));
   if (objects.length === 0) return unreadable(key);
   return Promise.all(
