@@ -64,7 +64,7 @@ it('rescue cp --dry-run reports the filtered objects that the real run saves', a
   expect(await saved('--dry-run')).toEqual([]);
 });
 
-it('rescue cp and ls report a key as lost, not as deleted, if it was written again after its deletion and that version is lost', async () => {
+it('rescue cp, ls and cat report a key as lost, not as deleted, if it was written again after its deletion and that version is lost', async () => {
   await using testSet = await TestSet.begin(4);
   const versioned = { versioning: 'enabled' } as const;
   for (const key of ['deleted', 'rewritten']) {
@@ -83,4 +83,8 @@ it('rescue cp and ls report a key as lost, not as deleted, if it was written aga
   expect(copied.code).toBe(1);
   const listed = await runMts(['rescue', 'ls', '--json', ...testSet.paths, BUCKET], {});
   expect(listed.objects).toMatchObject([{ key: 'rewritten', versionId, verdict: 'lost' }]);
+  for (const [key, message] of Object.entries({ deleted: 'was deleted', rewritten: 'is lost' })) {
+    const { code, stdout, stderr } = await runMts(['rescue', 'cat', ...testSet.paths, `${BUCKET}/${key}`], {});
+    expect([code, stdout, stderr]).toEqual([1, '', expect.stringContaining(`${key} ${message}`)]);
+  }
 });

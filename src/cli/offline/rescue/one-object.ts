@@ -5,8 +5,8 @@ import { explainDamage } from './scan.js';
 import type { Rescue } from './open.js';
 
 /**
- * Finds the version to read; without a version ID, the newest that can be read. Throws a StorageError with the code
- * object-not-found, version-not-found, delete-marker or read-quorum.
+ * Finds the version to read; without a version ID, the newest readable one since the key's last deletion. Throws a
+ * StorageError with the code object-not-found, version-not-found, delete-marker or read-quorum.
  */
 export async function findObject(
   { sets }: Rescue,
@@ -25,7 +25,9 @@ export async function findObject(
   // The given drives may come from several deployments. Prefer the deployment that most of them belong to.
   const ofMost = everywhere.filter(({ set }) => set.foreign === undefined);
   const wanted = ofMost.length > 0 ? ofMost : everywhere;
-  const chosen = wanted.find(({ salvaged: { good, needed } }) => good >= needed) ?? wanted[0];
+  const readable = wanted.find(({ salvaged: { good, needed } }) => good >= needed);
+  // Only an object can stand in for a lost version. Otherwise the newest version decides: deleted or lost.
+  const chosen = readable?.salvaged.version.kind === 'object' ? readable : wanted[0];
   const name = `${bucket}/${key}`;
   if (chosen === undefined) {
     const code = versionId === undefined ? 'object-not-found' : 'version-not-found';
