@@ -88,7 +88,7 @@ export class AdminCalls {
     const removal = readMessage(removeSchema, body);
     await this.#prepareRemoval(removal.all ? undefined : removal.sites);
     const failures = await this.service.changeMembership(async (context) =>
-      removeSites(context, await this.service.state(), removal, this.service.senders),
+      removeSites(context, await this.service.state(), removal),
     );
     await this.service.deliver();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.settle();

@@ -6,6 +6,7 @@ import type { Replication } from '../replication/index.js';
 import type { Store, Documents, GuardedChanges } from '../../engine/store/index.js';
 import type { DeletionLog } from './deletion-log.js';
 import type { Epochs } from './epochs.js';
+import type { MinioExport } from './identities/minio-export.js';
 import type { Outbox } from './outbox.js';
 import type { PeerClients } from './peer.js';
 import type { Standings } from './primary/standings.js';
@@ -45,6 +46,13 @@ export interface SiteContext extends SiteOptions {
   readonly epochs: Epochs;
   readonly deletions: DeletionLog;
   readonly problems: Problems;
+  readonly minioExport: MinioExport;
+  /** Throws unless this site may send changes to the peer, for example because one of the two was removed. */
+  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
+  /** Throws while this site, after a join or a restore from a backup, may hold versions that a peer has deleted. */
+  readonly requireCurrent: (deploymentId: string) => Promise<void>;
+  /** Starts sending this site's queued changes, and the check that new buckets have received the peers' versions. */
+  readonly changed: () => void;
   /** Aborts when the server closes. */
   readonly signal: AbortSignal;
 }

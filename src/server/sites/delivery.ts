@@ -39,11 +39,7 @@ class Channel extends Passes {
 export class Delivery {
   readonly #channels = new Map<string, Channel>();
 
-  /** @param requireCurrent throws while this site, after a restore or a join, may hold what a peer has deleted */
-  constructor(
-    private readonly context: SiteContext,
-    private readonly requireCurrent: (deploymentId: string) => Promise<void>,
-  ) {}
+  constructor(private readonly context: SiteContext) {}
 
   /** Sends what is pending. Waits a short time for the peers that are online; never rejects. */
   async run({ peers }: SiteState): Promise<void> {
@@ -118,7 +114,7 @@ export class Delivery {
 
   /** True if an entry was delivered. */
   async #sweep(state: SiteState, site: Site, category: Category, channel: Channel): Promise<boolean> {
-    const { outbox, clients, clock, log } = this.context;
+    const { outbox, clients, clock, log, requireAcceptable, requireCurrent } = this.context;
     const gone = new Set(channel.refusals.keys());
     let peer: Peer | undefined;
     let hasSent = false;
@@ -133,7 +129,7 @@ export class Delivery {
       await clients.removals.requireMembers(state, site);
       // MinIO cannot tell that this site was restored from a backup, or that this server runs on a copy of the site's
       // drives. So this site checks that itself before it sends.
-      if (!peer.isMts) await this.requireCurrent(site.deploymentID);
+      if (!peer.isMts) await requireAcceptable(site.deploymentID).then(() => requireCurrent(site.deploymentID));
       let entry: Entry | undefined;
       try {
         entry = await outbox.read(path);

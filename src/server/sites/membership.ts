@@ -18,7 +18,6 @@ import { RemovedSite, SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
 import { ownSubjects } from './primary/bring.js';
-import type { SenderChecks } from './senders.js';
 import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
 import type { Site, SiteState } from './state.js';
 import type { Held } from '../../engine/cluster/index.js';
@@ -374,7 +373,6 @@ export async function removeSites(
   context: Membership,
   state: SiteState,
   removal: SchemaOutput<typeof removeSchema>,
-  senders: SenderChecks,
 ): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
   const { clients, outbox, clock, deploymentId } = context;
   const removed = removedSites(state, removal);
@@ -382,7 +380,7 @@ export async function removeSites(
   const kept = state.sites.filter((site) => !removed.includes(site));
   const check = async (site: Site): Promise<Peer> => {
     const peer = await clients.connect(site);
-    await senders.requireAcceptable(site.deploymentID).catch((error: unknown) => {
+    await context.requireAcceptable(site.deploymentID).catch((error: unknown) => {
       // A peer that has missed its own removal still has to learn of it.
       if (!(error instanceof RemovedSite && error.site === site.name)) throw error;
     });

@@ -103,7 +103,7 @@ export class PeerCalls {
     const request = readMessage(changeRequestSchema, body);
     return this.service.primary.changes
       .accept(request)
-      .finally(() => 'bucket' in request.change && this.service.changed());
+      .finally(() => 'bucket' in request.change && this.service.context.changed());
   }
 
   async receiveHandover(who: Requester, body: Body): Promise<object> {

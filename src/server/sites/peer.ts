@@ -164,6 +164,9 @@ export interface Peer {
   readonly isSettled: boolean;
 }
 
+export const peerAmong = (peers: readonly Peer[], site: Site | undefined): Peer | undefined =>
+  peers.find((peer) => peer.site.deploymentID === site?.deploymentID);
+
 /**
  * A policy in the form that the peer stores with the same meaning. Throws policy-invalid if there is none.
  * @param bucket undefined for the policy of an identity

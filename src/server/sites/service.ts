@@ -12,6 +12,7 @@ import { Delivery, RETRY_MS } from './delivery.js';
 import { Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
 import { Exchange } from './exchange.js';
+import { MinioExport } from './identities/minio-export.js';
 import { linkBuckets } from './linking.js';
 import type { Membership } from './membership.js';
 import { PeerClients } from './peer.js';
@@ -64,21 +65,23 @@ export class SiteService {
       standings: new Standings(documents, () => recorder.state()),
       deletions: new DeletionLog(options),
       problems: new Problems(),
+      minioExport: new MinioExport(options),
+      requireAcceptable: (id) => this.senders.requireAcceptable(id),
+      requireCurrent: (id) => this.exchange.requireCurrent(id),
+      changed: () => {
+        this.wakeCatchUp();
+        this.deliver().catch(() => undefined);
+      },
     };
     this.exchange = new Exchange(this.context, () => this.healing.wake());
     this.senders = new SenderChecks(this.context, (site) => this.exchange.noticeRestore(site));
-    this.delivery = new Delivery(this.context, (id) => this.requireCurrent(id));
+    this.delivery = new Delivery(this.context);
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
     this.healing = new PeriodicTask(scheduleByTimers, HEAL_MS, () => this.#heal(), failed);
     this.retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, () => this.#retry(), failed);
     this.catchUp = new CatchUp(this.context);
-    this.primary = new PrimarySite(this.context, {
-      catchUp: this.catchUp,
-      requireAcceptable: (id) => this.senders.requireAcceptable(id),
-      requireCurrent: (id) => this.exchange.requireCurrent(id),
-      deliver: () => this.changed(),
-    });
+    this.primary = new PrimarySite(this.context, this.catchUp);
     const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
     this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
     this.#catchingUp.start();
@@ -108,12 +111,6 @@ export class SiteService {
 
   async warnings(state: SiteState): Promise<string[]> {
     return [...primaryWarnings(await this.primary.lastStatus()), ...(await waitWarnings(this.context, state))];
-  }
-
-  /** Starts the background work that is due after a bucket was created or deleted here. */
-  changed(): void {
-    this.wakeCatchUp();
-    this.deliver().catch(() => undefined);
   }
 
   /** Sends the changes that are queued for the peers. */

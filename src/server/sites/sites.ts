@@ -94,7 +94,7 @@ export class Sites implements SiteCalls {
   async changeBucket(request: BucketRequest): Promise<void> {
     const service = await this.service();
     await service.primary.changes.bucket(request);
-    service.changed();
+    service.context.changed();
   }
 
   async changeIdentities<T>(attempt: (write: SharedWriter) => Promise<T>): Promise<T> {

@@ -28,12 +28,8 @@ export interface BucketSource {
   readonly view: View;
   readonly peer: Peer;
   readonly scope: Scope;
-  /** Throws while this site, after a restore from a backup, may hold versions that the peer has deleted. */
-  readonly requireCurrent: () => Promise<void>;
   /** Runs after the bucket was created here. */
   readonly created: (bucket: string) => Promise<void>;
-  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
-  readonly deliver: () => void;
 }
 
 /** False if a listing of the peer shows nothing to copy. */
@@ -110,8 +106,8 @@ export async function copyLockedBucket(
     // Adopt the primary's record of deletions. After a change of primary, this site's own record could delete a bucket
     // that the new primary has kept.
     await outbox.replaceTombstone(subject, removals, lock);
-    if (isNew) return source.created(name).then(source.deliver);
-    if (isKept) source.deliver();
+    if (isNew) return source.created(name).then(context.changed);
+    if (isKept) context.changed();
   }
   const settings = await findBucket(store, name);
   if (settings === undefined || !isLive(remote)) return;
@@ -131,12 +127,11 @@ interface Listed {
  */
 async function applyDeletion(
   context: SiteContext,
-  source: BucketSource,
+  { view, peer }: BucketSource,
   { name, remote, removals }: Listed,
   lock: Held,
 ): Promise<boolean> {
   const { store, log } = context;
-  const { view, peer } = source;
   const settings = await findBucket(store, name);
   if (settings === undefined) return false;
   const own = bucketSiteState(name, settings);
@@ -146,7 +141,7 @@ async function applyDeletion(
   const isGone = !isLive(remote) || replaces(remoteIdentity(remote), own);
   if (!isGone && removal === undefined && (peer.isMts || !lostItsLock(settings, remote))) return false;
   if (!isLive(remote) && !peer.isMts) await requireMissing(peer, name);
-  await source.requireCurrent();
+  await context.requireCurrent(peer.site.deploymentID);
   if (removal?.isForced === true) await deleteReplicated(context, view.state, name, removal.by, lock);
   if ((await deleteIfEmpty(context, name, lock)) || (!isGone && removal === undefined)) return false;
   log.warn(

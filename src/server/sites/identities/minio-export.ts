@@ -4,7 +4,7 @@
  *
  * `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
-import { errorMessage, forEachParallel, inSlices, isRecord } from '../../../shared/base/index.js';
+import { errorMessage, forEachParallel, inSlices, isRecord, type Clock } from '../../../shared/base/index.js';
 import { loadIdentities, type ExportedEntry } from '../../../shared/client/index.js';
 import { BUILT_IN_DOCUMENTS, heldPolicy } from '../../../shared/policy/index.js';
 import {
@@ -12,13 +12,13 @@ import {
   pathOf,
   sessionPolicyIn,
   signToken,
-  tokenClaims,
-  type Claims,
   SITE_ACCESS_KEY,
+  tokenClaims,
   type Account,
+  type Changes,
+  type Claims,
   type Document,
 } from '../../iam/index.js';
-import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { SiteInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
@@ -40,7 +40,7 @@ export class MinioExport {
   readonly changedKeys = new Set<string>();
   #nextKey = 0;
 
-  constructor(private readonly context: SiteContext) {}
+  constructor(private readonly context: { readonly changes: Changes; readonly clock: Clock }) {}
 
   /** Throws if the export is incomplete. @param listed the site's policies in `metainfo` */
   async read(peer: Peer, listed: SiteInfo['Policies']): Promise<IdentityListing> {

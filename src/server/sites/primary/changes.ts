@@ -44,7 +44,6 @@ const STATE_ERRORS = [
 
 interface Tools {
   readonly following: Following;
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
   /** Resolves once this process has tried to reach its peers, of which one may have been promoted meanwhile. */
   readonly contacted: () => Promise<void>;
   /** Gives sites without a primary a short time to find one. */
@@ -82,7 +81,7 @@ export class ClientChanges {
     if (primary === view.state.self) return undefined;
     let result: Peer | string = `no response within ${CONTACT_MS / 1000} s`;
     const reaching = contact(context, view.state, primary).then(async (peer) => {
-      await tools.requireAcceptable(primary.deploymentID);
+      await context.requireAcceptable(primary.deploymentID);
       return peer;
     });
     await withLimit(

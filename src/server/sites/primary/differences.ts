@@ -6,9 +6,11 @@ import { remoteDocument } from '../buckets/documents.js';
 import { canonicalSetting, settingsIn } from '../buckets/settings.js';
 import type { SiteContext } from '../context.js';
 import { fieldsOf, isLoginRecord, isOrphan, labelOf, sshKeysIn, subjectAt, type Scope } from '../identities/shared.js';
+import { peerAmong, type Peer } from '../peer.js';
 import type { Site, SiteState } from '../state.js';
-import type { Snapshot } from './snapshots.js';
-import { bucketSubject } from './standing.js';
+import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
+import { bucketSubject, sourceOf } from './standing.js';
+import type { View } from './standings.js';
 
 const MISSING = 'missing';
 
@@ -79,4 +81,25 @@ export async function differencesOf(
       differences.push({ item, states: Object.fromEntries(states) });
   }
   return differences;
+}
+
+/**
+ * Compares this site with the mts sites that respond, and with a primary that runs MinIO or an old release. A site that
+ * is still joining is left out, because it adopts the others' state anyway.
+ */
+export async function currentDifferences(
+  context: SiteContext,
+  { state, standing }: View,
+  online: readonly Peer[],
+): Promise<ItemDifference[]> {
+  const source = peerAmong(online, sourceOf(state, standing));
+  const read = async (peer: Peer) => [peer.site, await peerSnapshot(context, peer)] as const;
+  const peers = online.filter(({ published }) => published?.isJoining === false);
+  if (peers.length + Number(!standing.isJoining) + Number(source !== undefined) < 2) return [];
+  const own = standing.isJoining ? [] : [[state.self, await ownSnapshot(context, state)] as const];
+  const ofMts = [...own, ...(await Promise.all(peers.map(read)))];
+  const all = source === undefined ? ofMts : [await read(source), ...ofMts];
+  if (source?.product !== 'minio') return differencesOf(context, state, all, 'all');
+  const shared = await differencesOf(context, state, all, 'shared');
+  return shared.concat(await differencesOf(context, state, ofMts, 'extras'));
 }

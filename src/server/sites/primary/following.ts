@@ -10,7 +10,6 @@ import { restoreAfterJoin } from '../buckets/join-record.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import { copyIdentities } from '../identities/copy.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { sharedIdentities, type Scope } from '../identities/shared.js';
 import { Passes } from '../passes.js';
 import type { Peer } from '../peer.js';
@@ -29,16 +28,6 @@ const MINIO_READ_MS = 30_000;
 const FAILURE_PAUSE_MS = 10_000;
 /** The deletion of a large bucket continues in the background, so that it delays no revocation. */
 const BUCKETS_WAIT_MS = 4000;
-
-export interface FollowingTools {
-  readonly minio: MinioExport;
-  /** Throws unless this site may exchange changes with the peer. */
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
-  readonly requireCurrent: (deploymentId: string) => Promise<void>;
-  readonly catchUp: CatchUp;
-  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
-  readonly deliver: () => void;
-}
 
 /** The state of copying from one site. */
 class Lane {
@@ -60,7 +49,7 @@ export class Following {
 
   constructor(
     private readonly context: SiteContext,
-    private readonly tools: FollowingTools,
+    private readonly catchUp: CatchUp,
   ) {
     this.#gate = new CopyGate(context);
   }
@@ -91,12 +80,11 @@ export class Following {
 
   /** For the copy of a single bucket, which a client or MinIO waits for. */
   sourceOf(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
-    const { requireCurrent, catchUp, deliver } = this.tools;
     const created = async (bucket: string): Promise<void> => {
       this.#lanes.leader.readsAll = true;
-      await catchUp.checkBriefly(view.state, bucket);
+      await this.catchUp.checkBriefly(view.state, bucket);
     };
-    return { view, peer, scope, created, deliver, requireCurrent: () => requireCurrent(peer.site.deploymentID) };
+    return { view, peer, scope, created };
   }
 
   #run(name: 'primary' | 'leader'): Promise<void> {
@@ -158,7 +146,7 @@ export class Following {
   }
 
   async #copy(name: 'primary' | 'leader', lane: Lane, start: View, peer: Peer): Promise<void> {
-    const { context, tools } = this;
+    const { context } = this;
     const { standings, changes, problems, clock } = context;
     const scope: Scope = name === 'leader' ? 'extras' : scopeOf(peer);
     const isFollowed = start.standing.followed === start.standing.term.number;
@@ -173,7 +161,7 @@ export class Following {
     lane.readsAll = false;
     const again = (): void => void (lane.readsAll ||= readsAll);
     try {
-      const theirs = await peerSnapshot(peer, tools.minio, readsAll ? -1 : copied);
+      const theirs = await peerSnapshot(context, peer, readsAll ? -1 : copied);
       if (theirs.term !== undefined && theirs.term !== term.id) throw new SiteError('It is in another term');
       if (!(await this.#gate.mayCopy(view, peer, theirs, scope))) return again();
       if (name === 'primary' && !isFollowed && (await this.#send(await standings.view(), peer))) {
@@ -189,7 +177,7 @@ export class Following {
         hasSameOrigin,
         unaware,
       });
-      if (unaware.length > 0) tools.deliver();
+      if (unaware.length > 0) context.changed();
       if (!isComplete || lane.buckets !== undefined) again();
       const finish = async (): Promise<void> => {
         await this.#copyBuckets(this.sourceOf(view, peer, scope), theirs);
@@ -222,14 +210,14 @@ export class Following {
    * a join, and the accounts that were disabled only here. Returns true if there were any.
    */
   async #send(view: View, peer: Peer): Promise<boolean> {
-    const { context, tools } = this;
+    const { context } = this;
     const { standings, changes, problems } = context;
     const { held, brings } = view.standing;
     if (held.length === 0 && brings === undefined) return false;
-    await tools.requireAcceptable(peer.site.deploymentID);
+    await context.requireAcceptable(peer.site.deploymentID);
     const to = new Forwarder(context, view, peer);
     if (brings !== undefined) {
-      if (brings.length > 0) await bring(context, to, await peerSnapshot(peer, tools.minio), brings);
+      if (brings.length > 0) await bring(context, to, await peerSnapshot(context, peer), brings);
       await standings.update((now) => ({ ...now, brings: undefined }));
     }
     for (const path of held)

@@ -6,19 +6,19 @@
  */
 import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
 import type { PrimaryStatus } from '../../../shared/client/index.js';
+import type { CatchUp } from '../buckets/catch-up.js';
 import { copyBucket } from '../buckets/copy.js';
 import { findBucket } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
-import { MinioExport } from '../identities/minio-export.js';
 import type { Hint } from '../messages.js';
 import type { BucketRemoval } from '../outbox.js';
 import { Passes, PEER_WAITS_MS } from '../passes.js';
 import type { Peer } from '../peer.js';
 import type { Site, SiteState } from '../state.js';
 import { ClientChanges } from './changes.js';
-import { Following, type FollowingTools } from './following.js';
+import { Following } from './following.js';
 import { Promotion } from './promotion.js';
-import { primaryStatus, withLists } from './report.js';
+import { detailedStatus, primaryStatus } from './report.js';
 import { rolesOf, type Standing } from './standing.js';
 import { contact, survey, type Survey } from './watch.js';
 
@@ -48,7 +48,6 @@ export class PrimarySite {
   readonly changes: ClientChanges;
   readonly promotion: Promotion;
   readonly #following: Following;
-  readonly #minio: MinioExport;
   readonly #links = new Map<string, Link>();
   readonly #terms = new Passes();
   #contacted: Promise<void> | undefined;
@@ -60,13 +59,11 @@ export class PrimarySite {
 
   constructor(
     private readonly context: SiteContext,
-    tools: Omit<FollowingTools, 'minio'>,
+    catchUp: CatchUp,
   ) {
-    const minio = (this.#minio = new MinioExport(context));
-    const following = (this.#following = new Following(context, { ...tools, minio }));
-    this.promotion = new Promotion(context, { ...tools, minio, following });
+    const following = (this.#following = new Following(context, catchUp));
+    this.promotion = new Promotion(context, following);
     this.changes = new ClientChanges(context, {
-      ...tools,
       following,
       contacted: () =>
         (this.#contacted ??= withLimit(
@@ -198,7 +195,7 @@ export class PrimarySite {
   /** A message of MinIO or of an old release about an identity. @param accessKey the key that it names, if any */
   async receiveIdentityHint(state: SiteState, accessKey?: string): Promise<void> {
     const following = this.#following;
-    if (accessKey !== undefined) this.#minio.changedKeys.add(accessKey);
+    if (accessKey !== undefined) this.context.minioExport.changedKeys.add(accessKey);
     this.#readsAgain ||= state.peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
     const round = following.run({ readsAll: true });
     // Do not wait while this site is sending a change to MinIO. MinIO echoes the change here before it responds, and
@@ -262,11 +259,7 @@ export class PrimarySite {
   async status({ hasLists }: { readonly hasLists: boolean }): Promise<PrimaryStatus> {
     const { context } = this;
     const found = await survey(context, (await context.standings.view()).state);
-    const view = await context.standings.view();
-    const status = primaryStatus(context, view, found);
-    return hasLists
-      ? withLists(context, view, found, status, () => this.promotion.differences(view, found.online))
-      : status;
+    return (hasLists ? detailedStatus : primaryStatus)(context, await context.standings.view(), found);
   }
 
   /** Goes by the last polls, so that an offline site does not delay the caller. */

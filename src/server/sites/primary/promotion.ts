@@ -8,18 +8,17 @@
  */
 import { randomUUID } from 'node:crypto';
 import { plural, shell } from '../../../shared/base/index.js';
-import type { PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
+import type { PromotionPlan } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { readMessage, handoverReplySchema, type Handover } from '../messages.js';
-import type { Peer } from '../peer.js';
+import { peerAmong, type Peer } from '../peer.js';
 import type { Site } from '../state.js';
 import { bring, ownSubjects } from './bring.js';
-import { differencesOf } from './differences.js';
+import { currentDifferences } from './differences.js';
 import type { Following } from './following.js';
 import { Forwarder } from './forward.js';
-import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
+import { peerSnapshot } from './snapshots.js';
 import { contains, inTerm, leaderOf, leading, rolesOf, sourceOf, type Standing, type Term } from './standing.js';
 import type { View } from './standings.js';
 import { forgetUnsentChanges, hasUnsentChanges } from './upgrade.js';
@@ -34,51 +33,17 @@ interface Situation extends View, Survey {
   readonly source: Site | undefined;
 }
 
-interface Tools {
-  readonly minio: MinioExport;
-  readonly following: Following;
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
-}
-
-const isSite =
-  (site: Site | undefined) =>
-  (peer: Peer): boolean =>
-    peer.site.deploymentID === site?.deploymentID;
-
 export class Promotion {
   #differedMs = -Infinity;
 
   constructor(
     private readonly context: SiteContext,
-    private readonly tools: Tools,
+    private readonly following: Following,
   ) {}
-
-  /**
-   * The differences between the sites that respond. A joining site is left out, because it adopts the others' state
-   * anyway.
-   */
-  async differences({ state, standing }: View, online: readonly Peer[]): Promise<ItemDifference[]> {
-    const { context } = this;
-    const source = online.find(isSite(sourceOf(state, standing)));
-    const read = async (peer: Peer): Promise<readonly [Site, Snapshot]> => [
-      peer.site,
-      await peerSnapshot(peer, this.tools.minio),
-    ];
-    const peers = online.filter(({ published }) => published?.isJoining === false);
-    if (peers.length + Number(!standing.isJoining) + Number(source !== undefined) < 2) return [];
-    const own = standing.isJoining ? [] : [[state.self, await ownSnapshot(context, state)] as const];
-    const ofMts = [...own, ...(await Promise.all(peers.map(read)))];
-    const all = source === undefined ? ofMts : [await read(source), ...ofMts];
-    if (source?.product !== 'minio') return differencesOf(context, state, all, 'all');
-    return [
-      ...(await differencesOf(context, state, all, 'shared')),
-      ...(await differencesOf(context, state, ofMts, 'extras')),
-    ];
-  }
 
   /** Begins a term if the sites have no primary, if it is this site's turn, and if nothing can be lost. */
   async continueIfEqual(): Promise<void> {
-    const { context, tools } = this;
+    const { context } = this;
     const { standings, clock, deploymentId, log } = context;
     const isOpen = ({ state, standing }: View): boolean =>
       ['unsettled', 'differs'].includes(rolesOf(state, standing).stop ?? '');
@@ -86,7 +51,7 @@ export class Promotion {
     await this.#exclusively(async (situation) => {
       const { state, standing, online, source } = situation;
       if (!isOpen(situation) || candidateOf(situation) !== deploymentId) return;
-      const primary = online.find(isSite(source));
+      const primary = peerAmong(online, source);
       const isUnknown = (site: Site): boolean => standing.peers[site.deploymentID] === undefined;
       if ((source !== undefined && primary === undefined) || state.peers.some(isUnknown)) return;
       if (
@@ -95,8 +60,8 @@ export class Promotion {
         standing.newcomers.includes(primary.site.deploymentID) &&
         standing.doubt === undefined
       ) {
-        await tools.requireAcceptable(primary.site.deploymentID);
-        const theirs = await peerSnapshot(primary, tools.minio);
+        await context.requireAcceptable(primary.site.deploymentID);
+        const theirs = await peerSnapshot(context, primary);
         await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
         return this.#begin(situation, { equal: state.sites.map(({ deploymentID }) => deploymentID) });
       }
@@ -110,7 +75,7 @@ export class Promotion {
       )
         return this.#begin(situation, { equal: [] });
       if (offlineFollowers(situation).length > 0) return;
-      const differences = await this.differences(situation, online);
+      const differences = await currentDifferences(context, situation, online);
       if (differences.length === 0) return this.#begin(situation, { equal: comparedSites(situation) });
       if (this.#differedMs === -Infinity)
         log.error(
@@ -129,7 +94,7 @@ export class Promotion {
     readonly isDryRun: boolean;
   }): Promise<PromotionPlan> {
     for (let attempt = 1; ; attempt++) {
-      await this.tools.following.waitFor(this.tools.following.run(), 5000);
+      await this.following.waitFor(this.following.run(), 5000);
       const plan = await this.#exclusively((situation) => this.#promote(situation, isForced, isDryRun));
       if (plan !== undefined) return plan;
       if (attempt === HANDOVER_ATTEMPTS)
@@ -144,7 +109,7 @@ export class Promotion {
     const { state, standing, online, source } = situation;
     const { self } = state;
     const roles = rolesOf(state, standing);
-    const leader = roles.stop === undefined ? online.find(isSite(roles.leader)) : undefined;
+    const leader = roles.stop === undefined ? peerAmong(online, roles.leader) : undefined;
     const isLeader = roles.stop === undefined && roles.leader === self;
     if (source !== undefined)
       refuseBesideSource(situation, source, (isLeader || leader !== undefined) && !standing.isJoining);
@@ -155,7 +120,8 @@ export class Promotion {
         ? { ...plan, offline: [], differences: [] }
         : undefined;
     const offline = offlineFollowers(situation).map(({ name }) => name);
-    const differences = await this.differences({ state, standing: { ...standing, isJoining: false } }, online);
+    const asMember = { state, standing: { ...standing, isJoining: false } };
+    const differences = await currentDifferences(this.context, asMember, online);
     const needsForce = offline.length + differences.length > 0;
     if (needsForce && !isForced && !isDryRun)
       throw new SiteError(
@@ -262,7 +228,7 @@ const comparedSites = ({ state, online }: Situation): string[] =>
 /** The mts site that should begin the next term: the current leader, or else the first by name that is not joining. */
 function candidateOf({ state, standing, online }: Situation): string | undefined {
   const isJoining = (site: Site): boolean =>
-    (site === state.self ? standing : online.find(isSite(site))?.published)?.isJoining === true;
+    (site === state.self ? standing : peerAmong(online, site)?.published)?.isJoining === true;
   const able = state.sites.filter(
     (site) => site === state.self || standing.peers[site.deploymentID]?.product === 'mts',
   );
@@ -278,7 +244,7 @@ function refuseBesideSource({ state, standing, online }: Situation, source: Site
     throw new SiteError(
       `The site ${source.name} runs a release of mts that cannot follow a primary. Upgrade it, or run "${removal}"`,
     );
-  if (isWorking || !online.some(isSite(source)))
+  if (isWorking || peerAmong(online, source) === undefined)
     throw new SiteError(
       `The site ${source.name} runs MinIO, so it is the primary while it is a member. To replace it, run "${removal}"`,
     );

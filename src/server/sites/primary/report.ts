@@ -7,11 +7,12 @@
  * overwrote it.
  */
 import { errorMessage, plural, shell } from '../../../shared/base/index.js';
-import type { FollowerStatus, PrimaryStatus, ItemDifference } from '../../../shared/client/index.js';
+import type { FollowerStatus, PrimaryStatus } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { publishedStanding } from '../metainfo.js';
-import type { Peer } from '../peer.js';
+import { peerAmong } from '../peer.js';
 import type { Site } from '../state.js';
+import { currentDifferences } from './differences.js';
 import { joiningProblem, offlineProblem, problemText, stopProblem } from './refusal.js';
 import { rolesOf, sourceOf, type Published } from './standing.js';
 import type { View } from './standings.js';
@@ -23,11 +24,10 @@ const clearCommand = (site: string): string => shell`mts admin replicate update 
 export function primaryStatus(context: SiteContext, view: View, { online, offline }: Survey): PrimaryStatus {
   const { state, standing } = view;
   const roles = rolesOf(state, standing);
-  const peerOf = (site: Site): Peer | undefined => online.find((peer) => peer.site.deploymentID === site.deploymentID);
   const failureOf = (site: Site): string | undefined =>
     [...offline].find(([one]) => one.deploymentID === site.deploymentID)?.[1];
   const shownBy = (site: Site): Published | undefined =>
-    site === state.self ? publishedStanding(context, standing) : peerOf(site)?.published;
+    site === state.self ? publishedStanding(context, standing) : peerAmong(online, site)?.published;
   const copiedBy = (site: Site): number => {
     const shown = shownBy(site);
     if (shown === undefined) return standing.peers[site.deploymentID]?.copied ?? -1;
@@ -85,30 +85,20 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
   };
 }
 
-/**
- * Adds the lists of differences and saved changes. @param compare gives the differences between the sites that respond
- */
-export async function withLists(
-  { standings }: SiteContext,
-  { state }: View,
-  { online }: Survey,
-  status: PrimaryStatus,
-  compare: () => Promise<readonly ItemDifference[]>,
-): Promise<PrimaryStatus> {
+/** Like `primaryStatus`, but reads the saved changes of each site, and compares the sites if they have no primary. */
+export async function detailedStatus(context: SiteContext, view: View, found: Survey): Promise<PrimaryStatus> {
+  const status = primaryStatus(context, view, found);
   const { problem } = status;
   const saved = await Promise.all(
     status.saved.map(async (one) => {
-      const peer = online.find(({ site }) => site.name === one.site);
-      const read =
-        one.site === state.self.name
-          ? standings.saved()
-          : peer?.client.info(peer.site, { 'mts-saved': 'true' }).then((info) => info.mtsSaved);
-      return { ...one, changes: (await read) ?? [] };
+      if (one.site === view.state.self.name) return { ...one, changes: await context.standings.saved() };
+      const peer = found.online.find(({ site }) => site.name === one.site);
+      return { ...one, changes: (await peer?.client.info(peer.site, { 'mts-saved': 'true' }))?.mtsSaved ?? [] };
     }),
   );
   if (problem === undefined || status.name !== '') return { ...status, saved };
   try {
-    const differences = await compare();
+    const differences = await currentDifferences(context, view, found.online);
     const kind = problem.kind === 'unsettled' && differences.length > 0 ? 'differs' : problem.kind;
     return { ...status, problem: { ...problem, kind }, differences, saved };
   } catch (error) {

@@ -7,7 +7,6 @@ import { inSlices } from '../../../shared/base/index.js';
 import type { Document } from '../../iam/index.js';
 import { isLive } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { sharedAt, sharedIdentities, type IdentityListing } from '../identities/shared.js';
 import { readMessage, siteInfoSchema, snapshotSchema, type BucketInfo, type SiteInfo } from '../messages.js';
 import { metainfo } from '../metainfo.js';
@@ -64,12 +63,12 @@ export async function ownSnapshot(context: SiteContext, state: SiteState): Promi
 }
 
 /** Throws unless the read is complete. @param since only the leader can leave out the changes up to this counter */
-export async function peerSnapshot(peer: Peer, minio: MinioExport, since = -1): Promise<Snapshot> {
+export async function peerSnapshot({ minioExport }: SiteContext, peer: Peer, since = -1): Promise<Snapshot> {
   const { client, site } = peer;
   if (peer.product !== 'mts') {
     // Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds.
     const info = await client.info(site, { buckets: 'true', policies: 'true' });
-    return { identities: await minio.read(peer, info.Policies), buckets: liveBuckets(info) };
+    return { identities: await minioExport.read(peer, info.Policies), buckets: liveBuckets(info) };
   }
   const options = { query: { since: String(since) }, timeoutMs: 300_000 };
   const { term, runs, subjects, ...sent } = readMessage(
