@@ -15,7 +15,7 @@ import { metainfo, type InfoQuery } from './metainfo.js';
 import { rolesOf } from './primary/standing.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import type { SiteService } from './service.js';
-import type { Site } from './state.js';
+import { findSite, type Site } from './state.js';
 import { siteStatus } from './status.js';
 
 /** How long `add` waits for the first synchronization, which continues afterwards. */
@@ -145,9 +145,7 @@ export class AdminCalls {
   }
 
   async resyncProgress(deploymentId: string): Promise<object | undefined> {
-    const peer = (await this.service.context.recorder.state())?.peers.find(
-      (site) => site.deploymentID === deploymentId,
-    );
+    const peer = findSite((await this.service.context.recorder.state())?.peers, deploymentId);
     return peer && resyncProgress(this.service.context, peer);
   }
 }

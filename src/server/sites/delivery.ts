@@ -13,7 +13,7 @@ import { CATEGORIES, type Entry, type Category } from './outbox.js';
 import { Passes, PEER_WAITS_MS } from './passes.js';
 import type { Peer } from './peer.js';
 import { isDeliverable } from './primary/upgrade.js';
-import type { Site, SiteState } from './state.js';
+import { findSite, type Site, type SiteState } from './state.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
@@ -94,7 +94,7 @@ export class Delivery {
         for (let hasSent = true; hasSent;) {
           signal.throwIfAborted();
           const state = await recorder.state();
-          site = state?.peers.find(({ deploymentID }) => deploymentID === id);
+          site = findSite(state?.peers, id);
           if (state === undefined || site === undefined) return;
           hasSent = await this.#sweep(state, site, category, channel);
         }
@@ -170,17 +170,12 @@ export class Delivery {
     await outbox.settle(peer.site, entry);
   }
 
-  async #sendSite({ sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
+  async #sendSite({ self, sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
     if (peer.isAhead) throw new Error('the list of sites may be outdated here');
-    const hasId = ({ deploymentID }: Site): boolean => deploymentID === id;
-    const [site, stale] = [sites.find(hasId), peer.state.peers.find(hasId)];
+    const [site, stale] = [findSite(sites, id), findSite(peer.state.peers, id)];
     if (site !== undefined) await peer.client.put('peer/edit', site);
     else if (stale !== undefined)
-      await peer.client.put('peer/remove', {
-        requestingDepID: this.context.deploymentId,
-        sites: [stale.name],
-        all: false,
-      });
+      await peer.client.put('peer/remove', { requestingDepID: self.deploymentID, sites: [stale.name], all: false });
   }
 }
 

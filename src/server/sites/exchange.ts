@@ -13,7 +13,7 @@ import { STEPS } from './exchange-steps.js';
 import { adoptSites } from './membership.js';
 import { checkpointReplySchema, readMessage, type Checkpoint } from './messages.js';
 import type { Peer } from './peer.js';
-import { timeMs, type Site, type SiteState } from './state.js';
+import { findSite, timeMs, type Site, type SiteState } from './state.js';
 import { laterSites } from './witnesses.js';
 
 const LOCK_WAIT_MS = 200;
@@ -132,7 +132,7 @@ export class Exchange {
 
   async #checkCurrent(deploymentId: string): Promise<void> {
     const { recorder, clients } = this.context;
-    const site = (await recorder.state())?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    const site = findSite((await recorder.state())?.peers, deploymentId);
     if (site === undefined) return;
     const peer = await clients.connect(site);
     await this.#askLaterSites(peer);

@@ -18,7 +18,17 @@ import { RemovedSite, SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
 import { ownSubjects } from './primary/bring.js';
-import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
+import {
+  encodeState,
+  findSite,
+  idsOf,
+  sitesExcept,
+  sortedSites,
+  stateOf,
+  timeMs,
+  wireSites,
+  wireTime,
+} from './state.js';
 import type { Site, SiteState } from './state.js';
 import type { Held } from '../../engine/cluster/index.js';
 
@@ -35,21 +45,16 @@ export interface PreparedJoin {
 
 type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
 
-const hasId =
-  (id: string) =>
-  ({ deploymentID }: Pick<Site, 'deploymentID'>): boolean =>
-    deploymentID === id;
-
-/** Returns the new peers. Undoes the join if a site refuses. */
-export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
+/** Has the new sites join, then tells the members. Undoes the join if a site refuses. */
+export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<void> {
   const { recorder, clients, deploymentId, clock } = context;
   const { candidates } = prepared;
   const before = await recorder.state();
-  const added = candidates.filter(({ deploymentID: id }) => id !== deploymentId && !before?.sites.some(hasId(id)));
+  const added = candidates.filter(({ deploymentID: id }) => id !== deploymentId && !findSite(before?.sites, id));
   const sites = candidates.map(({ name, endpoint, deploymentID }): Site => ({
     sync: '',
     defaultbandwidth: { bandwidthLimitPerBucket: 0, set: false, updatedAt: wireTime(0) },
-    ...before?.sites.find(hasId(deploymentID)),
+    ...findSite(before?.sites, deploymentID),
     endpoint,
     name,
     deploymentID,
@@ -72,7 +77,7 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
   };
   const joined: Candidate[] = [];
   try {
-    for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
+    for (const site of [...added, ...candidates.filter((one) => findSite(before?.peers, one.deploymentID))]) {
       await clients.using(site, async (client) => {
         // Delete the service account of an earlier membership first, because MinIO would keep its old secret key.
         if (added.includes(site))
@@ -91,7 +96,6 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
   }
   if (before === undefined) await enterGroup(context, prepared.first);
   await saveSites(context, before, sites, updatedMs, { wasMember });
-  return sites.filter(({ deploymentID }) => added.some(hasId(deploymentID)));
 }
 
 function ignoreNotFound(error: unknown): void {
@@ -171,7 +175,7 @@ export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }
 /** Keeps each peer's synchronous mode and bandwidth limit from `before`, because every site sets those for itself. */
 function withOwnSettings(sites: readonly Site[], before: SiteState | undefined): Site[] {
   return sites.map((site) => {
-    const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
+    const { sync, defaultbandwidth } = findSite(before?.sites, site.deploymentID) ?? site;
     return { ...site, sync, defaultbandwidth };
   });
 }
@@ -186,9 +190,7 @@ export async function saveSites(
 ): Promise<void> {
   const { documents, outbox, standings, epochs, deploymentId, lock } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
-  const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
-    some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
-  const [added, removed] = [lacking(after, before), lacking(before, after)];
+  const [added, removed] = [sitesExcept(after?.peers, before?.peers), sitesExcept(before?.peers, after?.peers)];
   // If MinIO or an earlier release recorded no time for a peer's join, use the time of the last membership change.
   for (const site of after?.peers ?? [])
     if (before !== undefined && !added.includes(site) && (await epochs.of(site)).joinedMs === undefined)
@@ -197,15 +199,12 @@ export async function saveSites(
     await outbox.clear(site, lock);
     await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
   }
-  const [addedIds, changedIds] = [added, [...added, ...removed]].map((some) =>
-    some.map(({ deploymentID }) => deploymentID),
-  );
-  if (after !== undefined && added.length + removed.length > 0)
+  const changed = [...added, ...removed];
+  if (after !== undefined && changed.length > 0)
     await standings.update((now) => ({
       ...now,
-      newcomers:
-        now.term.source !== '' || now.isJoining || isAdopted ? now.newcomers : now.newcomers.concat(addedIds ?? []),
-      peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => changedIds?.includes(id) !== true)),
+      newcomers: now.newcomers.concat(now.term.source !== '' || now.isJoining || isAdopted ? [] : idsOf(added)),
+      peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => !findSite(changed, id))),
     }));
   // Compare all versions with the remaining peers: a removed site may have sent a version to only some of them.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
@@ -219,11 +218,7 @@ export async function saveSites(
   if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
   for (const site of removed) {
     await outbox.clear(site, lock);
-    const parting = sites.some(hasId(deploymentId))
-      ? 'stayed'
-      : sites.some(hasId(site.deploymentID))
-        ? 'left'
-        : undefined;
+    const parting = findSite(sites, deploymentId) ? 'stayed' : findSite(sites, site.deploymentID) && 'left';
     await epochs.begin(site, [], { steps: [], parting });
   }
 }
@@ -258,7 +253,7 @@ export async function editSite(
   expiry: boolean | undefined,
 ): Promise<string[]> {
   const { clients, recorder, outbox, clock } = context;
-  const before = state.sites.find(hasId(edit.deploymentID));
+  const before = findSite(state.sites, edit.deploymentID);
   const { sync, defaultbandwidth: bandwidth } = edit;
   const endpoint = edit.endpoint && new URL(edit.endpoint).origin;
   const changes = [
@@ -320,7 +315,7 @@ export function notifiedRemovals(
   removal: SchemaOutput<typeof removeSchema>,
 ): readonly Site[] {
   const { removals } = context.clients;
-  const sender = state.peers.find(hasId(removal.requestingDepID));
+  const sender = findSite(state.peers, removal.requestingDepID);
   if (sender === undefined && removal.requestingDepID !== '')
     throw new SiteError('The requesting site is not a peer of this one');
   const named = removedSites(state, removal);

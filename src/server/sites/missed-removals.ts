@@ -9,7 +9,7 @@
 import { withLimit, type Clock } from '../../shared/base/index.js';
 import { RemovedSite } from './errors.js';
 import type { SiteInfo } from './messages.js';
-import { timeMs, type Site, type SiteState } from './state.js';
+import { sitesExcept, timeMs, type Site, type SiteState } from './state.js';
 
 /** MinIO's list is requested again after this time. An mts site repeats a removal, so its list needs no polling. */
 const FRESH_MS = 2000;
@@ -85,7 +85,7 @@ export class MissedRemovals {
     const hadJoined = async (site: Site): Promise<boolean> =>
       site === own.self || ((await this.peers.joinedMs(site)) ?? own.updatedMs) <= listMs;
     const removed: string[] = [];
-    for (const site of own.sites.filter((one) => peers.every(({ deploymentID }) => deploymentID !== one.deploymentID)))
+    for (const site of sitesExcept(own.sites, peers))
       if ((await hadJoined(site)) && (await hadJoined(peer))) removed.push(site.deploymentID);
     return removed;
   }
@@ -107,7 +107,7 @@ export class MissedRemovals {
 
   /** True if a peer besides `other` runs MinIO, and so may have made a removal that it does not repeat. */
   async hasThirdMinio(state: SiteState, other: Site): Promise<boolean> {
-    return (await this.#minios(state.peers)).some(({ deploymentID }) => deploymentID !== other.deploymentID);
+    return (await this.#minios(sitesExcept(state.peers, [other]))).length > 0;
   }
 
   /**

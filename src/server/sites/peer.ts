@@ -15,7 +15,7 @@ import { readMessage, siteInfoSchema, siteListSchema, type SiteInfo } from './me
 import { MissedRemovals } from './missed-removals.js';
 import type { Product, Published } from './primary/standing.js';
 import type { SiteRecorder } from './recorder.js';
-import type { Site } from './state.js';
+import { findSite, sitesExcept, type Site } from './state.js';
 
 const CALL_TIMEOUT_MS = 30_000;
 /** A site that does not respond to a trivial call within this time is offline. */
@@ -235,7 +235,7 @@ export class PeerClients {
       this.#readState(site, client),
     );
     const { mtsEpochs, mts: isMts, mtsStanding: published } = info;
-    const self = state.peers.find(({ deploymentID }) => deploymentID === this.deploymentId);
+    const self = findSite(state.peers, this.deploymentId);
     if (self === undefined) throw new SiteError(REMOVED_BY_PEER);
     const epoch = mtsEpochs.get(this.deploymentId);
     if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(site.name);
@@ -272,8 +272,7 @@ export class PeerClients {
 
   /** The peers that respond, optionally except one. A peer that another one has removed counts as offline. */
   async others(peers: readonly Site[], except?: Site): Promise<Peer[]> {
-    const sites = peers.filter(({ deploymentID }) => deploymentID !== except?.deploymentID);
-    const results = await Promise.allSettled(sites.map((site) => this.connect(site)));
+    const results = await Promise.allSettled(sitesExcept(peers, except && [except]).map((site) => this.connect(site)));
     const state = await this.recorder.state();
     return results
       .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))

@@ -8,7 +8,7 @@ import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
 import { OutdatedSite, RemovedSite, SiteError } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
-import { OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
+import { findSite, OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
 import { unshared } from '../../engine/cluster/index.js';
 
 /** How soon a node notices that another node has removed a site. */
@@ -72,7 +72,7 @@ export class SenderChecks {
     const { clients, recorder, replication, clock } = this.context;
     const check = async (): Promise<void> => {
       const state = await recorder.state();
-      const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+      const site = findSite(state?.peers, deploymentId);
       // The ID belongs to no peer: a bucket keeps its rule for a moment after a site is removed. If this deployment
       // never joined, the rule is a user's own, with an ID that only looks like a site's.
       if (site === undefined && recorder.hasEverJoined)

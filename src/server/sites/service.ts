@@ -21,7 +21,7 @@ import { primaryWarnings } from './primary/report.js';
 import { Standings } from './primary/standings.js';
 import { Problems } from './problems.js';
 import { SenderChecks } from './senders.js';
-import type { Site, SiteState } from './state.js';
+import { findSite, type Site, type SiteState } from './state.js';
 import { waitWarnings } from './waits.js';
 import { requireCurrentTags } from './witnesses.js';
 
@@ -140,7 +140,7 @@ export class SiteService {
   }
 
   async peer(deploymentId: string): Promise<Site> {
-    const peer = (await this.state()).peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    const peer = findSite((await this.state()).peers, deploymentId);
     if (peer !== undefined) return peer;
     throw new SiteError(`No peer site has the deployment ID ${JSON.stringify(deploymentId.slice(0, 64))}`);
   }

@@ -97,6 +97,15 @@ export interface SiteState {
   readonly updatedMs: number;
 }
 
+export const findSite = (sites: readonly Site[] | undefined, deploymentId: string): Site | undefined =>
+  sites?.find(({ deploymentID }) => deploymentID === deploymentId);
+
+export const idsOf = (sites: readonly Site[]): string[] => sites.map(({ deploymentID }) => deploymentID);
+
+/** The `sites` that are not among `others`, compared by deployment ID. */
+export const sitesExcept = (sites: readonly Site[] = [], others: readonly Site[] = []): Site[] =>
+  sites.filter(({ deploymentID }) => findSite(others, deploymentID) === undefined);
+
 export const replicatesExpiry = ({ sites }: SiteState): boolean => sites.some((site) => site['replicate-ilm-expiry']);
 
 const stateSchema = defineSchema((v) =>
@@ -107,7 +116,7 @@ const stateSchema = defineSchema((v) =>
 );
 
 export function stateOf(sites: readonly Site[], deploymentId: string, updatedMs: number): SiteState | undefined {
-  const self = sites.find((site) => site.deploymentID === deploymentId);
+  const self = findSite(sites, deploymentId);
   const peers = sites.filter((site) => site !== self);
   return self === undefined || peers.length === 0 ? undefined : { self, sites, peers, updatedMs };
 }
@@ -117,7 +126,7 @@ export function decodeState(bytes: Uint8Array | undefined, deploymentId: string)
   if (bytes === undefined) return undefined;
   try {
     const { peers, updatedAt } = readJson(stateSchema, bytes).srState;
-    if (peers.length > 0 && !peers.some((site) => site.deploymentID === deploymentId))
+    if (peers.length > 0 && findSite(peers, deploymentId) === undefined)
       return `it does not list this deployment (${deploymentId})`;
     return stateOf(peers, deploymentId, timeMs(updatedAt));
   } catch (error) {

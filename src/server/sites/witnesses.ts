@@ -6,7 +6,7 @@
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
 import type { Peer } from './peer.js';
-import { timeMs, type Site, type SiteState } from './state.js';
+import { findSite, sitesExcept, timeMs, type Site, type SiteState } from './state.js';
 
 /** A peer that has not responded yet, or that is still sending what has changed since a backup. Sends no request. */
 async function awaitedWitness({ clients, epochs }: SiteContext, { peers }: SiteState): Promise<Site | undefined> {
@@ -26,10 +26,8 @@ export async function laterSites({ recorder, epochs }: SiteContext, { isMts, sta
   const own = isMts ? undefined : await recorder.state();
   if (own === undefined) return [];
   const later: Site[] = [];
-  for (const site of state.peers) {
-    if (own.sites.some(({ deploymentID }) => deploymentID === site.deploymentID)) continue;
+  for (const site of sitesExcept(state.peers, own.sites))
     if (timeMs(state.updatedAt) > own.updatedMs || (await epochs.of(site)).number === 0) later.push(site);
-  }
   return later;
 }
 
@@ -38,7 +36,7 @@ export async function laterSites({ recorder, epochs }: SiteContext, { isMts, sta
  */
 export async function requireCurrentTags(context: SiteContext, deploymentId: string): Promise<void> {
   const state = await context.recorder.state();
-  const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+  const site = findSite(state?.peers, deploymentId);
   if (state === undefined || site === undefined) return;
   const witness = await awaitedWitness(context, state);
   if (witness !== undefined && !(await context.clients.connect(site)).isMts)

@@ -6,7 +6,7 @@ import { isS3Error, md5Header, readText } from '../../../shared/client/index.js'
 import type { SiteContext } from '../context.js';
 import type { BucketChange } from '../messages.js';
 import { policyFor, type Peer, type PeerClient } from '../peer.js';
-import type { SiteState } from '../state.js';
+import { sitesExcept, type SiteState } from '../state.js';
 import { remoteDocument, withExpiry } from './documents.js';
 import { findBucket, isLive } from './identity.js';
 import { hasSiteRule } from './rules.js';
@@ -86,7 +86,7 @@ export async function writeOnMinio(
  */
 export async function linkOnMinio({ store, signal }: SiteContext, { sites }: SiteState, peer: Peer): Promise<void> {
   const { Buckets: buckets } = await peer.client.info(peer.site, { buckets: 'true' });
-  const others = sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID);
+  const others = sitesExcept(sites, [peer.site]);
   const [versioning] = SETTINGS;
   for (const [name, remote] of buckets) {
     signal.throwIfAborted();

@@ -17,7 +17,7 @@ import { keyPages } from '../../replication/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
 import type { SiteContext } from '../context.js';
-import type { SiteState } from '../state.js';
+import { findSite, type SiteState } from '../state.js';
 import { defaultArn, siteArn, withoutReplication } from './rules.js';
 
 const CONCURRENT_KEYS = 32;
@@ -121,7 +121,7 @@ export async function deleteReplicated(
   lock: Held,
 ): Promise<void> {
   const settings = await store.bucketSettings(bucket);
-  const deleter = peers.find(({ deploymentID }) => deploymentID === by);
+  const deleter = findSite(peers, by);
   const holders = deleter === undefined ? peers : [deleter];
   const { restoredMs = 0 } = bucketSiteState(bucket, settings);
   const quarantineReason = quarantineReasonOf(bucket, settings);

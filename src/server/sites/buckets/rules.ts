@@ -16,7 +16,7 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { BucketReplication, RemoteTarget } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
-import type { Site } from '../state.js';
+import { idsOf, sitesExcept, type Site } from '../state.js';
 import { changeSiteState } from './identity.js';
 import type { Held } from '../../../engine/cluster/index.js';
 
@@ -52,14 +52,12 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
           new Map([['VersioningConfigXML', Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled)]]),
           Math.max(settings.createdMs, 1),
         );
-    const isEmpty = ({ deploymentID }: Site): boolean => empty.some((one) => one.deploymentID === deploymentID);
-    await changeSiteState(context, bucket, ({ awaited }) => ({
-      awaited: peers
-        .filter(
-          (peer) => !isEmpty(peer) && (siteArn(settings, peer) === undefined || awaited.includes(peer.deploymentID)),
-        )
-        .map(({ deploymentID }) => deploymentID),
-    }));
+    // Wait for the existing versions of each peer that gets its rule now, and keep the unfinished waits.
+    await changeSiteState(context, bucket, ({ awaited }) => {
+      const isAwaited = (peer: Site): boolean =>
+        siteArn(settings, peer) === undefined || awaited.includes(peer.deploymentID);
+      return { awaited: idsOf(sitesExcept(peers, empty).filter(isAwaited)) };
+    });
     const wanted = (current: BucketReplication): BucketReplication => linked(bucket, current, peers, secretKey);
     const current = await replication.configuration.read(bucket);
     if (JSON.stringify(wanted(current)) !== JSON.stringify(current))

@@ -19,7 +19,7 @@ import {
 } from '../../iam/index.js';
 import type { SiteContext } from '../context.js';
 import { policyFor, type Peer } from '../peer.js';
-import { wireTime } from '../state.js';
+import { sitesExcept, wireTime } from '../state.js';
 import { accountIn, fieldsOf, type Subject } from './shared.js';
 
 const DENY_ALL = {
@@ -164,9 +164,7 @@ async function createKey(context: SiteContext, peer: Peer, iam: Identities, key:
     await to.client.put('peer/iam-item', item);
   };
   await send(peer);
-  const others = (await context.recorder.state())?.peers.flatMap((site) => context.clients.last(site) ?? []) ?? [];
-  const minios = others.filter(
-    ({ product, site }) => product !== 'mts' && site.deploymentID !== peer.site.deploymentID,
-  );
-  void Promise.allSettled(minios.map(send));
+  const sites = sitesExcept((await context.recorder.state())?.peers, [peer.site]);
+  const others = sites.flatMap((site) => context.clients.last(site) ?? []);
+  void Promise.allSettled(others.filter(({ product }) => product !== 'mts').map(send));
 }

@@ -22,7 +22,7 @@ import type { BucketRequest, IdentityWrite, SharedWriter } from '../recorder.js'
 import type { Following } from './following.js';
 import { Forwarder, scopeOf } from './forward.js';
 import { joiningProblem, noPrimary, offlineProblem } from './refusal.js';
-import { bucketSubject, contains, rolesOf } from './standing.js';
+import { bucketSubject, contains, isFollowing, rolesOf } from './standing.js';
 import { requireRoles } from './standings.js';
 import { contact } from './watch.js';
 
@@ -100,8 +100,7 @@ export class ClientChanges {
       await tools.following.run();
     const now = await standings.view();
     if (requireRoles(now).primary.deploymentID !== primary.deploymentID) return this.reachPrimary();
-    if (now.standing.followed !== now.standing.term.number || now.standing.brings !== undefined)
-      throw noPrimary(joiningProblem(now.state, primary, problems.copying.primary));
+    if (!isFollowing(now.standing)) throw noPrimary(joiningProblem(now.state, primary, problems.copying.primary));
     return new Forwarder(context, now, peer);
   }
 
@@ -143,8 +142,7 @@ export class ClientChanges {
 
   async #isPrimary(): Promise<boolean> {
     const { state, standing } = await this.context.standings.view();
-    const roles = rolesOf(state, standing);
-    return roles.stop === undefined && roles.primary === state.self;
+    return rolesOf(state, standing).primary === state.self;
   }
 
   async #writeIdentity(change: IdentityWrite, forwarder: Forwarder | undefined): Promise<'held' | undefined> {

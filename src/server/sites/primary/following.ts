@@ -18,7 +18,7 @@ import { bring } from './bring.js';
 import { CopyGate } from './copy-gate.js';
 import { Forwarder, scopeOf } from './forward.js';
 import { peerSnapshot, type Snapshot } from './snapshots.js';
-import { rolesOf } from './standing.js';
+import { isFollowing, rolesOf } from './standing.js';
 import type { View } from './standings.js';
 import { observe } from './watch.js';
 
@@ -108,9 +108,7 @@ export class Following {
       const roles = rolesOf(view.state, view.standing);
       if (roles.stop !== undefined || roles[name] === view.state.self) return undefined;
       const hasExtras =
-        view.standing.peers[roles.primary.deploymentID]?.product === 'minio' &&
-        view.standing.followed === view.standing.term.number &&
-        view.standing.brings === undefined;
+        view.standing.peers[roles.primary.deploymentID]?.product === 'minio' && isFollowing(view.standing);
       return name === 'primary' || hasExtras ? { ...view, site: roles[name] } : undefined;
     };
     const { site } = (await owner()) ?? {};

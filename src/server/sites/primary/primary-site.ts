@@ -19,7 +19,7 @@ import { ClientChanges } from './changes.js';
 import { Following } from './following.js';
 import { Promotion } from './promotion.js';
 import { detailedStatus, primaryStatus } from './report.js';
-import { rolesOf, type Standing } from './standing.js';
+import { canFollow, isFollowing, rolesOf } from './standing.js';
 import { contact, survey, type Survey } from './watch.js';
 
 /** How long the first change after a start waits for a peer that may have been promoted meanwhile. */
@@ -141,13 +141,10 @@ export class PrimarySite {
     const { standings, clients } = this.context;
     const view = await standings.view().catch(() => undefined);
     if (view === undefined) return;
-    const { term, peers, doubt } = view.standing;
-    const hint: Hint = { term: term.number, links: false };
-    const isWorking = doubt === undefined && rolesOf(view.state, view.standing).stop === undefined;
-    const isPrimary = (id: string): boolean => isWorking && id === term.leader && term.source === '';
-    const sites = view.state.peers.filter(
-      ({ deploymentID: id }) => (peers[id]?.product ?? 'mts') === 'mts' && !isPrimary(id),
-    );
+    const { state, standing } = view;
+    const hint: Hint = { term: standing.term.number, links: false };
+    const { primary } = rolesOf(state, standing);
+    const sites = state.peers.filter((site) => canFollow(standing, site) && site !== primary);
     const send = async (site: Site, link: Link): Promise<void> => {
       const peer = await clients.connect(site);
       link.responses++;
@@ -242,11 +239,10 @@ export class PrimarySite {
   async #bucketPrimary(): Promise<Parameters<Following['sourceOf']> | undefined> {
     const { context } = this;
     if (await this.#isStopped()) await this.settle();
-    const isBegun = ({ followed, term, brings }: Standing): boolean => followed === term.number && brings === undefined;
-    if (!isBegun(await context.standings.read())) await this.#following.run();
+    if (!isFollowing(await context.standings.read())) await this.#following.run();
     const view = await context.standings.view();
     const roles = rolesOf(view.state, view.standing);
-    if (roles.stop !== undefined || roles.primary === view.state.self || !isBegun(view.standing)) return undefined;
+    if (roles.stop !== undefined || roles.primary === view.state.self || !isFollowing(view.standing)) return undefined;
     await context.clients.removals.requireMembers(view.state, roles.primary);
     return [view, context.clients.last(roles.primary) ?? (await context.clients.connect(roles.primary))];
   }

@@ -13,13 +13,23 @@ import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import { readMessage, handoverReplySchema, type Handover } from '../messages.js';
 import { peerAmong, type Peer } from '../peer.js';
-import type { Site } from '../state.js';
+import { idsOf, type Site } from '../state.js';
 import { bring, ownSubjects } from './bring.js';
 import { currentDifferences } from './differences.js';
 import type { Following } from './following.js';
 import { Forwarder } from './forward.js';
 import { peerSnapshot } from './snapshots.js';
-import { contains, inTerm, leaderOf, leading, rolesOf, sourceOf, type Standing, type Term } from './standing.js';
+import {
+  canFollow,
+  contains,
+  inTerm,
+  leaderOf,
+  leading,
+  rolesOf,
+  sourceOf,
+  type Standing,
+  type Term,
+} from './standing.js';
 import type { View } from './standings.js';
 import { forgetUnsentChanges, hasUnsentChanges } from './upgrade.js';
 import { survey, type Survey } from './watch.js';
@@ -63,7 +73,7 @@ export class Promotion {
         await context.requireAcceptable(primary.site.deploymentID);
         const theirs = await peerSnapshot(context, primary);
         await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
-        return this.#begin(situation, { equal: state.sites.map(({ deploymentID }) => deploymentID) });
+        return this.#begin(situation, { equal: idsOf(state.sites) });
       }
       // A site that has only ever copied MinIO, or ran MinIO itself, has no changes of its own that could be lost.
       const hasFollowed = standing.term.number === 0 || standing.term.source !== '';
@@ -109,8 +119,8 @@ export class Promotion {
     const { state, standing, online, source } = situation;
     const { self } = state;
     const roles = rolesOf(state, standing);
-    const leader = roles.stop === undefined ? peerAmong(online, roles.leader) : undefined;
-    const isLeader = roles.stop === undefined && roles.leader === self;
+    const leader = peerAmong(online, roles.leader);
+    const isLeader = roles.leader === self;
     if (source !== undefined)
       refuseBesideSource(situation, source, (isLeader || leader !== undefined) && !standing.isJoining);
     const plan = { site: self.name, primary: (source ?? self).name, term: standing.term.number + 1, needsForce: false };
@@ -218,12 +228,10 @@ export class Promotion {
 
 /** The offline sites that run this release of mts, or whose software is not known. */
 const offlineFollowers = ({ standing, offline }: Situation): Site[] =>
-  [...offline.keys()].filter(({ deploymentID }) => (standing.peers[deploymentID]?.product ?? 'mts') === 'mts');
+  [...offline.keys()].filter((site) => canFollow(standing, site));
 
 const comparedSites = ({ state, online }: Situation): string[] =>
-  [state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)].map(
-    ({ deploymentID }) => deploymentID,
-  );
+  idsOf([state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)]);
 
 /** The mts site that should begin the next term: the current leader, or else the first by name that is not joining. */
 function candidateOf({ state, standing, online }: Situation): string | undefined {

@@ -14,7 +14,7 @@ import { peerAmong } from '../peer.js';
 import type { Site } from '../state.js';
 import { currentDifferences } from './differences.js';
 import { joiningProblem, offlineProblem, problemText, stopProblem } from './refusal.js';
-import { rolesOf, sourceOf, type Published } from './standing.js';
+import { canFollow, rolesOf, sourceOf, type Published } from './standing.js';
 import type { View } from './standings.js';
 import type { Survey } from './watch.js';
 
@@ -33,9 +33,8 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
     if (shown === undefined) return standing.peers[site.deploymentID]?.copied ?? -1;
     return shown.position?.term === standing.term.number ? shown.copied : -1;
   };
-  const primary = roles.stop === undefined ? roles.primary : undefined;
-  const runsMts = (site: Site): boolean =>
-    site === state.self || (standing.peers[site.deploymentID]?.product ?? 'mts') === 'mts';
+  const { primary } = roles;
+  const runsMts = (site: Site): boolean => site === state.self || canFollow(standing, site);
   const followers = state.sites
     .filter((site) => site !== primary && runsMts(site))
     .map((site): FollowerStatus => {

@@ -152,9 +152,17 @@ export function sourceOf({ peers }: SiteState, { term, peers: seen, newcomers }:
   );
 }
 
+/** True unless the site ran MinIO or an old release when it last responded. */
+export const canFollow = ({ peers }: Standing, { deploymentID }: Site): boolean =>
+  (peers[deploymentID]?.product ?? 'mts') === 'mts';
+
 /** Undefined if the leader was removed, or no longer runs this release. */
-export const leaderOf = ({ sites }: SiteState, { term, peers }: Standing): Site | undefined =>
-  sites.find(({ deploymentID: id }) => id === term.leader && (peers[id]?.product ?? 'mts') === 'mts');
+export const leaderOf = ({ sites }: SiteState, standing: Standing): Site | undefined =>
+  sites.find((site) => site.deploymentID === standing.term.leader && canFollow(standing, site));
+
+/** True once this site has begun to copy the primary of the current term, and has nothing left to bring to a join. */
+export const isFollowing = ({ followed, term, brings }: Standing): boolean =>
+  followed === term.number && brings === undefined;
 
 /** `unsettled`: the members have changed or were upgraded, and no term has begun since. */
 export type Stop = Doubt | 'unsettled';
@@ -166,7 +174,10 @@ export interface Roles {
   readonly leader: Site;
 }
 
-export function rolesOf(state: SiteState, standing: Standing): Roles | { readonly stop: Stop } {
+export function rolesOf(
+  state: SiteState,
+  standing: Standing,
+): Roles | { readonly stop: Stop; primary?: never; leader?: never } {
   const [leader, source] = [leaderOf(state, standing), sourceOf(state, standing)];
   if (standing.doubt !== undefined) return { stop: standing.doubt };
   if (leader === undefined || (source?.deploymentID ?? '') !== standing.term.source) return { stop: 'unsettled' };
