@@ -4,7 +4,7 @@
  * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
  * it.
  */
-import { errorMessage, withLimit } from '../../shared/base/index.js';
+import { errorMessage, withTimeout } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { SiteError } from './errors.js';
 import { idpSettings } from './idp-settings.js';
@@ -55,12 +55,11 @@ export class AdminCalls {
     await this.service.senders.refuseCopy();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.changes.reachPrimary();
     await this.service.changeMembership(async (context) => addSites(context, who, await prepare()));
-    let problems = ['It takes longer than this request waits, and continues in the background'];
-    const synced = completeJoin(this.service.context, this.service.primary, FIRST_SYNC_WAIT_MS).then(
-      (errors) => (problems = errors),
-      (error: unknown) => (problems = [errorMessage(error)]),
-    );
-    await withLimit(synced, FIRST_SYNC_WAIT_MS + 10_000);
+    const syncing = completeJoin(this.service.context, this.service.primary, FIRST_SYNC_WAIT_MS);
+    const late = (): Error => new Error('It takes longer than this request waits, and continues in the background');
+    const problems = await withTimeout(syncing, FIRST_SYNC_WAIT_MS + 10_000, late).catch((error: unknown) => [
+      errorMessage(error),
+    ]);
     this.service.wakeCatchUp();
     return {
       success: true,

@@ -10,7 +10,7 @@ import { resendBucket } from './buckets/resend.js';
 import type { SiteContext } from './context.js';
 import { sendTemporary } from './identities/temporary.js';
 import { CATEGORIES, type Entry, type Category } from './outbox.js';
-import { Passes, PEER_WAITS_MS } from './passes.js';
+import { Passes } from './passes.js';
 import type { Peer } from './peer.js';
 import { isDeliverable } from './primary/upgrade.js';
 import { findSite, type Site, type SiteState } from './state.js';
@@ -30,8 +30,6 @@ interface Refusal {
 class Channel extends Passes {
   /** Why the peer could not be reached at the last attempt. */
   outage: string | undefined;
-  /** Counts the responses of the peer. */
-  responses = 0;
   /** By the path of the entry. One refused entry delays no other. */
   readonly refusals = new Map<string, Refusal>();
 }
@@ -47,9 +45,8 @@ export class Delivery {
     const passes = peers.flatMap((site) =>
       CATEGORIES.map(async (category) => {
         const channel = this.#channel(site, category);
-        const before = channel.responses;
         const done = channel.run(() => this.#pass(site.deploymentID, category, channel));
-        if (channel.outage === undefined) await channel.waitFor(done, PEER_WAITS_MS, () => channel.responses > before);
+        if (channel.outage === undefined) await channel.waitForPeer(done);
       }),
     );
     await Promise.all(passes);

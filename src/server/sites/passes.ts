@@ -1,7 +1,13 @@
 /** Runs one kind of background work at a time. Requests that arrive during a pass share the next one. */
 import { withLimit } from '../../shared/base/index.js';
 
+/** A client's change waits this long for a peer's first response, and this much longer once the peer has responded. */
+const FIRST_RESPONSE_MS = 1500;
+const COMPLETION_MS = 3500;
+
 export class Passes {
+  /** Counts the responses of the peer. A pass raises it, so that `waitForPeer` can tell a slow peer from a silent one. */
+  responses = 0;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;
   /**
@@ -18,26 +24,26 @@ export class Passes {
     }));
   }
 
-  /**
-   * Waits for a pass, but only for a limited time.
-   * @param limitsMs consecutive waits. Those after the first apply only if `isProgressing` returns true.
-   */
-  async waitFor(pass: Promise<void>, limitsMs: readonly number[], isProgressing = (): boolean => true): Promise<void> {
+  /** Waits for a pass, at most `limitMs`. Then waits for as much longer as `extraMs` returns. */
+  async waitFor(pass: Promise<void>, limitMs: number, extraMs = (): number => 0): Promise<void> {
     if (this.#isOverdue) return;
     let isDone = false;
     const done = pass.then(() => {
       isDone = true;
       this.#isOverdue = false;
     });
-    for (const [index, limitMs] of limitsMs.entries())
-      if (index === 0 || isProgressing()) await withLimit(done, limitMs);
+    await withLimit(done, limitMs);
+    if (extraMs() > 0) await withLimit(done, extraMs());
     if (!isDone) this.#isOverdue = true;
+  }
+
+  /** Waits for a pass that sends a client's change to a peer. The change succeeds even if the wait times out. */
+  waitForPeer(pass: Promise<void>): Promise<void> {
+    const before = this.responses;
+    return this.waitFor(pass, FIRST_RESPONSE_MS, () => (this.responses > before ? COMPLETION_MS : 0));
   }
 
   async idle(): Promise<void> {
     while (this.#running !== undefined) await (this.#next ?? this.#running);
   }
 }
-
-/** A client's change waits 1.5 seconds for a peer's first response, and 5 seconds in all. It succeeds either way. */
-export const PEER_WAITS_MS = [1500, 3500];

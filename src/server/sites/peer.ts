@@ -6,7 +6,7 @@
  */
 import { errorMessage, isolatedError, type Clock } from '../../shared/base/index.js';
 import { SENDER_HEADER } from '../../shared/bucket/index.js';
-import { loadPolicyWrites, S3 } from '../../shared/client/index.js';
+import { loadPolicyWrites, readBytes, S3 } from '../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../iam/index.js';
 import { payloadKeysOf } from '../../shared/encoding/index.js';
 import { isBehind, type Epoch, type Epochs } from './epochs.js';
@@ -39,7 +39,10 @@ interface Access {
   readonly secretKey: string;
 }
 
-interface Network {
+interface ClientOptions {
+  readonly deploymentId: string;
+  readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state'>;
+  readonly clock: Clock;
   readonly authorities: readonly string[];
   readonly isIsolated?: boolean | undefined;
   readonly replication: { readonly sender: string };
@@ -54,7 +57,7 @@ export class PeerClient {
 
   constructor(
     { name, endpoint, accessKey, secretKey }: Access,
-    { authorities, isIsolated, replication }: Network,
+    { authorities, isIsolated, replication }: ClientOptions,
     readonly signal: AbortSignal,
   ) {
     if (isIsolated === true) throw isolatedError('contact other sites');
@@ -76,19 +79,11 @@ export class PeerClient {
     try {
       const plainPath = `/minio/admin/v3/${path}`;
       const request = { method, plainPath, query: { ...query, 'api-version': '1' }, body, attempts };
-      const response = await this.s3.stream({
-        ...request,
-        signal: deadline.signal,
-        isSlow: timeoutMs > CALL_TIMEOUT_MS,
-      });
-      const chunks: Buffer[] = [];
-      let size = 0;
-      for await (const chunk of response.body as AsyncIterable<Buffer>) {
-        size += chunk.length;
-        if (size > RESPONSE_BYTES_MAX) throw new SiteError(`The response exceeds ${RESPONSE_BYTES_MAX} bytes`);
-        chunks.push(chunk);
-      }
-      return Buffer.concat(chunks);
+      const isSlow = timeoutMs > CALL_TIMEOUT_MS;
+      const response = await this.s3.stream({ ...request, isSlow, signal: deadline.signal });
+      const bytes = await readBytes(response.body, RESPONSE_BYTES_MAX);
+      if (bytes === undefined) throw new SiteError(`The response exceeds ${RESPONSE_BYTES_MAX} bytes`);
+      return bytes;
     } catch (error) {
       if (!deadline.signal.aborted) throw error;
       throw new SiteError(`No response within ${timeoutMs / 1000} s`, 'XMinioSiteReplicationPeerResp');
@@ -114,15 +109,6 @@ export class PeerClient {
   async putSealed(path: string, message: unknown): Promise<void> {
     const body = await payloadKeysOf(this.s3.alias).seal(Buffer.from(JSON.stringify(message)));
     await this.call('PUT', `site-replication/${path}`, { body });
-  }
-
-  async bucketOperation(bucket: string, operation: string): Promise<void> {
-    await this.call('PUT', 'site-replication/peer/bucket-ops', { query: { mts: '{}', bucket, operation } });
-  }
-
-  /** `metainfo`, also of a server that is no member yet. */
-  probe(query: Query): Promise<Buffer> {
-    return this.call('GET', 'site-replication/metainfo', { query, timeoutMs: PROBE_TIMEOUT_MS });
   }
 
   /**
@@ -175,6 +161,15 @@ export async function policyFor({ isMts, client }: Peer, document: unknown, buck
   return isMts ? document : (await loadPolicyWrites()).policyForMinio(client.s3, document, bucket);
 }
 
+async function readState(site: Site, client: PeerClient): Promise<Pick<Peer, 'state'> & { info: SiteInfo }> {
+  const info = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
+  const { State } = info;
+  if (info.mts || State.peers.length > 0) return { info, state: State };
+  // Until November 2023, MinIO listed its sites only in another call.
+  const { sites } = readMessage(siteListSchema, await client.call('GET', 'site-replication/info'));
+  return { info, state: { ...State, peers: sites } };
+}
+
 /** One client for each peer, signed with the shared service account. */
 export class PeerClients {
   readonly #clients = new Map<string, PeerClient>();
@@ -184,21 +179,18 @@ export class PeerClients {
   readonly removals: MissedRemovals;
 
   constructor(
-    private readonly deploymentId: string,
-    private readonly recorder: Pick<SiteRecorder, 'secretKey' | 'state'>,
+    private readonly options: ClientOptions,
     private readonly epochs: Epochs,
-    private readonly network: Network,
     private readonly signal: AbortSignal,
-    clock: Clock,
   ) {
     const isMts = async (site: Site): Promise<boolean> => this.last(site)?.isMts ?? (await epochs.of(site)).held > 0;
     const joinedMs = async (site: Site): Promise<number | undefined> => (await epochs.of(site)).joinedMs;
-    this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts, joinedMs }, clock);
+    this.removals = new MissedRemovals({ connect: (site) => this.connect(site), isMts, joinedMs }, options.clock);
   }
 
   /** The caller closes it. */
   open(access: Access): PeerClient {
-    return new PeerClient(access, this.network, this.signal);
+    return new PeerClient(access, this.options, this.signal);
   }
 
   /** Runs work with a client that is closed afterwards. */
@@ -215,7 +207,7 @@ export class PeerClients {
   }
 
   async of(site: Site): Promise<PeerClient> {
-    const secretKey = await this.recorder.secretKey();
+    const secretKey = await this.options.recorder.secretKey();
     const known = this.#clients.get(site.deploymentID);
     if (known?.s3.alias.url === new URL(site.endpoint).origin && known.s3.alias.secretKey === secretKey) return known;
     known?.s3.transport.close();
@@ -226,32 +218,28 @@ export class PeerClients {
 
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
+    const { recorder, deploymentId } = this.options;
     const client = await this.of(site);
     // Read this site's record before asking the peer. Checkpoints keep advancing, so a record read afterwards could
     // name a newer checkpoint than the peer's response does, and the peer would seem to have been restored from a
     // backup.
     const own = await this.epochs.of(site);
-    const { info, state } = await this.removals.observe(site, await this.recorder.state(), () =>
-      this.#readState(site, client),
-    );
+    const { info, state } = await this.removals.observe(site, await recorder.state(), () => readState(site, client));
     const { mtsEpochs, mts: isMts, mtsStanding: published } = info;
-    const self = findSite(state.peers, this.deploymentId);
+    const self = findSite(state.peers, deploymentId);
     if (self === undefined) throw new SiteError(REMOVED_BY_PEER);
-    const epoch = mtsEpochs.get(this.deploymentId);
+    const epoch = mtsEpochs.get(deploymentId);
     if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(site.name);
-    if (
-      epoch?.returnedMs !== undefined &&
-      epoch.returnedMs > (own.joinedMs ?? (await this.recorder.state())?.updatedMs ?? 0)
-    )
-      throw new OutdatedSite(self.name);
+    if (epoch?.returnedMs !== undefined) {
+      const joinedMs = own.joinedMs ?? (await recorder.state())?.updatedMs ?? 0;
+      if (epoch.returnedMs > joinedMs) throw new OutdatedSite(self.name);
+    }
     // Learn from the peer when other sites rejoined, because this site may not have been a member at the time.
-    for (const [deploymentID, { returnedMs = 0 }] of mtsEpochs)
-      if (
-        returnedMs > 0 &&
-        deploymentID !== this.deploymentId &&
-        returnedMs > ((await this.epochs.of({ deploymentID })).returnedMs ?? 0)
-      )
-        await this.epochs.update({ deploymentID }, () => ({ returnedMs }));
+    for (const [deploymentID, { returnedMs = 0 }] of mtsEpochs) {
+      if (returnedMs === 0 || deploymentID === deploymentId) continue;
+      const known = await this.epochs.of({ deploymentID });
+      if (returnedMs > (known.returnedMs ?? 0)) await this.epochs.update({ deploymentID }, () => ({ returnedMs }));
+    }
     const isAhead =
       epoch !== undefined && isBehind(own.held, epoch) && isBehind((await this.epochs.of(site)).held, epoch);
     const isSettled = !isAhead && !isBehind(epoch?.held ?? Infinity, own);
@@ -261,19 +249,10 @@ export class PeerClients {
     return peer;
   }
 
-  async #readState(site: Site, client: PeerClient): Promise<Pick<Peer, 'state'> & { info: SiteInfo }> {
-    const info = await client.info(site, { 'peer-state': 'true' }, PROBE_TIMEOUT_MS);
-    const { State } = info;
-    if (info.mts || State.peers.length > 0) return { info, state: State };
-    // Until November 2023, MinIO listed its sites only in another call.
-    const { sites } = readMessage(siteListSchema, await client.call('GET', 'site-replication/info'));
-    return { info, state: { ...State, peers: sites } };
-  }
-
   /** The peers that respond, optionally except one. A peer that another one has removed counts as offline. */
   async others(peers: readonly Site[], except?: Site): Promise<Peer[]> {
     const results = await Promise.allSettled(sitesExcept(peers, except && [except]).map((site) => this.connect(site)));
-    const state = await this.recorder.state();
+    const state = await this.options.recorder.state();
     return results
       .flatMap((result) => (result.status === 'fulfilled' ? [result.value] : []))
       .filter(({ site }) => state === undefined || this.removals.removalOf(state, site) === undefined);

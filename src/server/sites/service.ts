@@ -51,7 +51,7 @@ export class SiteService {
   #prunedMs = -Infinity;
 
   constructor(options: SiteOptions) {
-    const { recorder, documents, deploymentId, clock, log } = options;
+    const { recorder, documents, log } = options;
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
@@ -61,7 +61,7 @@ export class SiteService {
       outbox,
       epochs,
       signal,
-      clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),
+      clients: new PeerClients(options, epochs, signal),
       standings: new Standings(documents, () => recorder.state()),
       deletions: new DeletionLog(options),
       problems: new Problems(),

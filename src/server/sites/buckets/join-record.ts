@@ -9,7 +9,7 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
 import type { SiteContext } from '../context.js';
 import { readMessage, siteInfoSchema } from '../messages.js';
-import type { Peer, PeerClient } from '../peer.js';
+import { PROBE_TIMEOUT_MS, type Peer, type PeerClient } from '../peer.js';
 import { OWN_PREFIX, type Site } from '../state.js';
 import { remoteDocument } from './documents.js';
 import { bucketOn, isLive } from './identity.js';
@@ -76,7 +76,8 @@ export async function protectMarkerRules({ log }: SiteContext, client: PeerClien
 
 async function isMinio(client: PeerClient): Promise<boolean> {
   try {
-    return !readMessage(siteInfoSchema, await client.probe({ 'peer-state': 'true' })).mts;
+    const options = { query: { 'peer-state': 'true' }, timeoutMs: PROBE_TIMEOUT_MS };
+    return !readMessage(siteInfoSchema, await client.call('GET', 'site-replication/metainfo', options)).mts;
   } catch (error) {
     // 403: that site is joining too, and has neither the shared key nor buckets.
     if (isS3Error(error) && error.status === 403) return false;

@@ -14,13 +14,13 @@ import { canonicalSetting, decodeSettings, SETTINGS, type Setting } from './sett
 
 export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<void> {
   const { bucket } = change;
-  const send = async (method: 'PUT' | 'DELETE', headers = {}): Promise<void> => {
-    const { s3, signal } = peer.client;
-    await readText((await s3.request({ method, bucket, headers, signal, attempts: 1 })).body);
-  };
-  if (change.type === 'delete-bucket') return send('DELETE');
-  if (change.type === 'create-bucket')
-    await send('PUT', change.objectLock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {});
+  const { s3, signal } = peer.client;
+  const request = { bucket, signal, attempts: 1 };
+  if (change.type === 'delete-bucket') return void (await s3.request({ ...request, method: 'DELETE' }));
+  if (change.type === 'create-bucket') {
+    const headers = change.objectLock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {};
+    await s3.request({ ...request, method: 'PUT', headers });
+  }
   for (const [setting, bytes] of decodeSettings(change.settings)) await putOnMinio(peer, bucket, setting, bytes);
 }
 
@@ -31,9 +31,8 @@ export async function readOnMinio(
   { resource }: Pick<Setting, 'resource'>,
 ): Promise<Buffer | undefined> {
   try {
-    return Buffer.from(
-      await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body),
-    );
+    const { body } = await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal });
+    return Buffer.from(await readText(body));
   } catch (error) {
     if (isS3Error(error) && error.status === 404 && error.code !== 'NoSuchBucket') return undefined;
     throw error;
@@ -72,12 +71,8 @@ export async function writeOnMinio(
   body: Uint8Array | undefined,
 ): Promise<void> {
   const request = { bucket, query: { [resource]: '' }, signal };
-  const response = await s3.request(
-    body === undefined
-      ? { ...request, method: 'DELETE' }
-      : { ...request, method: 'PUT', body, headers: md5Header(body) },
-  );
-  await readText(response.body);
+  if (body === undefined) await s3.request({ ...request, method: 'DELETE' });
+  else await s3.request({ ...request, method: 'PUT', body, headers: md5Header(body) });
 }
 
 /**
@@ -94,6 +89,7 @@ export async function linkOnMinio({ store, signal }: SiteContext, { sites }: Sit
     if ((await findBucket(store, name)) === undefined) continue;
     if (!canonicalSetting(versioning, remoteDocument(versioning, remote)).includes('Enabled'))
       await putOnMinio(peer, name, versioning, Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled));
-    await peer.client.bucketOperation(name, 'configure-replication');
+    const query = { mts: '{}', bucket: name, operation: 'configure-replication' };
+    await peer.client.call('PUT', 'site-replication/peer/bucket-ops', { query });
   }
 }

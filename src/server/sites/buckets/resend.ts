@@ -4,7 +4,6 @@
  * with the peer.
  */
 import { bucketSiteState } from '../../../shared/bucket/index.js';
-import { readText } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { RESTORED, type Entry } from '../outbox.js';
 import type { Peer } from '../peer.js';
@@ -32,7 +31,7 @@ export async function resendBucket(
   if (detail === RESTORED && peer.product === 'mts') {
     const { s3, signal } = peer.client;
     const query = { 'replication-reset': '', arn: defaultArn(name, self) };
-    await readText((await s3.request({ method: 'PUT', bucket: name, query, signal })).body);
+    await s3.request({ method: 'PUT', bucket: name, query, signal });
   }
   await replication.resync.start(name, { arn });
 }

@@ -5,7 +5,7 @@
  * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
  * followers, copy them from it.
  */
-import { errorMessage, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, StorageError, withTimeout } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
 import { acceptBucket } from '../buckets/accept.js';
@@ -17,7 +17,6 @@ import type { SiteContext } from '../context.js';
 import { acceptIdentity } from '../identities/accept.js';
 import { accountIn, contentOf, subjectAt, withStatus } from '../identities/shared.js';
 import type { BucketChange, ChangeRequest } from '../messages.js';
-import type { Peer } from '../peer.js';
 import type { BucketRequest, IdentityWrite, SharedWriter } from '../recorder.js';
 import type { Following } from './following.js';
 import { Forwarder, scopeOf } from './forward.js';
@@ -79,19 +78,12 @@ export class ClientChanges {
     if (rolesOf(view.state, view.standing).stop !== undefined) view = await tools.settle().then(() => standings.view());
     const { primary } = requireRoles(view);
     if (primary === view.state.self) return undefined;
-    let result: Peer | string = `no response within ${CONTACT_MS / 1000} s`;
     const reaching = contact(context, view.state, primary).then(async (peer) => {
       await context.requireAcceptable(primary.deploymentID);
       return peer;
     });
-    await withLimit(
-      reaching.then(
-        (peer) => (result = peer),
-        (error: unknown) => (result = errorMessage(error)),
-      ),
-      CONTACT_MS,
-    );
-    const peer = result as Peer | string;
+    const silent = (): Error => new Error(`no response within ${CONTACT_MS / 1000} s`);
+    const peer = await withTimeout(reaching, CONTACT_MS, silent).catch(errorMessage);
     if (typeof peer === 'string') throw noPrimary(offlineProblem(view.state, view.standing, primary, peer));
     // Copy the primary first. MinIO can only be read as a whole, so for it, that is done only if this site may be far
     // behind.

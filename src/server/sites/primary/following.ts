@@ -66,7 +66,7 @@ export class Following {
   }
 
   waitFor(round: Promise<void>, limitMs: number): Promise<void> {
-    return this.#lanes.primary.passes.waitFor(round, [limitMs]);
+    return this.#lanes.primary.passes.waitFor(round, limitMs);
   }
 
   tick(): void {

@@ -12,7 +12,7 @@ import { findBucket } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
 import type { Hint } from '../messages.js';
 import type { BucketRemoval } from '../outbox.js';
-import { Passes, PEER_WAITS_MS } from '../passes.js';
+import { Passes } from '../passes.js';
 import type { Peer } from '../peer.js';
 import type { Site, SiteState } from '../state.js';
 import { ClientChanges } from './changes.js';
@@ -39,7 +39,6 @@ const CREATION_POLL_MS = 200;
 class Link {
   readonly polls = new Passes();
   readonly hints = new Passes();
-  responses = 0;
   /** The result of the last poll: the peer, or why it failed. */
   last: Peer | string | undefined;
 }
@@ -145,19 +144,16 @@ export class PrimarySite {
     const hint: Hint = { term: standing.term.number, links: false };
     const { primary } = rolesOf(state, standing);
     const sites = state.peers.filter((site) => canFollow(standing, site) && site !== primary);
-    const send = async (site: Site, link: Link): Promise<void> => {
-      const peer = await clients.connect(site);
-      link.responses++;
-      if (peer.product === 'mts') await peer.client.put('peer/hint', hint);
-    };
-    await Promise.all(
-      sites.map(async (site) => {
-        const link = this.#link(site);
-        const before = link.responses;
-        const done = link.hints.run(() => send(site, link).catch(() => undefined));
-        await link.hints.waitFor(done, PEER_WAITS_MS, () => link.responses > before);
-      }),
-    );
+    const notifying = sites.map((site) => {
+      const { hints } = this.#link(site);
+      const send = async (): Promise<void> => {
+        const peer = await clients.connect(site);
+        hints.responses++;
+        if (peer.product === 'mts') await peer.client.put('peer/hint', hint);
+      };
+      return hints.waitForPeer(hints.run(() => send().catch(() => undefined)));
+    });
+    await Promise.all(notifying);
   }
 
   /** The hint of an mts site. */
