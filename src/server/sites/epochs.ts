@@ -3,50 +3,37 @@
  * again. One begins with each join, and when the peer's drives turn out to be restored from a backup. To detect that,
  * sites store numbered checkpoints for each other: a restored peer has lost a checkpoint that it once confirmed.
  */
-import { storedDocument } from '../../shared/encoding/index.js';
-import { OWN_PREFIX, siteLock, type Site } from './state.js';
+import { storedDocument, type SchemaBuilders } from '../../shared/encoding/index.js';
+import { OWN_PREFIX, siteLock, type FieldOutput, type Site } from './state.js';
 import type { Documents } from '../../engine/store/index.js';
-
-export interface Epoch {
-  /** 0 for a site that was never a peer, or that joined under an earlier release. */
-  readonly number: number;
-  /** The last checkpoint that this site has stored for the peer. */
-  readonly held: number;
-  /** The last checkpoint that the peer has stored for this site. */
-  readonly confirmed: number;
-  /** What the peer has yet to get, in this order. */
-  readonly steps: readonly ExchangeStep[];
-  /** The position at which the first of `steps` resumes. */
-  readonly cursor: string;
-  /** The time of the last join of the two sites. */
-  readonly joinedMs?: number | undefined;
-  /** The time of the last join in which the peer returned to this site's group. */
-  readonly returnedMs?: number | undefined;
-  /** For a former peer, if only one of the two sites was removed: whether this site stayed in the group or left it. */
-  readonly parting?: 'stayed' | 'left' | undefined;
-}
 
 /** The kinds of data that are sent at the start of an epoch. Only release 0.6 sends anything for `revocations`. */
 export const EXCHANGE_STEPS = ['revocations', 'deletions', 'versions'] as const;
 export type ExchangeStep = (typeof EXCHANGE_STEPS)[number];
 
-const NO_EPOCH: Epoch = { number: 0, held: 0, confirmed: 0, steps: [], cursor: '' };
+const epochField = (v: SchemaBuilders) =>
+  v.openFields({
+    /** 0 for a site that was never a peer, or that joined under an earlier release. */
+    number: v.number(),
+    /** The last checkpoint that this site has stored for the peer. 0 if there is none, as for a MinIO peer. */
+    held: v.number(),
+    /** The last checkpoint that the peer has stored for this site. */
+    confirmed: v.number(),
+    /** What the peer has yet to get, in this order. */
+    steps: v.array(v.oneOf(EXCHANGE_STEPS)),
+    /** The position at which the first of `steps` resumes. */
+    cursor: v.string(),
+    /** The time of the last join of the two sites. */
+    joinedMs: v.optional(v.number()),
+    /** The time of the last join in which the peer, a former member, was added again. */
+    returnedMs: v.optional(v.number()),
+    /** For a former peer, if only one of the two sites was removed: whether this site stayed a member or left. */
+    parting: v.optional(v.oneOf(['stayed', 'left'])),
+  });
+export type Epoch = FieldOutput<typeof epochField>;
 
-const stored = storedDocument<Epoch>({
-  name: 'epoch of a peer site',
-  version: 1,
-  schema: (v) =>
-    v.openFields({
-      number: v.number(),
-      held: v.number(),
-      confirmed: v.number(),
-      steps: v.array(v.oneOf(EXCHANGE_STEPS)),
-      cursor: v.string(),
-      joinedMs: v.optional(v.number()),
-      returnedMs: v.optional(v.number()),
-      parting: v.optional(v.oneOf(['stayed', 'left'])),
-    }),
-});
+const NO_EPOCH: Epoch = { number: 0, held: 0, confirmed: 0, steps: [], cursor: '' };
+const stored = storedDocument<Epoch>({ name: 'epoch of a peer site', version: 1, schema: epochField });
 
 type PeerId = Pick<Site, 'deploymentID'>;
 

@@ -18,8 +18,17 @@ import { STORAGE_ERROR_CODES } from '../../shared/base/index.js';
 import { SETTINGS } from './buckets/settings.js';
 import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
-import { runField, standingFields, termField, type Run, type Term } from './primary/standing.js';
-import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
+import { publishedField, runField, termField } from './primary/standing.js';
+import {
+  ENDPOINT_FORMAT,
+  isEndpoint,
+  siteFields,
+  SITES_MAX,
+  sitesField,
+  timeField,
+  wireObject,
+  type FieldOutput,
+} from './state.js';
 
 export type Body = string | Uint8Array;
 
@@ -238,17 +247,15 @@ export const changeReplySchema = defineSchema((v) =>
 );
 
 export const handoverSchema = defineSchema((v) =>
-  wireObject(v, { previous: required(v), position: runField(v), term: termField(v) }),
+  wireObject(v, {
+    /** The ID of the term that ends. */
+    previous: required(v),
+    /** The site that takes over has copied all changes of the former primary up to here. */
+    position: runField(v),
+    term: termField(v),
+  }),
 );
-export interface Handover {
-  /** The ID of the term that ends. */
-  readonly previous: string;
-  /**
-   * The site that takes over as the primary has copied all changes up to this position in the old primary's history.
-   */
-  readonly position: Run;
-  readonly term: Term;
-}
+export type Handover = FieldOutput<typeof handoverSchema>;
 
 export const handoverReplySchema = defineSchema((v) => wireObject(v, { isDone: v.boolean() }));
 
@@ -282,15 +289,7 @@ export const siteInfoSchema = defineSchema((v) => {
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
-    mtsStanding: v.optional(
-      wireObject(v, {
-        ...standingFields(v),
-        position: v.optional(runField(v)),
-        heldAccounts: v.number(),
-        copiedSecondsAgo: v.optional(v.number()),
-        error: v.optional(v.string()),
-      }),
-    ),
+    mtsStanding: v.optional(publishedField(v)),
     /** The recorded deletions of the one bucket that was asked for. */
     mtsRemovals: v.nullish(v.array(removalField(v)), []),
     mtsSaved: v.nullish(v.array(wireObject(v, { item: v.string(), states: v.recordOf(v.string()) })), []),

@@ -42,6 +42,13 @@ export function wireObject<Entries extends Valibot.ObjectEntries>(
   return v.pipe(v.unknown(), v.transform(known), v.fields(entries));
 }
 
+type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
+
+/** The type of the values that a part of a schema accepts: `FieldOutput<typeof termField>`. */
+export type FieldOutput<Field extends (v: SchemaBuilders) => Valibot.GenericSchema> = DeepReadonly<
+  Valibot.InferOutput<ReturnType<Field>>
+>;
+
 export function timeField(v: SchemaBuilders) {
   const isTime = (text: string): boolean => /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
   return v.nullish(v.pipe(v.string(), v.check(isTime, 'expected an RFC 3339 time')), ZERO_TIME);

@@ -32,13 +32,8 @@ const RESET_SETTINGS = SETTINGS.filter(({ type }) => type in RESET_DOCUMENTS);
 const isReset = (setting: Setting, bytes: Uint8Array | undefined): boolean =>
   canonicalSetting(setting, bytes) === canonicalSetting(setting, Buffer.from(RESET_DOCUMENTS[setting.type] ?? ''));
 
-interface JoinRecord {
-  readonly atMs: number;
-  /** XML, by the type of the setting. */
-  readonly settings: Readonly<Record<string, string>>;
-}
-
-const stored = storedDocument<JoinRecord>({
+/** The settings of one bucket as XML, by the type of the setting. */
+const stored = storedDocument({
   name: 'record of bucket settings',
   version: 1,
   schema: (v) => v.openFields({ atMs: v.number(), settings: v.recordOf(v.string()) }),

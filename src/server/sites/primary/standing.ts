@@ -1,91 +1,98 @@
 /**
- * A site's standing: which site is the primary, and how much of the primary's history this site has. The leader is the
- * mts site that numbers all changes, and followers copy it. No I/O, and no clock.
+ * A site's standing: which site is the primary, and how much of the primary's history this site has. No I/O, and no
+ * clock.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. It is the leader too, unless it runs MinIO or an old release. A promotion makes another site the primary.
+ * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
+ * followers, copy them. The leader is the mts site that numbers these changes with a counter. It is the primary too,
+ * unless the primary runs MinIO or an old release. A promotion makes another site the leader.
  */
 import type { SchemaBuilders } from '../../../shared/encoding/index.js';
-import type { Site, SiteState } from '../state.js';
+import { wireObject, type FieldOutput, type Site, type SiteState } from '../state.js';
 
 /** `old` is a release of mts before 0.7. Like MinIO, it can be followed, but it cannot follow. */
-export const PRODUCTS = ['mts', 'minio', 'old'] as const;
+const PRODUCTS = ['mts', 'minio', 'old'] as const;
 export type Product = (typeof PRODUCTS)[number];
 
+/** The reasons why it can be unclear whose state is right. The sites then stop copying. */
 const DOUBTS = ['differs', 'restored', 'two-primaries'] as const;
 export type Doubt = (typeof DOUBTS)[number];
 
+const counterField = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(-1));
+
+export const termField = (v: SchemaBuilders) =>
+  v.openFields({
+    /** 0 until the first term: after an upgrade, a conversion from MinIO, or a join. */
+    number: counterField(v),
+    /** Random, to distinguish two promotions that have the same term number. */
+    id: v.string(),
+    /** The mts site that began the term. It is the primary, or owns what MinIO cannot store. */
+    leader: v.string(),
+    /** The site with MinIO or an old release that is the primary instead; empty if there is none. */
+    source: v.string(),
+    /** The number of the last term that began with `promote --force`. */
+    forced: counterField(v),
+    /** The sites that were equal to the primary when the term began. */
+    equal: v.array(v.string()),
+  });
 /** The period in which one site is the primary. Sites are named by deployment ID. */
-export interface Term {
-  /** 0 until the first term: after an upgrade, a conversion from MinIO, or a join. */
-  readonly number: number;
-  /** Random, to distinguish two promotions that have the same term number. */
-  readonly id: string;
-  /** The mts site that began the term. It is the primary, or owns what MinIO cannot store. */
-  readonly leader: string;
-  /** The site with MinIO or an old release that is the primary instead; empty if there is none. */
-  readonly source: string;
-  /** The number of the last term that began with `promote --force`. */
-  readonly forced: number;
-  /** The sites that were equal to the primary when the term began. */
-  readonly equal: readonly string[];
-}
+export type Term = FieldOutput<typeof termField>;
 
+export const runField = (v: SchemaBuilders) =>
+  v.openFields({ id: v.string(), term: counterField(v), last: counterField(v) });
 /**
- * A run: the changes that the leader has counted since one of its processes started. The counter alone cannot show that
- * the leader was restored from a backup, because it can count past its followers again. But it does so in a new run,
- * which they do not know.
+ * A run: the changes that the leader has counted since one of its processes started, up to the counter `last`. The
+ * counter alone cannot show that the leader was restored from a backup, because the leader can count past its followers
+ * again. But it does so in a new run, which the followers do not know.
  */
-export interface Run {
-  readonly id: string;
-  readonly term: number;
-  /** The counter after the last change of the run. */
-  readonly last: number;
-}
+export type Run = FieldOutput<typeof runField>;
 
-export interface Standing {
-  readonly term: Term;
-  /** Oldest first. The last run is this site's position: the site has no later change. */
-  readonly runs: readonly Run[];
-  /** This site has all changes up to this counter; -1 before its first complete copy in a term. */
-  readonly copied: number;
-  /** On the leader: what its last changes have touched, as paths of identities and as `bucketSubject`. */
-  readonly recent: readonly string[];
-  /** The number of the last term in which this site has begun to copy the primary. */
-  readonly followed: number;
-  /** Why replication has stopped. It stays stopped until the next term. */
-  readonly doubt?: Doubt | undefined;
-  /** The paths of the accounts that were disabled here, and that the primary has not disabled yet. */
-  readonly held: readonly string[];
-  /**
-   * How many of this site's changes were saved when a new primary overwrote them, and not yet cleared by an
-   * administrator.
-   */
-  readonly savedChanges: number;
+/** The fields that a site both stores and shows its peers. */
+const commonFields = (v: SchemaBuilders) => ({
+  term: termField(v),
+  /** The site has all changes up to this counter; -1 before its first complete copy in a term. */
+  copied: counterField(v),
+  /** The number of the last term in which the site has begun to copy the primary. */
+  followed: counterField(v),
+  /** Why copying has stopped. It stays stopped until the next term. */
+  doubt: v.optional(v.oneOf(DOUBTS)),
   /** True from a join until the first complete copy. */
-  readonly isJoining: boolean;
-  /** What a joining site has yet to add to the primary, named as in `recent`. */
-  readonly brings?: readonly string[] | undefined;
-  /**
-   * The sites that have joined in this term. If several sites run MinIO, one that is not in this list is preferred as
-   * the primary, because a newcomer may not have received all identities and buckets yet.
-   */
-  readonly newcomers: readonly string[];
-  /** By deployment ID: what each peer ran and had copied when it last responded. */
-  readonly peers: Readonly<Record<string, { readonly product: Product; readonly copied: number }>>;
-}
+  isJoining: v.boolean(),
+  /** How many of the site's changes a new primary has overwritten. They are listed until an administrator clears them. */
+  savedChanges: counterField(v),
+});
 
-/** What a site shows its peers. */
-export interface Published extends Pick<
-  Standing,
-  'term' | 'copied' | 'followed' | 'doubt' | 'isJoining' | 'savedChanges'
-> {
-  readonly position?: Run | undefined;
-  readonly heldAccounts: number;
-  readonly copiedSecondsAgo?: number | undefined;
-  /** Why its last attempt to copy failed. */
-  readonly error?: string | undefined;
-}
+export const standingField = (v: SchemaBuilders) =>
+  v.openFields({
+    ...commonFields(v),
+    /** Oldest first. The last run is this site's position: the site has no later change. */
+    runs: v.array(runField(v)),
+    /** On the leader: the subjects of its last changes. A subject is the path of an identity, or a `bucketSubject`. */
+    recent: v.array(v.string()),
+    /** The paths of the accounts that were disabled here, and that the primary has not disabled yet. */
+    held: v.array(v.string()),
+    /** The subjects that a joining site has yet to add to the primary. */
+    brings: v.optional(v.array(v.string())),
+    /**
+     * The sites that have joined in this term. If several sites run MinIO, one that is not in this list is preferred as
+     * the primary, because a newcomer may not have received all identities and buckets yet.
+     */
+    newcomers: v.array(v.string()),
+    /** By deployment ID: what each peer ran and had copied when it last responded. */
+    peers: v.recordOf(v.openFields({ product: v.oneOf(PRODUCTS), copied: v.number() })),
+  });
+export type Standing = FieldOutput<typeof standingField>;
+
+export const publishedField = (v: SchemaBuilders) =>
+  wireObject(v, {
+    ...commonFields(v),
+    position: v.optional(runField(v)),
+    heldAccounts: v.number(),
+    copiedSecondsAgo: v.optional(v.number()),
+    /** Why the site's last attempt to copy failed. */
+    error: v.optional(v.string()),
+  });
+/** The part of its standing that a site shows its peers. */
+export type Published = FieldOutput<typeof publishedField>;
 
 export const NO_STANDING: Standing = {
   term: { number: 0, id: '', leader: '', source: '', forced: 0, equal: [] },
@@ -104,31 +111,6 @@ export const NO_STANDING: Standing = {
 const RUNS_MAX = 256;
 /** How many entries `recent` keeps. A follower that has missed more changes reads everything. */
 const RECENT_MAX = 100;
-
-const counterField = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(-1));
-
-export const runField = (v: SchemaBuilders) =>
-  v.openFields({ id: v.string(), term: counterField(v), last: counterField(v) });
-
-export const termField = (v: SchemaBuilders) =>
-  v.openFields({
-    number: counterField(v),
-    id: v.string(),
-    leader: v.string(),
-    source: v.string(),
-    forced: counterField(v),
-    equal: v.array(v.string()),
-  });
-
-/** The fields that are both stored and published. */
-export const standingFields = (v: SchemaBuilders) => ({
-  term: termField(v),
-  copied: counterField(v),
-  followed: counterField(v),
-  doubt: v.optional(v.oneOf(DOUBTS)),
-  isJoining: v.boolean(),
-  savedChanges: counterField(v),
-});
 
 const BUCKET_PREFIX = 'buckets/';
 export const bucketSubject = (name: string): string => BUCKET_PREFIX + name;
@@ -194,7 +176,7 @@ export function inTerm(standing: Standing, term: Term, doubt?: Doubt): Standing 
   return { ...standing, term, doubt, newcomers: [], peers: Object.fromEntries(peers) };
 }
 
-export interface Observation {
+interface Observation {
   readonly id: string;
   readonly product: Product;
   readonly published: Published | undefined;

@@ -14,27 +14,14 @@ import { storedDocument } from '../../../shared/encoding/index.js';
 import { SiteError } from '../errors.js';
 import { OWN_PREFIX, siteLock, type SiteState } from '../state.js';
 import { noPrimary, offlineProblem, stopProblem } from './refusal.js';
-import { counted, NO_STANDING, PRODUCTS, rolesOf, runField, standingFields } from './standing.js';
+import { counted, NO_STANDING, rolesOf, standingField } from './standing.js';
 import type { Roles, Standing } from './standing.js';
 
 const PATH = `${OWN_PREFIX}primary.json`;
 const SAVED_PATH = `${OWN_PREFIX}saved.json`;
 const LOCK = siteLock('standing');
 
-const stored = storedDocument<Standing>({
-  name: "record of a site's primary",
-  version: 1,
-  schema: (v) =>
-    v.openFields({
-      ...standingFields(v),
-      runs: v.array(runField(v)),
-      recent: v.array(v.string()),
-      held: v.array(v.string()),
-      brings: v.optional(v.array(v.string())),
-      newcomers: v.array(v.string()),
-      peers: v.recordOf(v.openFields({ product: v.oneOf(PRODUCTS), copied: v.number() })),
-    }),
-});
+const stored = storedDocument<Standing>({ name: "record of a site's primary", version: 1, schema: standingField });
 
 const storedChanges = storedDocument<ItemDifference[]>({
   name: 'list of saved changes',
