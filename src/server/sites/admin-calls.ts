@@ -31,12 +31,14 @@ export class AdminCalls {
   }
 
   async status(query: InfoQuery): Promise<object> {
-    const state = await this.service.context.recorder.state();
+    const { context, delivery, primary } = this.service;
+    const state = await context.recorder.state();
     if (state === undefined) return { Enabled: false };
-    const primary = this.service.primary.status({ hasLists: true });
-    return (
-      await Promise.all([siteStatus(this.service.context, state, this.service.delivery, query, primary), primary])
-    )[0];
+    const [ofPrimary, status] = await Promise.all([
+      primary.status({ hasLists: true }),
+      siteStatus(context, state, delivery, query),
+    ]);
+    return { ...status, mts: { primary: ofPrimary, ...status.mts } };
   }
 
   async metainfo(query: InfoQuery): Promise<object> {

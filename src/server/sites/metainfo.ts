@@ -13,6 +13,7 @@ import { sessionPolicyOf, SITE_ACCESS_KEY, type Attachment, type Directory, type
 import { findBucket } from './buckets/identity.js';
 import { encodeMember, expiryRules, settingsIn, sharedDocument, type Setting } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
+import { readMessage, siteInfoSchema, type SiteInfo } from './messages.js';
 import type { Published, Standing } from './primary/standing.js';
 import { replicatesExpiry, timeMs, wireSites, wireTime, type SiteState } from './state.js';
 import { quarantineNotice } from './waits.js';
@@ -51,6 +52,10 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
     mtsTombstones: true,
   };
 }
+
+/** This site's response to `metainfo`, in the form in which the response of a peer is read. */
+export const ownInfo = async (context: SiteContext, state: SiteState, query: InfoQuery): Promise<SiteInfo> =>
+  readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
 
 export function publishedStanding({ problems, clock }: SiteContext, standing: Standing): Published {
   const { term, copied, followed, doubt, isJoining, savedChanges, runs, held } = standing;
@@ -157,78 +162,67 @@ function wireBucket(
   };
 }
 
-async function identityInfo(context: SiteContext, query: InfoQuery): Promise<object> {
-  const { changes, clock } = context;
-  const [policies, users, groups] = [
-    selection(query, 'policies', 'policy'),
-    selection(query, 'users', 'user'),
-    selection(query, 'groups', 'group'),
-  ];
-  if (!policies && !users && !groups) return {};
+async function identityInfo({ changes, clock }: SiteContext, query: InfoQuery): Promise<object> {
+  const wantsPolicy = selection(query, 'policies', 'policy');
+  const wantsUser = selection(query, 'users', 'user');
+  const wantsGroup = selection(query, 'groups', 'group');
+  if (!wantsPolicy && !wantsUser && !wantsGroup) return {};
   const directory = await changes.directory();
-  // List no times for MinIO. It spreads the identity of the site with the latest time, which must be the primary.
-  const timeOf: ListedTime = (own) => (query['minio-view'] === 'true' ? undefined : own) ?? wireTime(0);
-  const chosen = (wants: (name: string) => boolean, all: readonly (readonly [string, object])[]): object =>
-    Object.fromEntries(all.filter(([name]) => wants(name)));
+  const listed = (wants: (name: string) => boolean, all: Entries): object => {
+    // List no times for MinIO. It spreads the identity of the site with the latest time, which must be the primary.
+    const timeOf = (own: string | undefined): string =>
+      (query['minio-view'] === 'true' ? undefined : own) ?? wireTime(0);
+    const wanted = all.filter(([name]) => wants(name));
+    return Object.fromEntries(
+      wanted.map(([name, info, updatedAt]) => [name, { ...info, updatedAt: timeOf(updatedAt) }]),
+    );
+  };
   return {
-    ...(policies && { Policies: chosen(policies, wirePolicies(directory, timeOf)) }),
-    ...(users && {
-      UserInfoMap: chosen(users, wireUsers(directory, changes.root, clock.now())),
-      UserPolicies: chosen(users, [
-        ...wireMappings(directory.externalAttachments, 'attachedToOutsider', timeOf),
-        ...wireMappings(directory.userAttachments, 'attachedToUser', timeOf),
+    ...(wantsPolicy && { Policies: listed(wantsPolicy, wirePolicies(directory)) }),
+    ...(wantsUser && {
+      UserInfoMap: listed(wantsUser, wireUsers(directory, changes.root, clock.now())),
+      UserPolicies: listed(wantsUser, [
+        ...wireMappings(directory.externalAttachments, 'attachedToOutsider'),
+        ...wireMappings(directory.userAttachments, 'attachedToUser'),
       ]),
     }),
-    ...(groups && {
-      GroupDescMap: chosen(groups, wireGroups(directory, timeOf)),
-      GroupPolicies: chosen(groups, wireMappings(directory.groupAttachments, 'attachedToGroup', timeOf)),
+    ...(wantsGroup && {
+      GroupDescMap: listed(wantsGroup, wireGroups(directory)),
+      GroupPolicies: listed(wantsGroup, wireMappings(directory.groupAttachments, 'attachedToGroup')),
     }),
   };
 }
 
-type Entries = readonly (readonly [name: string, info: object])[];
+type Entries = readonly (readonly [name: string, info: object, updatedAt?: string | undefined])[];
 
-type ListedTime = (own: string | undefined) => string;
-
-const wirePolicies = (directory: Directory, timeOf: ListedTime): Entries =>
+const wirePolicies = (directory: Directory): Entries =>
   directory.policyNames.map((name) => {
     const { document, updatedAt } = directory.policy(name) ?? {};
-    return [name, { policy: document, updatedAt: timeOf(updatedAt) }];
+    return [name, { policy: document }, updatedAt];
   });
 
 /** Without times, as in MinIO. */
 const wireUsers = ({ users, accessKeys, temporary }: Directory, root: string, nowMs: number): Entries =>
   [...users, ...accessKeys, ...temporary]
-    .filter(
-      ([name, { parent, expiresMs = Infinity }]) => name !== SITE_ACCESS_KEY && parent !== root && expiresMs > nowMs,
-    )
-    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off', updatedAt: wireTime(0) }]);
+    .filter(([name, { parent }]) => name !== SITE_ACCESS_KEY && parent !== root)
+    .filter(([, { expiresMs = Infinity }]) => expiresMs > nowMs)
+    .map(([name, { isEnabled }]) => [name, { status: isEnabled ? 'on' : 'off' }]);
 
-const wireMappings = (all: ReadonlyMap<string, Attachment>, kind: IdentityKind, timeOf: ListedTime): Entries =>
-  [...all].map(([name, { policies, updatedAt }]) => [
-    name,
-    {
-      userOrGroup: name,
-      userType: kind === 'attachedToOutsider' ? 1 : 0,
-      isGroup: kind === 'attachedToGroup',
-      policy: policies.join(','),
-      updatedAt: timeOf(updatedAt),
-    },
-  ]);
+const wireMappings = (all: ReadonlyMap<string, Attachment>, kind: IdentityKind): Entries =>
+  [...all].map(([name, { policies, updatedAt }]) => {
+    const [userType, isGroup] = [kind === 'attachedToOutsider' ? 1 : 0, kind === 'attachedToGroup'];
+    return [name, { userOrGroup: name, userType, isGroup, policy: policies.join(',') }, updatedAt];
+  });
 
 /** MinIO also lists each LDAP group that has policies, without a status or members. */
-const wireGroups = ({ groups, groupAttachments }: Directory, timeOf: ListedTime): Entries => [
+const wireGroups = ({ groups, groupAttachments }: Directory): Entries => [
   ...[...groupAttachments]
     .filter(([name, { policies }]) => isExternalGroup(name) && policies.length > 0)
     .map(
-      ([name, { policies, updatedAt }]) =>
-        [name, { name, status: '', policy: policies.join(','), updatedAt: timeOf(updatedAt) }] as const,
+      ([name, { policies, updatedAt }]) => [name, { name, status: '', policy: policies.join(',') }, updatedAt] as const,
     ),
   ...[...groups].map(([name, { isEnabled, members, updatedAt }]) => {
     const policy = groupAttachments.get(name)?.policies.join(',') ?? '';
-    return [
-      name,
-      { name, status: isEnabled ? 'enabled' : 'disabled', members, policy, updatedAt: timeOf(updatedAt) },
-    ] as const;
+    return [name, { name, status: isEnabled ? 'enabled' : 'disabled', members, policy }, updatedAt] as const;
   }),
 ];

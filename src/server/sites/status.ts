@@ -1,18 +1,22 @@
-/** `site-replication/status`: where the sites differ, in the form that mc reads. */
-import { errorMessage, isOverload } from '../../shared/base/index.js';
-import { siteRuleId } from '../../shared/bucket/index.js';
-import { isS3Error, type PrimaryStatus } from '../../shared/client/index.js';
+/**
+ * The admin call `site-replication/status`: where the sites differ, in the form that mc reads. It compares the sites'
+ * responses to `metainfo`, the call in which each lists its buckets and identities. Only mts reads the JSON field
+ * `mts`.
+ */
+import { errorMessage, isOverload, sum } from '../../shared/base/index.js';
+import { isS3Error } from '../../shared/client/index.js';
 import { canonicalJson, canonicalPolicy } from '../../shared/policy/index.js';
 import { namesIn } from '../iam/index.js';
 import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
 import { remoteDocument } from './buckets/documents.js';
 import { isLive } from './buckets/identity.js';
-import { canonicalSetting, SETTINGS, type SettingType } from './buckets/settings.js';
+import { hasSiteRule } from './buckets/rules.js';
+import { canonicalSetting, settingOf, type SettingType } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
-import { readMessage, siteInfoSchema, type BucketInfo, type SiteInfo } from './messages.js';
-import { metainfo, type InfoQuery } from './metainfo.js';
-import { wireSites, wireTime, type Site, type SiteState } from './state.js';
+import type { BucketInfo, SiteInfo } from './messages.js';
+import { ownInfo, type InfoQuery } from './metainfo.js';
+import { findSite, replicatesExpiry, wireSites, wireTime, type Site, type SiteState } from './state.js';
 import { backlogWait, exchangeWait, skippedItems, unknownSiteWaits } from './waits.js';
 
 const EVERYTHING: InfoQuery = {
@@ -33,7 +37,10 @@ const SETTING_NAMES: readonly (readonly [SettingType, counter: string, mismatch:
   ['quota-config', 'QuotaConfig', 'QuotaCfgMismatch', 'HasQuotaCfgSet'],
 ];
 
-/** One property of an entity on each site that responded; the empty text where the site lacks it. */
+/**
+ * One compared property of an entity, such as the tags of a bucket. `counter`, `mismatch` and `has` are its names in
+ * the response. `content` gives its value on one site, or the empty text if that site lacks it.
+ */
 interface Aspect {
   readonly counter?: string;
   readonly mismatch?: string;
@@ -41,6 +48,7 @@ interface Aspect {
   readonly content: (info: SiteInfo, name: string) => string;
 }
 
+/** One kind of entity. `stats` and `max` are its names in the response, and `entity` is its name in a query. */
 interface Section {
   readonly stats: string;
   readonly max: string;
@@ -63,19 +71,13 @@ const mappingAspect = (member: 'UserPolicies' | 'GroupPolicies', counter: string
   content: (info, name) => canonicalJson(namesIn(info[member].get(name)?.policy)),
 });
 
-function sections({ sites }: SiteState): readonly Section[] {
+function sections(state: SiteState): readonly Section[] {
   const hasRules = (bucket: BucketInfo, { DeploymentID: own }: SiteInfo): boolean =>
-    sites.every(
-      ({ deploymentID: id }) => id === own || Buffer.from(bucket.replicationConfig, 'base64').includes(siteRuleId(id)),
-    );
-  const settings = SETTING_NAMES.flatMap(([type, counter, mismatch, has]) =>
-    SETTINGS.filter((setting) => setting.type === type).map((setting) => ({
-      counter,
-      mismatch,
-      has,
-      content: ofBucket((bucket) => canonicalSetting(setting, remoteDocument(setting, bucket))),
-    })),
-  );
+    state.sites.every(({ deploymentID: id }) => id === own || hasSiteRule(bucket, id));
+  const settings = SETTING_NAMES.map(([type, counter, mismatch, has]) => {
+    const content = ofBucket((bucket) => canonicalSetting(settingOf(type), remoteDocument(settingOf(type), bucket)));
+    return { counter, mismatch, has, content };
+  });
   return [
     {
       stats: 'BucketStats',
@@ -140,7 +142,7 @@ function sections({ sites }: SiteState): readonly Section[] {
       stats: 'ILMExpiryStats',
       max: 'MaxILMExpiryRules',
       entity: 'ilm-expiry-rule',
-      names: ({ ILMExpiryRules }) => (sites.some((site) => site['replicate-ilm-expiry']) ? ILMExpiryRules.keys() : []),
+      names: ({ ILMExpiryRules }) => (replicatesExpiry(state) ? ILMExpiryRules.keys() : []),
       aspects: [
         {
           counter: 'ILMExpiryRules',
@@ -153,41 +155,33 @@ function sections({ sites }: SiteState): readonly Section[] {
   ];
 }
 
-function canonicalRule(rule: string | undefined): string {
-  const setting = SETTINGS.find(({ type }) => type === 'lc-config');
-  if (rule === undefined || setting === undefined) return '';
-  return canonicalSetting(setting, Buffer.from(`<LifecycleConfiguration>${rule}</LifecycleConfiguration>`));
-}
+const canonicalRule = (rule: string | undefined): string =>
+  rule === undefined
+    ? ''
+    : canonicalSetting(settingOf('lc-config'), Buffer.from(`<LifecycleConfiguration>${rule}</LifecycleConfiguration>`));
 
-export async function siteStatus(
-  context: SiteContext,
-  state: SiteState,
-  delivery: Delivery,
-  asked: InfoQuery,
-  primary: Promise<PrimaryStatus>,
-): Promise<object> {
+export async function siteStatus(context: SiteContext, state: SiteState, delivery: Delivery, asked: InfoQuery) {
   const isEmpty = !asked['entity'] && ![...Object.keys(EVERYTHING), 'metrics'].some((flag) => asked[flag] === 'true');
   const query: InfoQuery = {
     ...(isEmpty ? EVERYTHING : asked),
     'mts-quarantine': 'true',
     'minio-view': String(context.clients.hasMinio(state.peers)),
   };
-  const own = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
+  const own = await ownInfo(context, state, query);
   const peers = await Promise.all(state.peers.map((site) => peerStatus(context, state, delivery, site, query)));
   const exchanges = await Promise.all(state.peers.map((site) => exchangeWait(context, state, site)));
   const objects = await context.replication.status();
   const backlogs = state.peers.map((site) => backlogWait(state, site, targetsOf(objects, site)));
   const infos = [own, ...peers.flatMap(({ info }) => info ?? [])];
-  const summaries = new Map<SiteInfo, Record<string, number>>(infos.map((info) => [info, {}]));
-  const compared = sections(state).map((section) => compare(section, summaries, query['entity'] === section.entity));
+  const tallies = infos.map((info): Tally => ({ info, counts: {} }));
+  const compared = sections(state).flatMap((section) => compare(section, tallies, query['entity'] === section.entity));
   return {
     Enabled: true,
     Sites: wireSites(state.sites),
-    StatsSummary: Object.fromEntries([...summaries].map(([info, summary]) => [info.DeploymentID, summary])),
-    ...compared.reduce((all, one) => ({ ...all, ...one }), {}),
+    StatsSummary: Object.fromEntries(tallies.map(({ info, counts }) => [info.DeploymentID, counts])),
+    ...Object.fromEntries(compared),
     Metrics: query['metrics'] === 'true' ? objectMetrics(context, objects, peers) : {},
     mts: {
-      primary: await primary,
       waits: [
         ...[...exchanges, ...backlogs].flatMap((wait) => wait ?? []),
         ...skippedItems(context),
@@ -195,21 +189,14 @@ export async function siteStatus(
       ],
       quarantined: infos.flatMap(({ mtsQuarantine }) => mtsQuarantine ?? []),
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
-      peers: peers.map(({ site: { name, deploymentID }, online, pendingChanges, oldestAgeSeconds, errors }) => ({
-        name,
-        deploymentID,
-        online,
-        pendingChanges,
-        oldestAgeSeconds,
-        errors,
-      })),
+      peers: peers.map(({ site: { name, deploymentID }, info: _, ...rest }) => ({ name, deploymentID, ...rest })),
     },
   };
 }
 
 /** The buckets of a site that still wait for the existing versions of other sites. */
 function incompleteBuckets({ sites }: SiteState, { DeploymentID, Buckets }: SiteInfo): object[] {
-  const nameOf = (id: string): string => sites.find(({ deploymentID }) => deploymentID === id)?.name ?? id;
+  const nameOf = (id: string): string => findSite(sites, id)?.name ?? id;
   return [...Buckets].flatMap(([bucket, { mts }]) =>
     mts?.awaited.length
       ? [{ bucket, site: nameOf(DeploymentID), awaited: mts.awaited.map(nameOf), waits: mts.waits }]
@@ -217,37 +204,38 @@ function incompleteBuckets({ sites }: SiteState, { DeploymentID, Buckets }: Site
   );
 }
 
-/** Lists the entities that differ, and counts those that each site has and those that are equal everywhere. */
-function compare(
-  section: Section,
-  summaries: ReadonlyMap<SiteInfo, Record<string, number>>,
-  listsAll: boolean,
-): object {
-  const infos = [...summaries.keys()];
-  const names = new Set(infos.flatMap((info) => [...section.names(info)]));
+/** One site's listing, with the numbers of the entities that it has and of those that are equal on all sites. */
+interface Tally {
+  readonly info: SiteInfo;
+  readonly counts: Record<string, number>;
+}
+
+/** Adds the section's entities to `tallies`. Returns the fields of the response that list the entities that differ. */
+function compare(section: Section, tallies: readonly Tally[], listsAll: boolean): (readonly [string, unknown])[] {
+  const names = new Set(tallies.flatMap(({ info }) => [...section.names(info)]));
   const stats = new Map<string, object>();
   for (const name of names) {
-    const flags = new Map<SiteInfo, object>(infos.map((info) => [info, { DeploymentID: info.DeploymentID }]));
+    const sites = tallies.map((tally) => ({ ...tally, flags: { DeploymentID: tally.info.DeploymentID } }));
     let differs = false;
     for (const { counter, mismatch, has, content } of section.aspects) {
-      const contents = infos.map((info) => content(info, name));
+      const contents = sites.map(({ info }) => content(info, name));
       const isMismatch = new Set(contents).size > 1;
       differs ||= isMismatch;
-      for (const [index, info] of infos.entries()) {
+      for (const [index, { flags, counts }] of sites.entries()) {
         const isPresent = contents[index] !== '';
-        Object.assign(flags.get(info) ?? {}, mismatch && { [mismatch]: isMismatch }, has && { [has]: isPresent });
-        const summary = summaries.get(info) ?? {};
-        const count = (key: string, counts: boolean): void =>
-          void (summary[key] = (summary[key] ?? 0) + Number(counts));
+        Object.assign(flags, mismatch && { [mismatch]: isMismatch }, has && { [has]: isPresent });
         if (counter === undefined) continue;
-        count(`Total${counter}Count`, isPresent);
-        count(`Replicated${counter}${counter.endsWith('Mapping') ? 's' : ''}`, isPresent && !isMismatch);
+        const [total, equal] = [
+          `Total${counter}Count`,
+          `Replicated${counter}${counter.endsWith('Mapping') ? 's' : ''}`,
+        ];
+        counts[total] = (counts[total] ?? 0) + Number(isPresent);
+        counts[equal] = (counts[equal] ?? 0) + Number(isPresent && !isMismatch);
       }
     }
-    if (differs || listsAll)
-      stats.set(name, Object.fromEntries([...flags].map(([info, flag]) => [info.DeploymentID, flag])));
+    if (differs || listsAll) stats.set(name, Object.fromEntries(sites.map(({ flags }) => [flags.DeploymentID, flags])));
   }
-  return { [section.max]: names.size, [section.stats]: Object.fromEntries(stats) };
+  return Object.entries({ [section.max]: names.size, [section.stats]: Object.fromEntries(stats) });
 }
 
 interface PeerStatus {
@@ -290,14 +278,12 @@ function objectMetrics(
   peers: readonly PeerStatus[],
 ): object {
   const { buckets, loads } = objects;
-  const sum = <Item>(items: readonly Item[], value: (item: Item) => number): number =>
-    items.reduce((total, item) => total + value(item), 0);
   const amount = (some: readonly TargetStatus[], of: (target: TargetStatus) => { count: number; bytes: number }) => ({
-    count: sum(some, (target) => of(target).count),
-    bytes: sum(some, (target) => of(target).bytes),
+    count: sum(some.map((target) => of(target).count)),
+    bytes: sum(some.map((target) => of(target).bytes)),
   });
   const all = peers.flatMap(({ site }) => targetsOf(objects, site));
-  const level = (name: keyof Load, of: keyof Level): number => sum(loads, (load) => load[name][of]);
+  const level = (name: keyof Load, of: keyof Level): number => sum(loads.map((load) => load[name][of]));
   const queued = (of: keyof Level) => ({ count: level('backlogCount', of), bytes: level('backlogBytes', of) });
   const metrics = peers.map(({ site, online }) => {
     const some = targetsOf(objects, site);
@@ -310,8 +296,8 @@ function objectMetrics(
       lastOnline: first?.lastOnline ?? wireTime(0),
       totalDowntime: Math.round((first?.downtimeSeconds ?? 0) * 1e9),
       latency: { curr: Math.round(current * 1e6), avg: Math.round(average * 1e6), max: Math.round(max * 1e6) },
-      replicatedSize: sum(some, ({ replicated }) => replicated.bytes),
-      replicatedCount: sum(some, ({ replicated }) => replicated.count),
+      replicatedSize: sum(some.map(({ replicated }) => replicated.bytes)),
+      replicatedCount: sum(some.map(({ replicated }) => replicated.count)),
       failed: {
         lastMinute: amount(some, ({ failed }) => failed.lastMinute),
         lastHour: amount(some, ({ failed }) => failed.lastHour),
@@ -322,12 +308,12 @@ function objectMetrics(
   });
   return {
     activeWorkers: {
-      curr: sum(all, ({ activeTransfers }) => activeTransfers),
+      curr: sum(all.map(({ activeTransfers }) => activeTransfers)),
       avg: level('transfers', 'average'),
       max: level('transfers', 'max'),
     },
-    replicaSize: sum(buckets, ({ received }) => received.bytes),
-    replicaCount: sum(buckets, ({ received }) => received.count),
+    replicaSize: sum(buckets.map(({ received }) => received.bytes)),
+    replicaCount: sum(buckets.map(({ received }) => received.count)),
     queued: { curr: amount(all, ({ backlog }) => backlog), avg: queued('average'), max: queued('max') },
     replMetrics: Object.fromEntries(metrics),
     uptime: Math.floor((clock.now() - replication.startedMs) / 1000),

@@ -119,6 +119,8 @@ export const SETTINGS = [
 export type Setting = (typeof SETTINGS)[number];
 export type SettingType = Setting['type'];
 
+export const settingOf = (type: SettingType): Setting => SETTINGS.find((setting) => setting.type === type) as Setting;
+
 export const isInScope = ({ isMtsOnly }: Setting, scope: Scope): boolean =>
   scope === 'all' || (isMtsOnly === true) === (scope === 'extras');
 

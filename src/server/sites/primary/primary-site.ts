@@ -20,7 +20,7 @@ import { Following } from './following.js';
 import { Promotion } from './promotion.js';
 import { detailedStatus, primaryStatus } from './report.js';
 import { canFollow, isFollowing, rolesOf } from './standing.js';
-import { contact, survey, type Survey } from './watch.js';
+import { contact, survey } from './watch.js';
 
 /** How long the first change after a start waits for a peer that may have been promoted meanwhile. */
 const CONTACT_WAIT_MS = 3000;
@@ -258,15 +258,12 @@ export class PrimarySite {
   async lastStatus(): Promise<PrimaryStatus> {
     await this.#contacted;
     const view = await this.context.standings.view();
-    const results = view.state.peers.map(
-      (site) => [site, this.#link(site).last ?? 'it has not responded yet'] as const,
-    );
-    const found: Survey = {
-      online: results.flatMap(([site, last]) =>
-        typeof last === 'string' ? [] : (this.context.clients.last(site) ?? last),
-      ),
-      offline: new Map(results.flatMap(([site, last]) => (typeof last === 'string' ? [[site, last]] : []))),
-    };
-    return primaryStatus(this.context, view, found);
+    const [online, offline] = [[] as Peer[], new Map<string, string>()];
+    for (const site of view.state.peers) {
+      const last = this.#link(site).last ?? 'it has not responded yet';
+      if (typeof last === 'string') offline.set(site.deploymentID, last);
+      else online.push(this.context.clients.last(site) ?? last);
+    }
+    return primaryStatus(this.context, view, { online, offline });
   }
 }

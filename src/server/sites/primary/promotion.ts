@@ -227,8 +227,8 @@ export class Promotion {
 }
 
 /** The offline sites that run this release of mts, or whose software is not known. */
-const offlineFollowers = ({ standing, offline }: Situation): Site[] =>
-  [...offline.keys()].filter((site) => canFollow(standing, site));
+const offlineFollowers = ({ state, standing, offline }: Situation): Site[] =>
+  state.peers.filter((site) => offline.has(site.deploymentID) && canFollow(standing, site));
 
 const comparedSites = ({ state, online }: Situation): string[] =>
   idsOf([state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)]);

@@ -20,12 +20,22 @@ import type { Survey } from './watch.js';
 
 const clearCommand = (site: string): string => shell`mts admin replicate update ${site} --clear-saved`;
 
+/** Why this site refuses changes of identities and buckets; undefined if it accepts them. */
+function problemOf({ problems }: SiteContext, { state, standing }: View, offline: Survey['offline']) {
+  const { stop, primary } = rolesOf(state, standing);
+  if (stop !== undefined) {
+    const needed = state.peers.filter((site) => canFollow(standing, site) || site === sourceOf(state, standing));
+    const missing = needed.filter(({ deploymentID }) => offline.has(deploymentID));
+    return stopProblem(state, standing, stop, missing);
+  }
+  const failure = offline.get(primary.deploymentID);
+  if (failure !== undefined) return offlineProblem(state, standing, primary, failure);
+  return standing.isJoining ? joiningProblem(state, primary, problems.copying.primary) : undefined;
+}
+
 /** Sends no request. The lists of differences and saved changes stay empty. */
 export function primaryStatus(context: SiteContext, view: View, { online, offline }: Survey): PrimaryStatus {
   const { state, standing } = view;
-  const roles = rolesOf(state, standing);
-  const failureOf = (site: Site): string | undefined =>
-    [...offline].find(([one]) => one.deploymentID === site.deploymentID)?.[1];
   const shownBy = (site: Site): Published | undefined =>
     site === state.self ? publishedStanding(context, standing) : peerAmong(online, site)?.published;
   const copiedBy = (site: Site): number => {
@@ -33,7 +43,7 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
     if (shown === undefined) return standing.peers[site.deploymentID]?.copied ?? -1;
     return shown.position?.term === standing.term.number ? shown.copied : -1;
   };
-  const { primary } = roles;
+  const { primary } = rolesOf(state, standing);
   const runsMts = (site: Site): boolean => site === state.self || canFollow(standing, site);
   const followers = state.sites
     .filter((site) => site !== primary && runsMts(site))
@@ -53,30 +63,14 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
         ...(error !== undefined && { error }),
       };
     });
-  const failure = primary && failureOf(primary);
-  const problem =
-    roles.stop !== undefined
-      ? stopProblem(
-          state,
-          standing,
-          roles.stop,
-          [...offline.keys()].filter(
-            (site) => runsMts(site) || site.deploymentID === sourceOf(state, standing)?.deploymentID,
-          ),
-        )
-      : failure !== undefined
-        ? offlineProblem(state, standing, roles.primary, failure)
-        : standing.isJoining
-          ? joiningProblem(state, roles.primary, context.problems.copying.primary)
-          : undefined;
   const saved = state.sites.flatMap((site) =>
     (shownBy(site)?.savedChanges ?? 0) > 0 ? [{ site: site.name, command: clearCommand(site.name), changes: [] }] : [],
   );
-  const name = primary?.name ?? '';
+  const problem = problemOf(context, view, offline);
   return {
-    name,
+    name: primary?.name ?? '',
     term: standing.term.number,
-    online: primary !== undefined && failure === undefined,
+    online: primary !== undefined && !offline.has(primary.deploymentID),
     followers,
     ...(problem && { problem }),
     differences: [],

@@ -8,8 +8,8 @@ import type { Document } from '../../iam/index.js';
 import { isLive } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
 import { sharedAt, sharedIdentities, type IdentityListing } from '../identities/shared.js';
-import { readMessage, siteInfoSchema, snapshotSchema, type BucketInfo, type SiteInfo } from '../messages.js';
-import { metainfo } from '../metainfo.js';
+import { readMessage, snapshotSchema, type BucketInfo, type SiteInfo } from '../messages.js';
+import { ownInfo } from '../metainfo.js';
 import type { Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
 import { bucketIn, type Run } from './standing.js';
@@ -28,6 +28,8 @@ export interface Snapshot {
 const liveBuckets = ({ Buckets }: SiteInfo): Map<string, BucketInfo> =>
   new Map([...Buckets].filter(([, bucket]) => isLive(bucket)));
 
+const identitiesAmong = (subjects?: readonly string[]) => subjects?.filter((one) => bucketIn(one) === undefined);
+
 /** The response to `peer/snapshot`. @param since the counter up to which the reader has all changes; -1 for none */
 export async function wireSnapshot(context: SiteContext, since: number): Promise<object> {
   const { standings, deploymentId } = context;
@@ -35,10 +37,7 @@ export async function wireSnapshot(context: SiteContext, since: number): Promise
   const { term, runs, copied, recent } = await standings.update((now) => now);
   const isPartial = term.leader === deploymentId && since >= 0 && since <= copied && copied - since <= recent.length;
   const subjects = isPartial ? [...new Set(recent.slice(recent.length - (copied - since)))] : undefined;
-  const { documents, unknown } = await ownIdentities(
-    context,
-    subjects?.filter((one) => bucketIn(one) === undefined),
-  );
+  const { documents, unknown } = await ownIdentities(context, identitiesAmong(subjects));
   return { term: term.id, runs, subjects, identities: [...documents], unknown: [...unknown.keys()] };
 }
 
@@ -58,7 +57,7 @@ async function ownIdentities({ changes }: SiteContext, paths?: readonly string[]
 }
 
 export async function ownSnapshot(context: SiteContext, state: SiteState): Promise<Snapshot> {
-  const info = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, { buckets: 'true' })));
+  const info = await ownInfo(context, state, { buckets: 'true' });
   return { identities: await ownIdentities(context), buckets: liveBuckets(info) };
 }
 
@@ -77,7 +76,7 @@ export async function peerSnapshot({ minioExport }: SiteContext, peer: Peer, sin
   );
   const identities = {
     documents: new Map(sent.identities),
-    paths: subjects?.filter((one) => bucketIn(one) === undefined),
+    paths: identitiesAmong(subjects),
     unknown: new Map(sent.unknown.map((path) => [path, `site ${site.name} cannot read it`])),
     hasOrigins: true,
   };

@@ -23,10 +23,11 @@ export async function observe(
     log.info(`site replication is in term ${term.number}, as site ${site.name} has shown`);
 }
 
+/** The result of contacting all peers. */
 export interface Survey {
   readonly online: readonly Peer[];
-  /** The sites that did not respond, each with the reason. */
-  readonly offline: ReadonlyMap<Site, string>;
+  /** By deployment ID: why each of the other peers counts as offline. */
+  readonly offline: ReadonlyMap<string, string>;
 }
 
 /** Contacts one peer. A site that another one has removed counts as offline, so that its term does not count. */
@@ -40,9 +41,9 @@ export async function contact(context: SiteContext, state: SiteState, site: Site
 }
 
 export async function survey(context: SiteContext, state: SiteState): Promise<Survey> {
-  const offline = new Map<Site, string>();
+  const offline = new Map<string, string>();
   const contacts = state.peers.map((site) =>
-    contact(context, state, site).catch((error: unknown) => void offline.set(site, errorMessage(error))),
+    contact(context, state, site).catch((error: unknown) => void offline.set(site.deploymentID, errorMessage(error))),
   );
   return { online: (await Promise.all(contacts)).filter((peer) => peer !== undefined), offline };
 }
