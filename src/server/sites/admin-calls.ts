@@ -12,6 +12,7 @@ import { completeJoin } from './linking.js';
 import { addSites, editSite, removeSites, type PreparedJoin } from './membership.js';
 import { editSchema, readMessage, removeSchema, type Body } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
+import type { PromotionOptions } from './primary/promotion.js';
 import { rolesOf } from './primary/standing.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import type { SiteService } from './service.js';
@@ -125,7 +126,7 @@ export class AdminCalls {
       });
   }
 
-  async promote(options: { readonly isForced: boolean; readonly isDryRun: boolean }): Promise<object> {
+  async promote(options: PromotionOptions): Promise<object> {
     await this.service.state();
     await this.service.senders.refuseCopy();
     const plan = await this.service.primary.promotion.promote(options);

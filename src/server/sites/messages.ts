@@ -238,6 +238,8 @@ export type ChangeRequest = SchemaOutput<typeof changeRequestSchema>;
 export type Change = ChangeRequest['change'];
 export type IdentityChange = Extract<Change, { path: string }>;
 export type BucketChange = Extract<Change, { bucket: string }>;
+export type BucketCreation = Extract<Change, { type: 'create-bucket' }>;
+export type BucketDeletion = Extract<Change, { type: 'delete-bucket' }>;
 
 export const changeReplySchema = defineSchema((v) =>
   wireObject(v, {

@@ -5,7 +5,7 @@
 import { StorageError } from '../../../shared/base/index.js';
 import { bucketSiteState, siteStateDocuments, type BucketSettings } from '../../../shared/bucket/index.js';
 import type { SiteContext } from '../context.js';
-import type { BucketChange } from '../messages.js';
+import type { BucketChange, BucketCreation, BucketDeletion } from '../messages.js';
 import { RESTORED } from '../outbox.js';
 import { bucketSubject } from '../primary/standing.js';
 import type { SiteState } from '../state.js';
@@ -15,7 +15,6 @@ import { deleteIfEmpty, deleteReplicated, requireCaughtUp } from './removal.js';
 import { linkBucket } from './rules.js';
 import { decodeSettings } from './settings.js';
 
-type Of<Type> = Extract<BucketChange, { readonly type: Type }>;
 type Documents = BucketSettings['documents'];
 
 /** @param local documents that are stored with the change on this site only, and are not replicated */
@@ -46,7 +45,7 @@ export async function acceptBucket(
 async function createBucket(
   context: SiteContext,
   { peers }: SiteState,
-  change: Of<'create-bucket'>,
+  change: BucketCreation,
   local: Documents,
 ): Promise<void> {
   const { store, outbox, standings, clock } = context;
@@ -72,11 +71,12 @@ async function createBucket(
   });
 }
 
-async function deleteBucket(
-  context: SiteContext,
-  state: SiteState,
-  { bucket: name, isForced, by }: Of<'delete-bucket'>,
-): Promise<void> {
+/**
+ * Deletes a bucket. If a client has forced the deletion on another site, the versions that this site has not sent there
+ * are spared, and the bucket stays for them.
+ */
+async function deleteBucket(context: SiteContext, state: SiteState, change: BucketDeletion): Promise<void> {
+  const { bucket: name, isForced, by } = change;
   const { store, outbox, standings, clock, log, deploymentId } = context;
   await lockingBucket(context, name, async (outer) => {
     const settings = await store.bucketSettings(name);

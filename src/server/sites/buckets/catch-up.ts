@@ -71,69 +71,59 @@ export class CatchUp {
 
   /** Checks one bucket, or all. True if some bucket is still incomplete. */
   async check(state: SiteState, only?: string): Promise<boolean> {
-    const { store, clients, clock, signal, log, problems } = this.context;
-    const { peers, updatedMs } = state;
+    const { store, problems } = this.context;
     const names = only === undefined ? (await store.listBuckets()).map(({ name }) => name) : [only];
     if (only === undefined) {
       const existing = new Set(names);
       for (const id of problems.catchUps.keys())
         if (!existing.has(id.slice(id.indexOf('/') + 1))) problems.catchUps.delete(id);
     }
-    const incomplete = await Promise.all(
-      peers.map(async (site) => {
-        let peer: Peer | string | undefined;
-        let isIncomplete = false;
-        for (const name of names) {
-          try {
-            const settings = await findBucket(store, name);
-            if (settings === undefined || !bucketSiteState(name, settings).awaited.includes(site.deploymentID)) {
-              problems.catchUps.delete(`${site.deploymentID}/${name}`);
-              continue;
-            }
-            peer ??= await clients.connect(site).catch(errorMessage);
-            if (typeof peer === 'string') {
-              this.#note(
-                site,
-                name,
-                `the site is offline (${peer}), and must return or be removed`,
-                removalCommand(state, site),
-              );
-              isIncomplete = true;
-              continue;
-            }
-            const linkedMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
-            const isJoining = !peer.isMts && settings.createdMs < updatedMs && clock.now() - linkedMs < JOIN_MS;
-            const reason =
-              isJoining || !peer.isSettled
-                ? 'its existing versions have not been compared yet'
-                : await this.#advance(state, peer, name, settings);
-            this.#note(site, name, reason, ...commandsFor(state, peer, name, reason));
-            isIncomplete ||= reason !== undefined;
-          } catch (error) {
-            signal.throwIfAborted();
-            isIncomplete = true;
-            if (isStorageError(error, 'bucket-not-found')) continue;
-            this.#note(
-              site,
-              name,
-              `the bucket cannot be listed there (${errorMessage(error)})`,
-              `mts doctor ${site.name}`,
-            );
-            if (this.#reported.has(name)) continue;
-            this.#reported.add(name);
-            log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, {
-              reason: errorMessage(error),
-            });
-          }
-        }
-        return isIncomplete;
-      }),
-    );
-    if (incomplete.includes(true)) return true;
+    if ((await Promise.all(state.peers.map((site) => this.#checkPeer(state, site, names)))).includes(true)) return true;
     if (only === undefined) for (const memory of [this.#progress, this.#reported, problems.catchUps]) memory.clear();
     return false;
   }
 
+  /** True if one of the buckets still awaits versions of this peer. */
+  async #checkPeer(state: SiteState, site: Site, names: readonly string[]): Promise<boolean> {
+    const { store, clients, clock, signal, log, problems } = this.context;
+    let peer: Peer | string | undefined;
+    let isIncomplete = false;
+    for (const name of names)
+      try {
+        const settings = await findBucket(store, name);
+        if (settings === undefined || !bucketSiteState(name, settings).awaited.includes(site.deploymentID)) {
+          problems.catchUps.delete(`${site.deploymentID}/${name}`);
+          continue;
+        }
+        peer ??= await clients.connect(site).catch(errorMessage);
+        if (typeof peer === 'string') {
+          const reason = `the site is offline (${peer}), and must return or be removed`;
+          this.#note(site, name, reason, removalCommand(state, site));
+          isIncomplete = true;
+          continue;
+        }
+        const linkedMs = settings.updatedMs.get('ReplicationConfigXML') ?? 0;
+        const isJoining = !peer.isMts && settings.createdMs < state.updatedMs && clock.now() - linkedMs < JOIN_MS;
+        const reason =
+          isJoining || !peer.isSettled
+            ? 'its existing versions have not been compared yet'
+            : await this.#advance(state, peer, name, settings);
+        this.#note(site, name, reason, ...commandsFor(state, peer, name, reason));
+        isIncomplete ||= reason !== undefined;
+      } catch (error) {
+        signal.throwIfAborted();
+        isIncomplete = true;
+        if (isStorageError(error, 'bucket-not-found')) continue;
+        const reason = errorMessage(error);
+        this.#note(site, name, `the bucket cannot be listed there (${reason})`, `mts doctor ${site.name}`);
+        if (this.#reported.has(name)) continue;
+        this.#reported.add(name);
+        log.warn(`listing the bucket ${name} on site ${site.name} failed; retrying`, { reason });
+      }
+    return isIncomplete;
+  }
+
+  /** Records for `status` why a bucket waits for a peer. An undefined `reason` ends the wait. */
   #note({ deploymentID }: Site, bucket: string, reason: string | undefined, command: string, fallback?: string): void {
     const { problems, clock } = this.context;
     const id = `${deploymentID}/${bucket}`;

@@ -12,17 +12,25 @@ import type { Held } from '../../../engine/cluster/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { Scope } from '../identities/shared.js';
-import type { BucketChange, BucketInfo } from '../messages.js';
+import type { BucketCreation, BucketInfo } from '../messages.js';
 import { RESTORED, type BucketRemoval } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { Forwarder } from '../primary/forward.js';
 import type { View } from '../primary/standings.js';
-import { timeMs, type SiteState } from '../state.js';
-import { afterDeletion, documentFor, isBlocked, mustStore, remoteDocument, withoutGrants } from './documents.js';
+import { idsOf, sitesExcept, timeMs, type SiteState } from '../state.js';
+import {
+  afterDeletion,
+  documentFor,
+  isBlocked,
+  mustStore,
+  NO_SETTINGS,
+  remoteDocument,
+  withoutGrants,
+} from './documents.js';
 import { bucketOn, changeSiteState, findBucket, isLive, lockingBucket, remoteIdentity } from './identity.js';
 import { deleteIfEmpty, deleteReplicated } from './removal.js';
 import { linkBucket } from './rules.js';
-import { canonicalSetting, encodeSettings, settingsIn, sharedDocument } from './settings.js';
+import { encodeSettings, forwardedSettings, settingsIn, sharedDocument } from './settings.js';
 
 export interface BucketSource {
   readonly view: View;
@@ -166,30 +174,15 @@ async function requireMissing({ client, site }: Peer, name: string): Promise<voi
 }
 
 /** The change that gives the primary a bucket of this site, with the settings that are set. */
-export function creationOf(
-  state: SiteState,
-  bucket: string,
-  settings: BucketSettings,
-  scope: Scope,
-): Extract<BucketChange, { type: 'create-bucket' }> {
-  const { originMs, replacedMs, liveMs } = bucketSiteState(bucket, settings);
-  const all = [...settingsIn(state, scope), ...(scope === 'shared' ? settingsIn(state, 'extras') : [])];
-  const documents = all.map((setting) => [setting, sharedDocument(setting, settings)] as const);
-  const set = documents.filter(
-    ([setting, bytes]) =>
-      canonicalSetting(setting, bytes).includes(setting.type === 'version-config' ? 'Enabled' : '') &&
-      canonicalSetting(setting, bytes) !== '',
-  );
-  const { objectLockEnabled: objectLock } = settings;
-  return {
-    type: 'create-bucket',
-    bucket,
-    objectLock,
-    existing: { originMs, replacedMs, liveMs },
-    settings: encodeSettings(set),
-  };
+export function creationOf(state: SiteState, bucket: string, own: BucketSettings, scope: Scope): BucketCreation {
+  const { originMs, replacedMs, liveMs } = bucketSiteState(bucket, own);
+  const documents = forwardedSettings(state, scope).map((setting) => [setting, sharedDocument(setting, own)] as const);
+  const settings = encodeSettings(documents.filter(([setting, bytes]) => mustStore(setting, NO_SETTINGS, bytes)));
+  const existing = { originMs, replacedMs, liveMs };
+  return { type: 'create-bucket', bucket, objectLock: own.objectLockEnabled, existing, settings };
 }
 
+/** Creates on the primary a bucket that it has deleted, and that this site has kept. Returns the primary's listing. */
 async function restore(context: SiteContext, { view, peer, scope }: BucketSource, name: string): Promise<BucketInfo> {
   const creation = creationOf(view.state, name, await context.store.bucketSettings(name), scope);
   await orUndefined(new Forwarder(context, view, peer).bucket(creation), 'bucket-exists');
@@ -210,30 +203,22 @@ async function create(
 ): Promise<void> {
   const { peers } = view.state;
   const identity = remoteIdentity(remote);
-  const ids = remote.mts === undefined ? undefined : [...remote.mts.awaited, peer.site.deploymentID];
-  const awaited = peers.map(({ deploymentID }) => deploymentID).filter((id) => ids?.includes(id) !== false);
-  const blank = {
-    documents: new Map(),
-    updatedMs: new Map(),
-    createdMs: 0,
-    versioning: 'unversioned',
-    objectLockEnabled: false,
-  } as const;
+  // An mts primary shows whose versions it still awaits. The other peers have no versions that the primary lacks.
+  const ids = remote.mts && [...remote.mts.awaited, peer.site.deploymentID];
+  const empty = peers.filter(({ deploymentID }) => ids?.includes(deploymentID) === false);
+  const awaited = idsOf(sitesExcept(peers, empty));
   const documents = new Map(siteStateDocuments({ ...identity, awaited }));
   for (const setting of settingsIn(view.state, scope)) {
     const bytes = remoteDocument(setting, remote);
-    if (mustStore(setting, blank, bytes)) documents.set(setting.document, documentFor(setting, blank, bytes));
+    if (mustStore(setting, NO_SETTINGS, bytes))
+      documents.set(setting.document, documentFor(setting, NO_SETTINGS, bytes));
   }
   const objectLock = documents.has('ObjectLockConfigXML');
   await context.store
     .under(lock)
     .makeBucket(name, { versioning: 'enabled', objectLock, createdMs: identity.originMs, documents });
   // Add the replication rules at once, so that objects that clients write here from now on are replicated.
-  await linkBucket(
-    context,
-    name,
-    peers.filter(({ deploymentID }) => !awaited.includes(deploymentID)),
-  );
+  await linkBucket(context, name, empty);
 }
 
 async function copySettings(
@@ -246,18 +231,13 @@ async function copySettings(
   for (const setting of settingsIn(view.state, scope)) {
     const settings = await store.bucketSettings(name);
     let bytes = remoteDocument(setting, remote);
-    if (setting.type === 'policy-config') problems.skipped.delete(name);
-    if (
-      setting.type === 'policy-config' &&
-      !peer.isMts &&
-      mustStore(setting, settings, bytes) &&
-      isBlocked(name, settings, bytes)
-    ) {
-      problems.skipped.set(
-        name,
-        `the grants in the policy of bucket ${name} (its public access block allows no public policy)`,
-      );
-      bytes = withoutGrants(bytes);
+    if (setting.type === 'policy-config') {
+      problems.skipped.delete(name);
+      if (!peer.isMts && mustStore(setting, settings, bytes) && isBlocked(name, settings, bytes)) {
+        const item = `the grants in the policy of bucket ${name} (its public access block allows no public policy)`;
+        problems.skipped.set(name, item);
+        bytes = withoutGrants(bytes);
+      }
     }
     if (!mustStore(setting, settings, bytes)) continue;
     // Keep the peer's time. With a later one, an old release of mts would copy the setting back from this site.

@@ -24,6 +24,15 @@ const isPossible = (setting: Setting, bytes: Document): boolean =>
     ? canonicalSetting(setting, bytes).includes('Enabled')
     : setting.type !== 'object-lock-config' || bytes !== undefined;
 
+/** The settings of a bucket that is about to be created. */
+export const NO_SETTINGS: BucketSettings = {
+  documents: new Map(),
+  updatedMs: new Map(),
+  createdMs: 0,
+  versioning: 'unversioned',
+  objectLockEnabled: false,
+};
+
 /** True if this site has to store another site's value of a setting. */
 export function mustStore(setting: Setting, settings: BucketSettings, theirs: Document): boolean {
   if (!isPossible(setting, theirs)) return false;

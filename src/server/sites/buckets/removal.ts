@@ -12,7 +12,7 @@ import {
   sentTimeNs,
   statusOf,
 } from '../../../shared/bucket/index.js';
-import { decodeVersion, isHidden, nsToMs, type Version } from '../../../shared/format/index.js';
+import { decodeVersion, isHidden, nsToMs, type Version, type XlVersionEntry } from '../../../shared/format/index.js';
 import { keyPages } from '../../replication/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
 import type { VersionInfo } from '../../../engine/store/index.js';
@@ -30,6 +30,10 @@ const DRAIN_POLLS = 50;
 const notEmpty = (bucket: string, reason: string): StorageError =>
   new StorageError('bucket-not-empty', `The bucket ${bucket} ${reason}`, { bucket });
 
+/** Leaves out what clients do not see: the records of unsent deletions, and of data to remove from a tier. */
+const visible = (versions: readonly XlVersionEntry[]): XlVersionEntry[] =>
+  versions.filter((entry) => !entry.header.isFreeVersion && !isHidden(entry));
+
 async function hasVersions({ store }: SiteContext, bucket: string): Promise<boolean> {
   return (await store.listVersions(bucket, { prefix: '', delimiter: '', after: '', limit: 1 })).versions.length > 0;
 }
@@ -40,14 +44,10 @@ async function hasVersions({ store }: SiteContext, bucket: string): Promise<bool
  */
 async function firstUnsentDeletion({ store, signal }: SiteContext, bucket: string): Promise<string | undefined> {
   const settings = await store.bucketSettings(bucket);
+  const isUnsent = (entry: XlVersionEntry): boolean =>
+    !entry.header.isFreeVersion && isHidden(entry) && awaitsDeletion(settings, decodeVersion(entry));
   for await (const page of keyPages(store, bucket, { signal }))
-    for (const { key, versions } of page)
-      if (
-        versions.some(
-          (one) => !one.header.isFreeVersion && isHidden(one) && awaitsDeletion(settings, decodeVersion(one)),
-        )
-      )
-        return key;
+    for (const { key, versions } of page) if (versions.some(isUnsent)) return key;
   return undefined;
 }
 
@@ -76,14 +76,11 @@ export async function deleteEverywhere(context: SiteContext, bucket: string, loc
   const { store, signal } = context;
   const guarded = store.under(lock);
   for await (const page of keyPages(store, bucket, { signal }))
-    await forEachParallel(page, CONCURRENT_KEYS, async ({ key, versions }) => {
-      const visible = versions.filter((one) => !one.header.isFreeVersion && !isHidden(one));
-      await forEachParallel(
-        visible.reverse(),
-        CONCURRENT_VERSIONS,
-        async ({ header: { versionId } }) => void (await guarded.delete(bucket, key, { versionId })),
-      );
-    });
+    await forEachParallel(page, CONCURRENT_KEYS, ({ key, versions }) =>
+      forEachParallel(visible(versions).reverse(), CONCURRENT_VERSIONS, async ({ header: { versionId } }) => {
+        await guarded.delete(bucket, key, { versionId });
+      }),
+    );
   for (let [last, polls] = ['', 0]; polls < DRAIN_POLLS; polls++) {
     const key = await firstUnsentDeletion(context, bucket);
     if (key === undefined) return;
@@ -98,15 +95,10 @@ export async function deleteEverywhere(context: SiteContext, bucket: string, loc
  */
 export async function deleteIfEmpty(context: SiteContext, bucket: string, lock: Held): Promise<boolean> {
   if (await hasVersions(context, bucket)) return false;
-  const deleting = withoutReplication(context, bucket, (rules) =>
+  const deleted = withoutReplication(context, bucket, (rules) =>
     context.store.under(rules.under(lock)).deleteBucket(bucket, { force: false }),
-  );
-  return (
-    (await orUndefined(
-      deleting.then(() => true),
-      'bucket-not-empty',
-    )) === true
-  );
+  ).then(() => true);
+  return (await orUndefined(deleted, 'bucket-not-empty')) ?? false;
 }
 
 /**
@@ -137,7 +129,8 @@ export async function deleteReplicated(
       return isReplica(version) || statusOf(version, defaultArn(bucket, peer)) === 'COMPLETED';
     });
   const guarded = store.under(lock);
-  const deleteKey = async (key: string, versions: readonly Version[]): Promise<void> => {
+  const deleteKey = async (key: string, entries: readonly XlVersionEntry[]): Promise<void> => {
+    const versions = visible(entries).map((entry) => decodeVersion(entry));
     // If an object version is kept, so are the key's delete markers, or the object would become visible again.
     const keepsObjects = versions.some((version) => version.kind === 'object' && !wasSent(key, version));
     await forEachParallel(versions.toReversed(), CONCURRENT_VERSIONS, async (version) => {
@@ -156,12 +149,5 @@ export async function deleteReplicated(
     });
   };
   for await (const page of keyPages(store, bucket, { signal }))
-    await forEachParallel(page, CONCURRENT_KEYS, ({ key, versions }) =>
-      deleteKey(
-        key,
-        versions
-          .filter((entry) => !entry.header.isFreeVersion && !isHidden(entry))
-          .map((entry) => decodeVersion(entry)),
-      ),
-    );
+    await forEachParallel(page, CONCURRENT_KEYS, ({ key, versions }) => deleteKey(key, versions));
 }

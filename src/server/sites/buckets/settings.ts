@@ -133,6 +133,10 @@ export const settingsIn = (state: SiteState, scope: Scope): readonly Setting[] =
       : { ...setting, isMinioView: true, canonical: (bytes: Uint8Array) => canonicalRules(bytes, true) },
   );
 
+/** Every replicated setting, in the form for a primary that owns `scope`. Those that MinIO cannot store come last. */
+export const forwardedSettings = (state: SiteState, scope: Scope): readonly Setting[] =>
+  settingsIn(state, scope).concat(scope === 'shared' ? settingsIn(state, 'extras') : []);
+
 /** Undefined stands for a setting that is removed. */
 type Values = readonly (readonly [Setting, Uint8Array | undefined])[];
 

@@ -12,11 +12,18 @@ import { acceptBucket } from '../buckets/accept.js';
 import { copyBucket, copyLockedBucket } from '../buckets/copy.js';
 import { findBucket, lockingBucket } from '../buckets/identity.js';
 import { deleteEverywhere, requireCaughtUp, requireEmpty } from '../buckets/removal.js';
-import { canonicalSetting, encodeSettings, isInScope, settingsIn, sharedDocument } from '../buckets/settings.js';
+import {
+  canonicalSetting,
+  encodeSettings,
+  forwardedSettings,
+  isInScope,
+  settingsIn,
+  sharedDocument,
+} from '../buckets/settings.js';
 import type { SiteContext } from '../context.js';
 import { acceptIdentity } from '../identities/accept.js';
 import { accountIn, contentOf, subjectAt, withStatus } from '../identities/shared.js';
-import type { BucketChange, ChangeRequest } from '../messages.js';
+import type { BucketChange, BucketDeletion, ChangeRequest } from '../messages.js';
 import type { BucketRequest, IdentityWrite, SharedWriter } from '../recorder.js';
 import type { Following } from './following.js';
 import { Forwarder, scopeOf } from './forward.js';
@@ -185,7 +192,7 @@ export class ClientChanges {
     // Store locally before copying the primary, so that the copy corrects expiration rules that another site has
     // changed.
     if (change.type === 'bucket-settings') await storeLocal();
-    await this.#copy(to, () => copyBucket(context, this.tools.following.sourceOf(to.view, to.primary), bucket));
+    await this.#copy(to, () => copyBucket(context, this.tools.following.bucketSource(to.view, to.primary), bucket));
     if (change.type === 'create-bucket') await storeLocal();
   }
 
@@ -217,8 +224,7 @@ export class ClientChanges {
       return lockingBucket(this.context, bucket, (lock) => store.under(lock).updateBucket(bucket, documents));
     const to = await this.reachPrimary();
     const scope = to === undefined ? 'all' : scopeOf(to.primary);
-    const all = settingsIn(state, scope).concat(scope === 'shared' ? settingsIn(state, 'extras') : []);
-    const sent = all.filter(({ type }) => changed.some((one) => one.type === type));
+    const sent = forwardedSettings(state, scope).filter(({ type }) => changed.some((one) => one.type === type));
     const settings = encodeSettings(sent.map((setting) => [setting, sharedDocument(setting, after)]));
     const copied = sent.filter(
       (setting) => setting.type !== 'lc-config' && (isInScope(setting, scope) || to?.ownsExtras === false),
@@ -230,13 +236,13 @@ export class ClientChanges {
     if (sent.some((setting) => !isInScope(setting, scope))) await this.tools.following.runExtras();
   }
 
-  async #delete(change: Extract<BucketChange, { type: 'delete-bucket' }>): Promise<void> {
+  async #delete(change: BucketDeletion): Promise<void> {
     const { context } = this;
     const { bucket, isForced } = change;
     await context.store.bucketSettings(bucket);
     const to = await this.reachPrimary();
     if (to === undefined) return this.#make(to, change, new Map());
-    const source = this.tools.following.sourceOf(to.view, to.primary);
+    const source = this.tools.following.bucketSource(to.view, to.primary);
     if (isForced && to.primary.product === 'mts')
       return lockingBucket(context, bucket, async (lock) => {
         await to.bucket(change);

@@ -34,13 +34,10 @@ async function describe(
     if (scope !== 'shared' && keys.length > 0) texts.set(`SSH keys of ${labelOf(subject)}`, keys.join('; '));
     if (scope === 'extras') continue;
     const fields = Object.entries(fieldsOf(subject.kind, document)).filter(([, value]) => value !== '');
-    const words = fields.map(([field, value]) =>
-      field === 'secretKey'
-        ? `secret key ${digest(value)}`
-        : field === 'status' || fields.length === 1
-          ? value
-          : `${field} ${value}`,
-    );
+    const words = fields.map(([field, value]) => {
+      if (field === 'secretKey') return `secret key ${digest(value)}`;
+      return field === 'status' || fields.length === 1 ? value : `${field} ${value}`;
+    });
     texts.set(labelOf(subject), words.join(', '));
   }
   for (const subject of scope === 'extras' ? [] : [...unknown.keys()].filter(isCompared).map(subjectAt))

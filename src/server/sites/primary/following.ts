@@ -29,6 +29,12 @@ const FAILURE_PAUSE_MS = 10_000;
 /** The deletion of a large bucket continues in the background, so that it delays no revocation. */
 const BUCKETS_WAIT_MS = 4000;
 
+/**
+ * The sites that a follower copies. If the primary runs MinIO, one mts site (the leader) owns the `extras` that MinIO
+ * cannot store, such as SSH keys. The leader is copied separately, so that its outage delays nothing else.
+ */
+type Owner = 'primary' | 'leader';
+
 /** The state of copying from one site. */
 class Lane {
   readonly passes = new Passes();
@@ -36,14 +42,11 @@ class Lane {
   readsAll = true;
   readAllMs = -Infinity;
   failedMs = -Infinity;
+  /** The copy of the buckets, while it continues in the background. */
   buckets: Promise<void> | undefined;
 }
 
 export class Following {
-  /**
-   * If the primary runs MinIO, one mts site (the leader) owns what MinIO cannot store, such as SSH keys. It is copied
-   * separately, so that its outage delays nothing else.
-   */
   readonly #lanes = { primary: new Lane(), leader: new Lane() };
   readonly #gate: CopyGate;
 
@@ -79,7 +82,7 @@ export class Following {
   }
 
   /** For the copy of a single bucket, which a client or MinIO waits for. */
-  sourceOf(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
+  bucketSource(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
     const created = async (bucket: string): Promise<void> => {
       this.#lanes.leader.readsAll = true;
       await this.catchUp.checkBriefly(view.state, bucket);
@@ -87,7 +90,7 @@ export class Following {
     return { view, peer, scope, created };
   }
 
-  #run(name: 'primary' | 'leader'): Promise<void> {
+  #run(name: Owner): Promise<void> {
     const { problems, log, signal } = this.context;
     const lane = this.#lanes[name];
     return lane.passes.run(() =>
@@ -100,7 +103,7 @@ export class Following {
     );
   }
 
-  async #round(name: 'primary' | 'leader', lane: Lane): Promise<void> {
+  async #round(name: Owner, lane: Lane): Promise<void> {
     const { recorder, standings, clients, outbox, problems, clock } = this.context;
     const owner = async (): Promise<(View & { readonly site: Site }) | undefined> => {
       if ((await recorder.state()) === undefined) return undefined;
@@ -143,7 +146,7 @@ export class Following {
     return published.position?.id !== runs.at(-1)?.id || published.position?.last !== copied;
   }
 
-  async #copy(name: 'primary' | 'leader', lane: Lane, start: View, peer: Peer): Promise<void> {
+  async #copy(name: Owner, lane: Lane, start: View, peer: Peer): Promise<void> {
     const { context } = this;
     const { standings, changes, problems, clock } = context;
     const scope: Scope = name === 'leader' ? 'extras' : scopeOf(peer);
@@ -168,17 +171,12 @@ export class Following {
       }
       const unaware = peer.product === 'mts' ? [] : view.state.peers;
       const hasSameOrigin = scope === 'all' && peer.product === 'mts' && hasPosition && copied >= 0;
-      const isComplete = await copyIdentities(context, {
-        theirs: theirs.identities,
-        own,
-        scope,
-        hasSameOrigin,
-        unaware,
-      });
+      const copy = { theirs: theirs.identities, own, scope, hasSameOrigin, unaware };
+      const isComplete = await copyIdentities(context, copy);
       if (unaware.length > 0) context.changed();
       if (!isComplete || lane.buckets !== undefined) again();
       const finish = async (): Promise<void> => {
-        await this.#copyBuckets(this.sourceOf(view, peer, scope), theirs);
+        await this.#copyBuckets(this.bucketSource(view, peer, scope), theirs);
         if (!isComplete) return;
         const last = theirs.runs?.at(-1)?.last ?? -1;
         await standings.updateInTerm(view.standing, (now) =>

@@ -107,17 +107,13 @@ export class Forwarder {
   async #toLeader(change: Change): Promise<void> {
     const { clients, standings } = this.context;
     const { leader } = requireRoles(this.view);
-    const standing = await standings.read();
-    const body = Buffer.from(
-      JSON.stringify({ term: this.view.standing.term.id, position: standing.runs.at(-1), change }),
-    );
+    const position = (await standings.read()).runs.at(-1);
+    const body = Buffer.from(JSON.stringify({ term: this.view.standing.term.id, position, change }));
     const options = { body, attempts: 1, ...(change.type === 'delete-bucket' && { timeoutMs: DELETION_TIMEOUT_MS }) };
-    const { runs, refusal } = await this.#on(leader, async () =>
-      readMessage(
-        changeReplySchema,
-        await (await clients.of(leader)).call('PUT', 'site-replication/peer/change', options),
-      ),
-    );
+    const { runs, refusal } = await this.#on(leader, async () => {
+      const client = await clients.of(leader);
+      return readMessage(changeReplySchema, await client.call('PUT', 'site-replication/peer/change', options));
+    });
     if (refusal !== undefined)
       throw new StorageError(refusal.code, refusal.message, { bucket: 'bucket' in change ? change.bucket : undefined });
     // Record how far the primary's history now reaches. If the primary is lost now, the record shows that this site has

@@ -7,7 +7,7 @@
 import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
 import type { PrimaryStatus } from '../../../shared/client/index.js';
 import type { CatchUp } from '../buckets/catch-up.js';
-import { copyBucket } from '../buckets/copy.js';
+import { copyBucket, type BucketSource } from '../buckets/copy.js';
 import { findBucket } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
 import type { Hint } from '../messages.js';
@@ -64,11 +64,7 @@ export class PrimarySite {
     this.promotion = new Promotion(context, following);
     this.changes = new ClientChanges(context, {
       following,
-      contacted: () =>
-        (this.#contacted ??= withLimit(
-          this.#poll().catch(() => undefined),
-          CONTACT_WAIT_MS,
-        )),
+      contacted: () => (this.#contacted ??= withLimit(this.#poll(), CONTACT_WAIT_MS)),
       settle: () => this.settle(),
       notify: () => this.notify(),
     });
@@ -76,7 +72,7 @@ export class PrimarySite {
 
   /** Called by the timer: polls the peers and copies the primary, in case a hint was lost. Returns without waiting. */
   tick(): void {
-    const polled = this.#poll().catch(() => undefined);
+    const polled = this.#poll();
     this.#contacted ??= withLimit(polled, CONTACT_WAIT_MS);
     void this.#beginTerm();
     if (this.#readsAgain) void this.#following.run({ readsAll: true });
@@ -94,8 +90,9 @@ export class PrimarySite {
     return getOrInsert(this.#links, deploymentID, () => new Link());
   }
 
+  /** Contacts all peers. Never rejects. */
   async #poll(): Promise<void> {
-    const state = await this.context.recorder.state();
+    const state = await this.context.recorder.state().catch(() => undefined);
     if (state === undefined) return;
     const poll = async (site: Site, link: Link): Promise<void> =>
       void (link.last = await contact(this.context, state, site).catch(errorMessage));
@@ -120,14 +117,10 @@ export class PrimarySite {
 
   /** Tries briefly to establish a primary. If that is another site's task, the peers get a hint. */
   async settle(): Promise<void> {
-    const settling = async (): Promise<void> => {
-      await this.#beginTerm();
+    const settling = this.#beginTerm().then(async () => {
       if (await this.#isStopped()) await this.notify().then(() => this.#poll());
-    };
-    await withLimit(
-      settling().catch(() => undefined),
-      SETTLE_WAIT_MS,
-    );
+    });
+    await withLimit(Promise.allSettled([settling]), SETTLE_WAIT_MS);
   }
 
   async #isStopped(): Promise<boolean> {
@@ -217,9 +210,9 @@ export class PrimarySite {
     const { store, clients, signal } = context;
     const copy = async (): Promise<void> => {
       for (let polls = 0; polls < CREATION_POLLS; polls++) {
-        const to = await this.#bucketPrimary();
-        if (to === undefined) return;
-        await copyBucket(context, this.#following.sourceOf(...to), name, removal);
+        const source = await this.#bucketSource();
+        if (source === undefined) return;
+        await copyBucket(context, source, name, removal);
         if (!isNew || (await findBucket(store, name)) !== undefined) return;
         await pause(CREATION_POLL_MS, signal);
       }
@@ -232,15 +225,18 @@ export class PrimarySite {
   }
 
   /** Undefined unless this site copies a primary now. */
-  async #bucketPrimary(): Promise<Parameters<Following['sourceOf']> | undefined> {
+  async #bucketSource(): Promise<BucketSource | undefined> {
     const { context } = this;
     if (await this.#isStopped()) await this.settle();
     if (!isFollowing(await context.standings.read())) await this.#following.run();
     const view = await context.standings.view();
-    const roles = rolesOf(view.state, view.standing);
-    if (roles.stop !== undefined || roles.primary === view.state.self || !isFollowing(view.standing)) return undefined;
-    await context.clients.removals.requireMembers(view.state, roles.primary);
-    return [view, context.clients.last(roles.primary) ?? (await context.clients.connect(roles.primary))];
+    const { primary } = rolesOf(view.state, view.standing);
+    if (primary === undefined || primary === view.state.self || !isFollowing(view.standing)) return undefined;
+    await context.clients.removals.requireMembers(view.state, primary);
+    return this.#following.bucketSource(
+      view,
+      context.clients.last(primary) ?? (await context.clients.connect(primary)),
+    );
   }
 
   /**

@@ -37,11 +37,15 @@ import { survey, type Survey } from './watch.js';
 /** Sites that differ are compared again this often. */
 const COMPARE_MS = 10_000;
 const HANDOVER_ATTEMPTS = 5;
+/** How long a promotion waits for this site to copy the current primary. */
+const COPY_WAIT_MS = 5000;
 
 interface Situation extends View, Survey {
   /** The member that has to be the primary, because it runs MinIO or an old release and cannot copy another site. */
   readonly source: Site | undefined;
 }
+
+export type PromotionOptions = Readonly<Record<'isForced' | 'isDryRun', boolean>>;
 
 export class Promotion {
   #differedMs = -Infinity;
@@ -64,12 +68,9 @@ export class Promotion {
       const primary = peerAmong(online, source);
       const isUnknown = (site: Site): boolean => standing.peers[site.deploymentID] === undefined;
       if ((source !== undefined && primary === undefined) || state.peers.some(isUnknown)) return;
-      if (
-        primary !== undefined &&
-        !standing.isJoining &&
-        standing.newcomers.includes(primary.site.deploymentID) &&
-        standing.doubt === undefined
-      ) {
+      const hasDoubt = standing.doubt !== undefined;
+      // A MinIO that was just added becomes the primary. Give it this site's state first, or copying it would erase that.
+      if (primary && !hasDoubt && !standing.isJoining && standing.newcomers.includes(primary.site.deploymentID)) {
         await context.requireAcceptable(primary.site.deploymentID);
         const theirs = await peerSnapshot(context, primary);
         await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
@@ -77,13 +78,8 @@ export class Promotion {
       }
       // A site that has only ever copied MinIO, or ran MinIO itself, has no changes of its own that could be lost.
       const hasFollowed = standing.term.number === 0 || standing.term.source !== '';
-      if (
-        primary?.product === 'minio' &&
-        hasFollowed &&
-        standing.doubt === undefined &&
-        !(await hasUnsentChanges(context, state))
-      )
-        return this.#begin(situation, { equal: [] });
+      if (primary?.product === 'minio' && hasFollowed && !hasDoubt && !(await hasUnsentChanges(context, state)))
+        return this.#begin(situation);
       if (offlineFollowers(situation).length > 0) return;
       const differences = await currentDifferences(context, situation, online);
       if (differences.length === 0) return this.#begin(situation, { equal: comparedSites(situation) });
@@ -96,16 +92,10 @@ export class Promotion {
   }
 
   /** Throws SiteError unless this site is the primary afterwards, or it is a dry run. */
-  async promote({
-    isForced,
-    isDryRun,
-  }: {
-    readonly isForced: boolean;
-    readonly isDryRun: boolean;
-  }): Promise<PromotionPlan> {
+  async promote(options: PromotionOptions): Promise<PromotionPlan> {
     for (let attempt = 1; ; attempt++) {
-      await this.following.waitFor(this.following.run(), 5000);
-      const plan = await this.#exclusively((situation) => this.#promote(situation, isForced, isDryRun));
+      await this.following.waitFor(this.following.run(), COPY_WAIT_MS);
+      const plan = await this.#exclusively((situation) => this.#promote(situation, options));
       if (plan !== undefined) return plan;
       if (attempt === HANDOVER_ATTEMPTS)
         throw new SiteError(
@@ -115,7 +105,7 @@ export class Promotion {
   }
 
   /** Undefined if the primary has changes that this site must copy first. */
-  async #promote(situation: Situation, isForced: boolean, isDryRun: boolean): Promise<PromotionPlan | undefined> {
+  async #promote(situation: Situation, { isForced, isDryRun }: PromotionOptions): Promise<PromotionPlan | undefined> {
     const { state, standing, online, source } = situation;
     const { self } = state;
     const roles = rolesOf(state, standing);
@@ -142,7 +132,7 @@ export class Promotion {
       );
     if (!isDryRun) {
       await this.context.standings.update((now) => ({ ...now, isJoining: false, brings: undefined }));
-      await this.#begin(situation, { equal: needsForce ? [] : comparedSites(situation), isForced: needsForce });
+      await this.#begin(situation, needsForce ? { forced: plan.term } : { equal: comparedSites(situation) });
     }
     return { ...plan, needsForce, offline, differences };
   }
@@ -153,7 +143,7 @@ export class Promotion {
    */
   async #takeOver({ standing }: Situation, { client }: Peer): Promise<boolean> {
     const { standings } = this.context;
-    const term = this.#nextTerm(standing, undefined, { equal: [] });
+    const term = this.#nextTerm(standing);
     // Hold the lock during the call. Otherwise this site could see the new term on the former primary before storing
     // it, and conclude that it was restored from a backup.
     const after = await standings.updateInTerm(standing, async (now) => {
@@ -176,29 +166,15 @@ export class Promotion {
     return after.term.id === term.id;
   }
 
-  #nextTerm(
-    { term }: Standing,
-    source: Site | undefined,
-    { equal, isForced = false }: { equal: readonly string[]; isForced?: boolean },
-  ): Term {
-    const number = term.number + 1;
+  /** Unless `changes` says otherwise, this site is the primary in the term, and no site is known to equal it. */
+  #nextTerm({ term: { number, forced } }: Standing, changes: Partial<Term> = {}): Term {
     const leader = this.context.deploymentId;
-    return {
-      number,
-      id: randomUUID(),
-      leader,
-      source: source?.deploymentID ?? '',
-      forced: isForced ? number : term.forced,
-      equal,
-    };
+    return { number: number + 1, id: randomUUID(), leader, source: '', forced, equal: [], ...changes };
   }
 
-  async #begin(
-    { state, standing, source }: Situation,
-    how: { equal: readonly string[]; isForced?: boolean },
-  ): Promise<void> {
+  async #begin({ state, standing, source }: Situation, changes: Partial<Term> = {}): Promise<void> {
     const { context } = this;
-    const term = this.#nextTerm(standing, source, how);
+    const term = this.#nextTerm(standing, { ...changes, source: source?.deploymentID ?? '' });
     const after = await context.standings.updateInTerm(standing, (now) => leading(now, term));
     if (after.term.id !== term.id)
       throw new SiteError('Another site has been promoted meanwhile. See "mts admin replicate status"');

@@ -16,10 +16,7 @@ export const isDeliverable = ({ kind, name, detail }: Entry): boolean =>
   (kind === 'bucket' && detail !== undefined) ||
   (kind === 'attachedToOutsider' && isLoginRecord(pathOf.attachedToOutsider(name)));
 
-async function* unsentChanges(
-  { outbox }: SiteContext,
-  { peers }: SiteState,
-): AsyncGenerator<readonly [Site, Entry], void> {
+async function* unsentChanges({ outbox }: SiteContext, peers: readonly Site[]): AsyncGenerator<[Site, Entry], void> {
   for (const site of peers)
     for await (const { path } of outbox.list(site)) {
       const entry = await outbox.read(path);
@@ -28,7 +25,7 @@ async function* unsentChanges(
 }
 
 export async function hasUnsentChanges(context: SiteContext, state: SiteState): Promise<boolean> {
-  const changes = unsentChanges(context, state);
+  const changes = unsentChanges(context, state.peers);
   return (await changes.next().finally(() => changes.return())).done !== true;
 }
 
@@ -37,7 +34,7 @@ export async function hasUnsentChanges(context: SiteContext, state: SiteState): 
  */
 export async function forgetUnsentChanges(context: SiteContext, state: SiteState): Promise<void> {
   const { outbox, documents } = context;
-  for await (const [site, entry] of unsentChanges(context, state)) await outbox.settle(site, entry);
+  for await (const [site, entry] of unsentChanges(context, state.peers)) await outbox.settle(site, entry);
   for await (const { path } of documents.list(`${OWN_PREFIX}known/`))
     await documents.remove(path, unshared('no release with a primary reads or writes it'));
 }
