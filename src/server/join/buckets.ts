@@ -60,12 +60,8 @@ export async function alignBuckets(alignment: Alignment): Promise<string[]> {
  * Aligns a bucket that the members have too. A setting that differs from theirs is removed, and copied after the join.
  */
 async function alignSharedBucket(alignment: Alignment, bucket: string, originMs: number): Promise<void> {
-  const {
-    context,
-    joiner,
-    members: [member],
-    plan,
-  } = alignment;
+  const { context, joiner, members, plan } = alignment;
+  const [member] = members;
   const { canonicalSetting, SETTINGS, withExpiry } = await loadJoinParts();
   const settings = await context.store.bucketSettings(bucket);
   const documents = new Map<BucketDocumentName, Uint8Array>();
@@ -91,13 +87,9 @@ async function alignSharedBucket(alignment: Alignment, bucket: string, originMs:
           'Remove that bucket there, or add an empty deployment',
       );
     plan.note(joiner.name, 'settingsReplaced', `${setting.resource} of ${bucket}`);
-    const isPermanent = type === 'version-config' || type === 'object-lock-config';
-    const rest =
-      type === 'lc-config'
-        ? withExpiry(bucketLifecycle(settings)?.rules ?? [], undefined, false)
-        : isPermanent
-          ? theirs
-          : undefined;
+    // Versioning and Object Lock cannot be removed, so they get the members' value at once.
+    let rest = type === 'version-config' || type === 'object-lock-config' ? theirs : undefined;
+    if (type === 'lc-config') rest = withExpiry(bucketLifecycle(settings)?.rules ?? [], undefined, false);
     documents.set(document, rest ?? new Uint8Array());
   }
   await alignVersions(alignment, bucket, member);
@@ -130,12 +122,8 @@ async function readSetting(s3: S3, bucket: string, { type, resource }: Setting):
  * site keeps the bucket only if it holds new versions, and drops the Allow statements of its policy.
  */
 async function alignOwnBucket(alignment: Alignment, bucket: string): Promise<void> {
-  const {
-    context: { store },
-    joiner,
-    isDryRun,
-    plan,
-  } = alignment;
+  const { context, joiner, isDryRun, plan } = alignment;
+  const { store } = context;
   const keepsVersions = await alignVersions(alignment, bucket, undefined);
   if (joiner.isReturning && !keepsVersions) {
     plan.note(joiner.name, 'bucketsRemoved', bucket);

@@ -82,11 +82,8 @@ export async function* alignSite(
   const align = async (clients: readonly S3[], lock: Guard): Promise<AlignmentResult> => {
     const { inspectSite, JoinPlan } = await loadJoin();
     const [self, member, ...others] = await Promise.all(clients.map(inspectSite));
-    if (
-      self?.deploymentID !== context.deploymentId ||
-      member === undefined ||
-      member.deploymentID === self.deploymentID
-    )
+    const { deploymentId } = context;
+    if (self?.deploymentID !== deploymentId || member === undefined || member.deploymentID === deploymentId)
       throw new SiteError('The site cannot reach itself and the members at the URLs of their aliases');
     if (self.group.length > 0) throw new SiteError('It already replicates with other sites');
     const plan = new JoinPlan(options.isDoubtful ? [self.name] : [], options.limits);
@@ -101,11 +98,10 @@ export async function* alignSite(
     return { changes: plan.changes };
   };
   const run = (lock: Guard): Promise<AlignmentResult> => withClients(context, body, (clients) => align(clients, lock));
-  yield await (
-    options.isDryRun ? run(unshared('a dry run changes nothing')) : context.outbox.exclusively('alignment', run)
-  ).catch((error: unknown) => ({
-    error: errorMessage(error),
-  }));
+  const result = options.isDryRun
+    ? run(unshared('a dry run changes nothing'))
+    : context.outbox.exclusively('alignment', run);
+  yield await result.catch((error: unknown) => ({ error: errorMessage(error) }));
 }
 
 /**

@@ -41,17 +41,15 @@ export async function alignIdentities({ context, joiner, members, isDryRun }: Al
 }
 
 /**
- * Removes the identities that are not in `kept`, each after the documents that depend on it. All temporary credentials
- * are removed too, because their users may be replaced.
+ * Removes the identities whose labels are not in `kept`. Accounts go first, so that none is usable while only some of its
+ * policies remain. All temporary credentials except root's are removed too, because their users may be replaced.
  */
 export async function removeIdentities(context: SiteContext, kept: ReadonlySet<string>): Promise<void> {
   const { changes } = context;
   const removed = [...(await labelsOf(context))].flatMap(([path, label]) => (kept.has(label) ? [] : path));
   const sessions = [...(await changes.directory()).temporary].filter(([, { parent }]) => parent !== changes.root);
   const isAccount = (path: string): boolean => path.endsWith('/identity.json');
-  const [accounts, others] = [true, false].map((wanted) =>
-    removed.filter((path) => isAccount(path) === wanted).reverse(),
-  );
-  for (const path of [...sessions.map(([name]) => pathOf.temporary(name)), ...(accounts ?? []), ...(others ?? [])])
+  const ordered = [...removed.filter((path) => !isAccount(path)), ...removed.filter(isAccount)].reverse();
+  for (const path of [...sessions.map(([name]) => pathOf.temporary(name)), ...ordered])
     await changes.make((draft) => draft.remove(path));
 }

@@ -149,12 +149,8 @@ async function hasOtherContent(
 
 /** True if this site keeps any version of the key. */
 async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<boolean> {
-  const {
-    context: { store, clock },
-    joiner,
-    isDryRun,
-    plan,
-  } = alignment;
+  const { context, joiner, isDryRun, plan } = alignment;
+  const { store, clock } = context;
   const { bucket, key, theirs } = compared;
   const name = `${bucket}/${key}`;
   const own = compared.own.filter(({ metaSys }) => !isPurged(metaSys));
@@ -192,13 +188,8 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
     } else if (version.kind !== 'object') {
       if (theirs.length > 0 || added === undefined) await drop(version, 'markersRemoved');
     } else {
-      const reason = isReplaced
-        ? 'replaced'
-        : wasShared(alignment, version)
-          ? 'deleted'
-          : isUncovered
-            ? 'hidden'
-            : undefined;
+      const absence = wasShared(alignment, version) ? 'deleted' : isUncovered ? 'hidden' : undefined;
+      const reason = isReplaced ? 'replaced' : absence;
       const lock = lockOf(version.metaUser);
       if (reason !== undefined && !isLocked(lock, { nowMs: clock.now() })) {
         const isFolder = isReplaced && key.endsWith('/') && version.size === 0;

@@ -4,14 +4,17 @@
  * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
  * it.
  */
-import { errorMessage, withTimeout } from '../../shared/base/index.js';
+import { errorMessage, pause, withTimeout } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
+import { linkOnMinio } from './buckets/minio-calls.js';
+import { linkBuckets } from './buckets/rules.js';
+import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
 import { idpSettings } from './idp-settings.js';
-import { completeJoin } from './linking.js';
 import { addSites, editSite, removeSites, type PreparedJoin } from './membership.js';
-import { editSchema, readMessage, removeSchema, type Body } from './messages.js';
+import { editSchema, readMessage, removeSchema, type Body, type Hint } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
+import type { PrimarySite } from './primary/primary-site.js';
 import type { PromotionOptions } from './primary/promotion.js';
 import { rolesOf } from './primary/standing.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
@@ -21,6 +24,7 @@ import { siteStatus } from './status.js';
 
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
+const POLL_MS = 200;
 
 export class AdminCalls {
   constructor(private readonly service: SiteService) {}
@@ -58,7 +62,7 @@ export class AdminCalls {
     await this.service.senders.refuseCopy();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.changes.reachPrimary();
     await this.service.changeMembership(async (context) => addSites(context, who, await prepare()));
-    const syncing = completeJoin(this.service.context, this.service.primary, FIRST_SYNC_WAIT_MS);
+    const syncing = completeJoin(this.service.context, this.service.primary);
     const late = (): Error => new Error('It takes longer than this request waits, and continues in the background');
     const problems = await withTimeout(syncing, FIRST_SYNC_WAIT_MS + 10_000, late).catch((error: unknown) => [
       errorMessage(error),
@@ -150,4 +154,39 @@ export class AdminCalls {
     const peer = findSite((await this.service.context.recorder.state())?.peers, deploymentId);
     return peer && resyncProgress(this.service.context, peer);
   }
+}
+
+/**
+ * Waits until all mts sites have copied the primary, and then gives their buckets replication rules. Returns what is
+ * still unfinished after FIRST_SYNC_WAIT_MS.
+ */
+async function completeJoin(context: SiteContext, primary: PrimarySite): Promise<string[]> {
+  const { clients, standings, problems, clock, signal } = context;
+  for (const deadlineMs = clock.monotonicMs() + FIRST_SYNC_WAIT_MS; ; await pause(POLL_MS, signal)) {
+    signal.throwIfAborted();
+    await primary.catchUp();
+    await primary.notify();
+    const { problem, followers } = await primary.status({ hasLists: false });
+    const unfinished = followers.flatMap(({ name, online, lagChanges, error }) =>
+      online && !lagChanges && error === undefined
+        ? []
+        : `Site ${name}: ${error ?? 'it has not copied the primary yet'}`,
+    );
+    if (problem !== undefined) unfinished.unshift(problems.copying.term ?? problem.reason);
+    if (unfinished.length === 0) break;
+    if (clock.monotonicMs() > deadlineMs) return unfinished;
+  }
+  const { state, standing } = await standings.view();
+  await linkBuckets(context, state, false);
+  const links = state.peers.map(async (site) => {
+    try {
+      const peer = await clients.connect(site);
+      const hint: Hint = { term: standing.term.number, links: true };
+      await (peer.product === 'mts' ? peer.client.put('peer/hint', hint) : linkOnMinio(context, state, peer));
+      return [];
+    } catch (error) {
+      return [`Site ${site.name}: ${errorMessage(error)}`];
+    }
+  });
+  return (await Promise.all(links)).flat();
 }

@@ -43,6 +43,7 @@ export interface PreparedJoin {
   readonly first: string;
 }
 
+type Removal = SchemaOutput<typeof removeSchema>;
 type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
 
 /** Has the new sites join, then tells the members. Undoes the join if a site refuses. */
@@ -80,10 +81,9 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
     for (const site of [...added, ...candidates.filter((one) => findSite(before?.peers, one.deploymentID))]) {
       await clients.using(site, async (client) => {
         // Delete the service account of an earlier membership first, because MinIO would keep its old secret key.
+        const query = { accessKey: SITE_ACCESS_KEY };
         if (added.includes(site))
-          await client
-            .call('DELETE', 'delete-service-account', { query: { accessKey: SITE_ACCESS_KEY } })
-            .catch(ignoreNotFound);
+          await client.call('DELETE', 'delete-service-account', { query }).catch(ignoreNotFound);
         await client.putSealed('peer/join', { ...join, svcAcctParent: site.accessKey, updatedAt: wireTime(updatedMs) });
       });
       joined.push(site);
@@ -165,10 +165,9 @@ async function enterGroup(context: SiteContext, first: string): Promise<void> {
 export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
   return context.outbox.exclusively('membership', async (lock) => {
     const before = await context.recorder.state();
-    if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
-      await saveSites({ ...context, lock }, before, withOwnSettings(peers, before), timeMs(updatedAt), {
-        isAdopted: true,
-      });
+    if (before === undefined || timeMs(updatedAt) <= before.updatedMs) return;
+    const sites = withOwnSettings(peers, before);
+    await saveSites({ ...context, lock }, before, sites, timeMs(updatedAt), { isAdopted: true });
   });
 }
 
@@ -197,7 +196,16 @@ export async function saveSites(
       await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
   for (const site of added) {
     await outbox.clear(site, lock);
-    await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
+    // Deletions from before the join are not sent to a new peer. If this site has had peers before, all its versions are
+    // compared with the new peer's, whatever their replication status says.
+    const { number, held } = await epochs.of(site);
+    const hasReturned = number > 0 && before !== undefined && !isAdopted;
+    await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
+      confirmed: 0,
+      parting: undefined,
+      joinedMs: updatedMs,
+      ...(hasReturned && { returnedMs: updatedMs }),
+    });
   }
   const changed = [...added, ...removed];
   if (after !== undefined && changed.length > 0)
@@ -221,25 +229,6 @@ export async function saveSites(
     const parting = findSite(sites, deploymentId) ? 'stayed' : findSite(sites, site.deploymentID) && 'left';
     await epochs.begin(site, [], { steps: [], parting });
   }
-}
-
-/**
- * Resets what this site records about a peer that has joined. Deletions from before the join are not sent to it. If
- * this site has had peers before, all its versions are compared with the peer's, whatever their replication status
- * says.
- */
-async function beginEpoch(
-  { epochs }: SiteContext,
-  site: Site,
-  { wasMember, joinedMs, isAdmitted }: { wasMember: boolean; joinedMs: number; isAdmitted: boolean },
-): Promise<void> {
-  const { number, held } = await epochs.of(site);
-  await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
-    confirmed: 0,
-    parting: undefined,
-    joinedMs,
-    ...(isAdmitted && number > 0 && { returnedMs: joinedMs }),
-  });
 }
 
 /**
@@ -297,7 +286,7 @@ export async function editSite(
 export const withExpiry = (site: Site, expiry: boolean | undefined): Site =>
   expiry === undefined ? site : { ...site, 'replicate-ilm-expiry': expiry };
 
-function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<typeof removeSchema>): readonly Site[] {
+function removedSites({ sites }: SiteState, { all, sites: names }: Removal): readonly Site[] {
   const unknown = names.find((name) => !sites.some((site) => site.name === name));
   if (unknown !== undefined)
     throw new SiteError(
@@ -309,11 +298,7 @@ function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<
 }
 
 /** The sites that a peer's notification removes here. A peer that was removed itself cannot remove a member. */
-export function notifiedRemovals(
-  context: SiteContext,
-  state: SiteState,
-  removal: SchemaOutput<typeof removeSchema>,
-): readonly Site[] {
+export function notifiedRemovals(context: SiteContext, state: SiteState, removal: Removal): readonly Site[] {
   const { removals } = context.clients;
   const sender = findSite(state.peers, removal.requestingDepID);
   if (sender === undefined && removal.requestingDepID !== '')
@@ -367,7 +352,7 @@ async function refuseUnenforcedRemoval(
 export async function removeSites(
   context: Membership,
   state: SiteState,
-  removal: SchemaOutput<typeof removeSchema>,
+  removal: Removal,
 ): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
   const { clients, outbox, clock, deploymentId } = context;
   const removed = removedSites(state, removal);
@@ -384,7 +369,7 @@ export async function removeSites(
   // Check all peers before notifying any: once this site has announced its own removal, the checks would fail.
   const checks = state.peers.map((site) => ({ site, checked: check(site) }));
   await Promise.allSettled(checks.map(({ checked }) => checked));
-  const failures = await Promise.all(
+  const results = await Promise.all(
     checks.map(async ({ site, checked }) => {
       try {
         const { client, isMts, state: listed } = await checked;
@@ -400,9 +385,8 @@ export async function removeSites(
   );
   const atMs = clock.now();
   await saveSites(context, state, kept, atMs);
-  const unaware = failures
-    .flat()
-    .flatMap(({ site, isRemoved }) => (isRemoved || !kept.includes(state.self) ? [] : [site]));
+  const failures = results.flat();
+  const unaware = failures.flatMap(({ site, isRemoved }) => (isRemoved || !kept.includes(state.self) ? [] : [site]));
   for (const { deploymentID: name } of removed) await outbox.queue(unaware, { kind: 'site', name, atMs });
-  return failures.flat();
+  return failures;
 }

@@ -143,12 +143,9 @@ export class Outbox {
   }
 
   async #add(peers: readonly Site[], change: Change, lock: Held): Promise<void> {
-    await Promise.all(
-      peers.map(async (peer) => {
-        const all = combined(await this.pending(peer, change), change);
-        await this.#write(peer, { ...all, id: randomUUID(), writtenMs: this.clock.now() }, lock);
-      }),
-    );
+    const add = async (peer: Site): Promise<void> =>
+      this.#write(prefixOf(peer), combined(await this.pending(peer, change), change), randomUUID(), lock);
+    await Promise.all(peers.map(add));
   }
 
   pending(peer: Site, subject: Subject): Promise<Entry | undefined> {
@@ -165,7 +162,8 @@ export class Outbox {
 
   /** Records the deletion of a bucket, or the revocation of temporary credentials. @param lock of the subject */
   async noteTombstone({ kind, name, atMs, removals }: Change, lock: Held): Promise<void> {
-    await this.#writeTombstone(combined(await this.tombstone({ kind, name }), { kind, name, atMs, removals }), lock);
+    const all = combined(await this.tombstone({ kind, name }), { kind, name, atMs, removals });
+    await this.#write(TOMBSTONES, all, '', lock);
   }
 
   /**
@@ -176,15 +174,7 @@ export class Outbox {
     const [before, last] = [await this.tombstone(subject), removals.at(-1)];
     if (isDeepStrictEqual(before?.removals, last && removals) && before?.atMs === last?.atMs) return;
     if (last === undefined) await this.documents.remove(TOMBSTONES + fileOf(subject), lock);
-    else await this.#writeTombstone({ ...subject, atMs: last.atMs, removals }, lock);
-  }
-
-  #writeTombstone(change: Change, lock: Held): Promise<void> {
-    return this.documents.write(
-      TOMBSTONES + fileOf(change),
-      stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),
-      lock,
-    );
+    else await this.#write(TOMBSTONES, { ...subject, atMs: last.atMs, removals }, '', lock);
   }
 
   tombstone(subject: Subject): Promise<Entry | undefined> {
@@ -227,7 +217,8 @@ export class Outbox {
         });
   }
 
-  #write(peer: Site, entry: Entry, lock: Held): Promise<void> {
-    return this.documents.write(prefixOf(peer) + fileOf(entry), stored.encode(entry), lock);
+  #write(prefix: string, change: Change, id: string, lock: Held): Promise<void> {
+    const bytes = stored.encode({ ...change, id, writtenMs: this.clock.now() });
+    return this.documents.write(prefix + fileOf(change), bytes, lock);
   }
 }

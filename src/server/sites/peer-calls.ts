@@ -11,10 +11,9 @@ import { S3Error } from '../s3/index.js';
 import { findBucket } from './buckets/identity.js';
 import { restoreAfterJoin } from './buckets/join-record.js';
 import { indexOfPending } from './buckets/pending-versions.js';
-import { linkBucket } from './buckets/rules.js';
+import { linkBucket, linkBuckets } from './buckets/rules.js';
 import { SiteError } from './errors.js';
 import { isTemporaryItem, receiveTemporary, UnknownUser } from './identities/temporary.js';
-import { linkBuckets } from './linking.js';
 import { joinSites, notifiedRemovals, saveSites, withExpiry } from './membership.js';
 import {
   bucketItemSchema,

@@ -167,22 +167,15 @@ export class SiteRecorder {
     const route = async (request: BucketRequest, alone: () => Promise<void>): Promise<void> =>
       (await this.state()) === undefined ? alone() : this.options.sites().changeBucket(request);
     const changes: BucketChanges = {
-      makeBucket: (bucket, options) =>
-        route(
-          {
-            type: 'create-bucket',
-            bucket,
-            objectLock: options.objectLock === true,
-            documents: [...(options.documents ?? [])],
-          },
-          () => store.makeBucket(bucket, options),
-        ),
-      updateBucket: (bucket, documents) =>
-        SETTINGS.some(({ document }) => documents.has(document))
-          ? route({ type: 'update-bucket', bucket, documents: [...documents] }, () =>
-              store.updateBucket(bucket, documents),
-            )
-          : store.updateBucket(bucket, documents),
+      makeBucket: (bucket, options) => {
+        const [objectLock, documents] = [options.objectLock === true, [...(options.documents ?? [])]];
+        return route({ type: 'create-bucket', bucket, objectLock, documents }, () => store.makeBucket(bucket, options));
+      },
+      updateBucket: (bucket, documents) => {
+        const alone = (): Promise<void> => store.updateBucket(bucket, documents);
+        const isShared = SETTINGS.some(({ document }) => documents.has(document));
+        return isShared ? route({ type: 'update-bucket', bucket, documents: [...documents] }, alone) : alone();
+      },
       deleteBucket: (bucket, options) =>
         route({ type: 'delete-bucket', bucket, isForced: options.force }, () => store.deleteBucket(bucket, options)),
     };

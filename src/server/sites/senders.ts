@@ -43,7 +43,7 @@ export class SenderChecks {
   readonly #verdicts: Recent<Promise<SenderRefusal | undefined>> = new Map();
   readonly #ownChecks: Recent<Promise<void>> = new Map();
   /** A peer has confirmed that this site's drives know of its last join. */
-  #isWitnessed = false;
+  #areDrivesCurrent = false;
   readonly #confirmedMs = new Map<string, number>();
 
   /** @param onContact runs before the first change of a node is accepted */
@@ -83,7 +83,7 @@ export class SenderChecks {
       if (!(await clients.connect(site)).isMts) {
         const refusal = await this.refusalOf(replication.sender);
         if (refusal !== undefined) throw new SiteError(refusal.reason);
-        await this.requireCurrentDrives();
+        await this.#requireCurrentDrives();
       }
       await clients.removals.requireMembers(state, site);
     };
@@ -109,8 +109,8 @@ export class SenderChecks {
    * Throws until a peer has confirmed that these drives are not a backup from before the site's last join. A MinIO peer
    * counts as a confirmation only if its list of sites is no newer than this site's.
    */
-  async requireCurrentDrives(): Promise<void> {
-    if (this.#isWitnessed) return;
+  async #requireCurrentDrives(): Promise<void> {
+    if (this.#areDrivesCurrent) return;
     const { clients, epochs, recorder } = this.context;
     const { peers = [], updatedMs = 0 } = (await recorder.state()) ?? {};
     const own = await Promise.all(peers.map((site) => epochs.of(site)));
@@ -125,7 +125,7 @@ export class SenderChecks {
       const reasons = (error as AggregateError).errors.map((one) => errorMessage(one)).join('; ');
       throw new SiteError(`No mts peer has confirmed that this site's drives are current (${reasons})`);
     });
-    this.#isWitnessed = true;
+    this.#areDrivesCurrent = true;
   }
 
   async #decide(sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
@@ -173,12 +173,8 @@ export class SenderChecks {
     try {
       if (isOwn) mustRespond = Buffer.from((await documents.read(REACHED_PATH)) ?? []).toString() === site.endpoint;
       const info = await (await clients.of(site)).info(site, { 'mts-sender': sender }, PROBE_TIMEOUT_MS);
-      if (!mustRespond)
-        await documents.write(
-          REACHED_PATH,
-          Buffer.from(site.endpoint),
-          unshared('a stale endpoint is replaced by the next probe'),
-        );
+      const guard = unshared('a stale endpoint is replaced by the next probe');
+      if (!mustRespond) await documents.write(REACHED_PATH, Buffer.from(site.endpoint), guard);
       if (info.mtsHasSender === undefined) throw new Error('not all of its nodes respond');
       if (!info.mtsHasSender) {
         this.#confirmedMs.delete(sender);
@@ -187,11 +183,8 @@ export class SenderChecks {
       if (!isOwn) await this.onContact(site);
     } catch (error) {
       if (error instanceof OutdatedSite) return { isCertain: true, reason: error.message };
-      if (mustRespond)
-        return {
-          isCertain: false,
-          reason: `The sender was not confirmed by ${where} (${errorMessage(error)}). ${remedy}`,
-        };
+      const reason = `The sender was not confirmed by ${where} (${errorMessage(error)}). ${remedy}`;
+      if (mustRespond) return { isCertain: false, reason };
     }
     this.#confirmedMs.set(sender, nowMs);
     return undefined;

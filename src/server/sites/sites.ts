@@ -49,14 +49,11 @@ export class Sites implements SiteCalls {
       requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
       // A read-only server proxies no requests to peers. It runs no site service, so it cannot check that it is still
       // a member.
-      mayAsk: async (deploymentId) =>
-        this.#isStarted &&
-        this.service()
-          .then(({ senders }) => senders.requireAcceptable(deploymentId))
-          .then(
-            () => true,
-            () => false,
-          ),
+      mayAsk: async (deploymentId) => {
+        if (!this.#isStarted) return false;
+        const checked = this.service().then(({ context }) => context.requireAcceptable(deploymentId));
+        return checked.then(() => true).catch(() => false);
+      },
     };
   }
 

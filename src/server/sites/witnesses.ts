@@ -1,22 +1,11 @@
 /**
- * Holds back old changes of tags until it is known that this site's drives are not from a backup. MinIO would apply the
- * outdated tags of a backup, and only an mts peer can detect a restore. So changes of tags from before this process
- * started wait until every mts peer has responded.
+ * What a site must check after a restore from a backup if a peer runs MinIO. MinIO cannot detect that restore. Only an
+ * mts peer can, and such a peer is called a witness.
  */
 import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
 import type { Peer } from './peer.js';
-import { findSite, sitesExcept, timeMs, type Site, type SiteState } from './state.js';
-
-/** A peer that has not responded yet, or that is still sending what has changed since a backup. Sends no request. */
-async function awaitedWitness({ clients, epochs }: SiteContext, { peers }: SiteState): Promise<Site | undefined> {
-  for (const site of peers) {
-    const last = clients.last(site);
-    const isDone = last?.isAhead === false && last.epoch?.steps.includes('versions') !== true;
-    if (!isDone && (await epochs.of(site)).held > 0) return site;
-  }
-  return undefined;
-}
+import { findSite, sitesExcept, timeMs, type Site } from './state.js';
 
 /**
  * The sites that a MinIO peer lists and this site does not, and that may have joined since this site's backup. MinIO's
@@ -32,16 +21,21 @@ export async function laterSites({ recorder, epochs }: SiteContext, { isMts, sta
 }
 
 /**
- * Throws while a change of tags from before the start must not go to this peer. MinIO cannot tell that it is outdated.
+ * Throws while a change of tags from before this process started must not go to a MinIO peer, which would apply the
+ * outdated tags of a backup. The change waits until every witness has responded, and has sent what changed since.
  */
-export async function requireCurrentTags(context: SiteContext, deploymentId: string): Promise<void> {
-  const state = await context.recorder.state();
-  const site = findSite(state?.peers, deploymentId);
-  if (state === undefined || site === undefined) return;
-  const witness = await awaitedWitness(context, state);
-  if (witness !== undefined && !(await context.clients.connect(site)).isMts)
+export async function requireCurrentTags({ recorder, clients, epochs }: SiteContext, id: string): Promise<void> {
+  const { peers = [] } = (await recorder.state()) ?? {};
+  const target = findSite(peers, id);
+  if (target === undefined) return;
+  for (const witness of peers) {
+    const last = clients.last(witness);
+    const isDone = last?.isAhead === false && last.epoch?.steps.includes('versions') !== true;
+    if (isDone || (await epochs.of(witness)).held === 0) continue;
+    if ((await clients.connect(target)).isMts) return;
     throw new SiteError(
       `changes from before the last start wait for site ${witness.name}, which knows whether they come from a backup; ` +
         'start that site, or remove it with "mts admin replicate remove"',
     );
+  }
 }

@@ -1,9 +1,18 @@
 /**
+ * Protects the bucket settings that MinIO loses in a join, which adds a site to site replication.
+ *
  * When MinIO adds a site, it resets the default retention of its buckets and their prefixes that are excluded from
- * versioning. mts reads both while MinIO waits for the response to its join request, and restores them afterwards.
+ * versioning. mts records both while MinIO waits for the response to its join request, and restores them afterwards.
  */
+import { randomUUID } from 'node:crypto';
 import { forEachParallel } from '../../../shared/base/index.js';
-import { NEW_VERSIONING_DOCUMENTS, OBJECT_LOCK_DOCUMENT } from '../../../shared/bucket/index.js';
+import {
+  NEW_VERSIONING_DOCUMENTS,
+  OBJECT_LOCK_DOCUMENT,
+  parseLifecycle,
+  storedLifecycle,
+  type LifecycleRule,
+} from '../../../shared/bucket/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import { storedDocument } from '../../../shared/encoding/index.js';
@@ -13,15 +22,15 @@ import { PROBE_TIMEOUT_MS, type Peer, type PeerClient } from '../peer.js';
 import { OWN_PREFIX, type Site } from '../state.js';
 import { remoteDocument } from './documents.js';
 import { bucketOn, isLive } from './identity.js';
-import { splitMarkerRules } from './marker-rules.js';
-import { ignoreNoBucket, putOnMinio, readOnMinio } from './minio-calls.js';
-import { canonicalSetting, SETTINGS, type Setting } from './settings.js';
+import { ignoreNoBucket, putOnMinio, readOnMinio, writeOnMinio } from './minio-calls.js';
+import { canonicalSetting, expiryRules, settingOf, SETTINGS, type Setting } from './settings.js';
 import { unshared, type Held } from '../../../engine/cluster/index.js';
 
 const PREFIX = `${OWN_PREFIX}before-join/`;
 const CONCURRENT_READS = 16;
 /** How long the recorded settings are kept. By then MinIO has reset every bucket, or never will. */
 const RECORD_MS = 24 * 3_600_000;
+const RULE_ID_PREFIX_LENGTH_MAX = 50;
 
 const RESET_DOCUMENTS: Readonly<Partial<Record<Setting['type'], string>>> = {
   'version-config': NEW_VERSIONING_DOCUMENTS.enabled,
@@ -58,15 +67,30 @@ export async function recordBeforeJoin(
 }
 
 /**
- * Splits a MinIO site's DelMarkerExpiration actions into rules of their own, before it starts to replicate expiration
- * rules. It would drop those actions otherwise.
+ * Once expiration rules are replicated, MinIO drops `DelMarkerExpiration` from each rule that also expires versions.
+ * It keeps a rule that has only this action, so this function splits such rules beforehand. Their effect stays the same.
  */
 export async function protectMarkerRules({ log }: SiteContext, client: PeerClient): Promise<void> {
   if (!(await isMinio(client))) return;
+  const lifecycle = settingOf('lc-config');
   await forEachParallel(await client.s3.listBuckets(client.signal), CONCURRENT_READS, async ({ name: bucket }) => {
-    if (await splitMarkerRules(client, bucket))
-      log.info(`DelMarkerExpiration has a lifecycle rule of its own on site ${client.s3.alias.name} now`, { bucket });
+    const bytes = await readOnMinio(client, bucket, lifecycle).catch(ignoreNoBucket);
+    const before = bytes?.includes('<DelMarkerExpiration>') ? parseLifecycle(bytes, 'stored').rules : [];
+    const rules = before.flatMap(split);
+    if (rules.length === before.length) return;
+    await writeOnMinio(client, bucket, lifecycle, Buffer.from(storedLifecycle({ rules })));
+    log.info(`DelMarkerExpiration has a lifecycle rule of its own on site ${client.s3.alias.name} now`, { bucket });
   });
+}
+
+function split(rule: LifecycleRule): LifecycleRule[] {
+  const { isEnabled, filter, isOldForm, deleteMarkerDays } = rule;
+  if (deleteMarkerDays === undefined || expiryRules([rule], true).length === 0) return [rule];
+  const id = `${rule.id.slice(0, RULE_ID_PREFIX_LENGTH_MAX)}-markers-${randomUUID().slice(0, 8)}`;
+  return [
+    { ...rule, deleteMarkerDays: undefined },
+    { id, isEnabled, filter, isOldForm, deleteMarkerDays, transitions: [], noncurrentTransitions: [] },
+  ];
 }
 
 async function isMinio(client: PeerClient): Promise<boolean> {
@@ -80,12 +104,8 @@ async function isMinio(client: PeerClient): Promise<boolean> {
   }
 }
 
-async function record(
-  { documents, clock }: SiteContext,
-  client: PeerClient,
-  bucket: string,
-  lock: Held,
-): Promise<void> {
+async function record(context: SiteContext, client: PeerClient, bucket: string, lock: Held): Promise<void> {
+  const { documents, clock } = context;
   const settings: Record<string, string> = {};
   for (const setting of RESET_SETTINGS) {
     const bytes = await readOnMinio(client, bucket, setting).catch(ignoreNoBucket);

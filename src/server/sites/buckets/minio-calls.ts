@@ -28,7 +28,7 @@ export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<v
 export async function readOnMinio(
   { s3, signal }: PeerClient,
   bucket: string,
-  { resource }: Pick<Setting, 'resource'>,
+  { resource }: Setting,
 ): Promise<Buffer | undefined> {
   try {
     const { body } = await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal });
@@ -67,7 +67,7 @@ export async function putOnMinio(
 export async function writeOnMinio(
   { s3, signal }: PeerClient,
   bucket: string,
-  { resource }: Pick<Setting, 'resource'>,
+  { resource }: Setting,
   body: Uint8Array | undefined,
 ): Promise<void> {
   const request = { bucket, query: { [resource]: '' }, signal };

@@ -16,8 +16,8 @@ import { SITE_ACCESS_KEY } from '../../iam/index.js';
 import type { BucketReplication, RemoteTarget } from '../../replication/index.js';
 import type { SiteContext } from '../context.js';
 import type { BucketInfo } from '../messages.js';
-import { idsOf, sitesExcept, type Site } from '../state.js';
-import { changeSiteState } from './identity.js';
+import { idsOf, sitesExcept, type Site, type SiteState } from '../state.js';
+import { changeSiteState, eachBucket } from './identity.js';
 import type { Held } from '../../../engine/cluster/index.js';
 
 const PRIORITY_STEP = 10;
@@ -63,6 +63,15 @@ export async function linkBucket(context: SiteContext, bucket: string, empty: re
     if (JSON.stringify(wanted(current)) !== JSON.stringify(current))
       await replication.configuration.editUnder(lock, bucket, wanted);
     if (isJoining(settings, 0)) await changeSiteState(context, bucket, () => ({ joinsUntilMs: undefined }));
+  });
+}
+
+/** Runs `linkBucket` on each bucket that lacks the rule for a peer. @param checksAll runs it on all buckets */
+export function linkBuckets(context: SiteContext, { peers }: SiteState, checksAll: boolean): Promise<void> {
+  return eachBucket(context, async (bucket) => {
+    context.signal.throwIfAborted();
+    const settings = await context.store.bucketSettings(bucket);
+    if (checksAll || peers.some((site) => siteArn(settings, site) === undefined)) await linkBucket(context, bucket);
   });
 }
 
