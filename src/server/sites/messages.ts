@@ -46,10 +46,10 @@ const text = (v: SchemaBuilders) => v.nullish(v.string(), '');
 const required = (v: SchemaBuilders) => v.pipe(v.string(), v.nonEmpty());
 const flag = (v: SchemaBuilders) => v.nullish(v.boolean(), false);
 const names = (v: SchemaBuilders) => v.nullish(v.array(v.string()), []);
-const milliseconds = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const wholeNumber = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const identityFields = (v: SchemaBuilders) => ({
-  originMs: milliseconds(v),
-  replacedMs: milliseconds(v),
+  originMs: wholeNumber(v),
+  replacedMs: wholeNumber(v),
 });
 /** A switch in a message; undefined if the message leaves it unchanged. */
 const isEnabled = (v: SchemaBuilders) =>
@@ -113,14 +113,14 @@ export const checkpointSchema = defineSchema((v) =>
   wireObject(v, {
     from: required(v),
     /** The last checkpoint that the receiver has stored for the sender. */
-    confirmed: milliseconds(v),
+    confirmed: wholeNumber(v),
     /** The sender has just started, and needs a checkpoint in return. */
     isFirst: flag(v),
   }),
 );
 export type Checkpoint = SchemaOutput<typeof checkpointSchema>;
 
-export const checkpointReplySchema = defineSchema((v) => wireObject(v, { held: milliseconds(v) }));
+export const checkpointReplySchema = defineSchema((v) => wireObject(v, { held: wholeNumber(v) }));
 
 /** The versions of one page of a listing that the sender lacks. */
 export const missingSchema = defineSchema((v) =>
@@ -189,7 +189,7 @@ export const bucketItemSchema = defineSchema((v) =>
 );
 
 const removalField = (v: SchemaBuilders) =>
-  wireObject(v, { atMs: milliseconds(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) });
+  wireObject(v, { atMs: wholeNumber(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) });
 
 /** The parameter `mts` with which release 0.6 sends the deletion of a bucket. */
 export const bucketRemovalSchema = defineSchema(removalField);
@@ -197,7 +197,7 @@ export const bucketRemovalSchema = defineSchema(removalField);
 export const hintSchema = defineSchema((v) =>
   wireObject(v, {
     /** The number of the sender's term. */
-    term: milliseconds(v),
+    term: wholeNumber(v),
     /** A join has ended, so each bucket gets its rules for the new sites. */
     links: flag(v),
   }),
@@ -221,7 +221,7 @@ export const snapshotSchema = defineSchema((v) =>
 export const changeRequestSchema = defineSchema((v) => {
   const [path, bucket, settings] = [required(v), required(v), v.recordOf(v.string())];
   /** Set if the bucket already exists on the sending site: the times that identify it there. */
-  const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: milliseconds(v) }));
+  const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: wholeNumber(v) }));
   return wireObject(v, {
     term: v.string(),
     position: v.optional(runField(v)),
@@ -268,7 +268,7 @@ export const siteInfoSchema = defineSchema((v) => {
   const updatedAt = timeField(v);
   const each = <Value>(value: ReturnType<ReturnType<typeof defineSchema<Value>>>) =>
     v.nullish(v.dictionary(v.string(), value), {});
-  const mapping = wireObject(v, { policy: text(v), userType: v.nullish(v.number(), 0), updatedAt });
+  const mapping = wireObject(v, { policy: text(v) });
   const bucket = v.pipe(
     wireObject(v, {
       ...Object.fromEntries(SETTINGS.map(({ listed }) => [listed, v.optional(v.unknown())])),
@@ -287,7 +287,7 @@ export const siteInfoSchema = defineSchema((v) => {
     UserInfoMap: each(wireObject(v, { status: isEnabled(v) })),
     UserPolicies: each(mapping),
     GroupPolicies: each(mapping),
-    GroupDescMap: each(wireObject(v, { status: isEnabled(v), members: names(v), updatedAt })),
+    GroupDescMap: each(wireObject(v, { status: isEnabled(v), members: names(v) })),
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
@@ -299,11 +299,11 @@ export const siteInfoSchema = defineSchema((v) => {
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(
       wireObject(v, {
-        held: milliseconds(v),
-        confirmed: milliseconds(v),
+        held: wholeNumber(v),
+        confirmed: wholeNumber(v),
         steps: v.array(v.oneOf(EXCHANGE_STEPS)),
-        joinedMs: v.optional(milliseconds(v)),
-        returnedMs: v.optional(milliseconds(v)),
+        joinedMs: v.optional(wholeNumber(v)),
+        returnedMs: v.optional(wholeNumber(v)),
       }),
     ),
   });

@@ -72,10 +72,10 @@ export class PeerCalls {
   }
 
   async receiveSetting(who: Requester, body: Body): Promise<void> {
-    await this.#stateFor(who);
+    const state = await this.#stateFor(who);
     const { bucket, mts } = readMessage(bucketItemSchema, body);
     await this.#refuseOldNode(mts.from);
-    await this.service.primary.receiveBucketHint(bucket);
+    await this.service.primary.receiveBucketHint(state, bucket);
   }
 
   /**
@@ -140,13 +140,13 @@ export class PeerCalls {
     const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
-        return primary.receiveBucketHint(bucket, { isNew: true });
+        return primary.receiveBucketHint(state, bucket, { isNew: true });
       case 'configure-replication': {
         // MinIO makes this call after it has reset the bucket's settings on all sites, so restore them now.
         const source = mts === undefined ? sourceOf(state, await context.standings.read()) : undefined;
         const minio = source && context.clients.last(source);
         if (minio !== undefined) await restoreAfterJoin(context, minio, bucket).catch(() => undefined);
-        await primary.receiveBucketHint(bucket);
+        await primary.receiveBucketHint(state, bucket);
         if ((await findBucket(context.store, bucket)) === undefined) return;
         await linkBucket(context, bucket);
         await this.service.catchUp.checkBriefly(state, bucket);
@@ -154,7 +154,7 @@ export class PeerCalls {
       }
       case 'delete-bucket':
       case 'force-delete-bucket':
-        return primary.receiveBucketHint(bucket, {
+        return primary.receiveBucketHint(state, bucket, {
           removal: mts === undefined ? undefined : readMessage(bucketRemovalSchema, mts),
         });
       // MinIO's marker of a deleted bucket has no counterpart here.

@@ -103,7 +103,12 @@ export class SiteService {
     this.exchange.touch();
   }
 
-  async requireCurrent(deploymentId: string, isNew = false, hasOldTags = false): Promise<void> {
+  /**
+   * Throws while this site must not send a change of an object to the peer.
+   * @param isNew this process has accepted the change, so it cannot come from a backup
+   * @param hasOldTags it includes a change of tags from before this process started
+   */
+  async requireSendable(deploymentId: string, isNew = false, hasOldTags = false): Promise<void> {
     await this.senders.requireAcceptable(deploymentId);
     if (hasOldTags) await requireCurrentTags(this.context, deploymentId);
     if (!isNew) await this.exchange.requireCurrent(deploymentId);
@@ -200,7 +205,7 @@ export class SiteService {
   async #linkOn(state: SiteState, site: Site): Promise<void> {
     const peer = await this.context.clients.connect(site);
     if (peer.product === 'mts' || !peer.isSettled) return;
-    await this.requireCurrent(site.deploymentID);
+    await this.requireSendable(site.deploymentID);
     await linkOnMinio(this.context, state, peer);
   }
 }

@@ -46,7 +46,7 @@ export class Sites implements SiteCalls {
         void (change.deleted === undefined ? this.#service : this.service())?.then((service) =>
           service.recorded(change),
         ),
-      requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
+      requireCurrent: async (...of) => (await this.service()).requireSendable(...of),
       // A read-only server proxies no requests to peers. It runs no site service, so it cannot check that it is still
       // a member.
       mayAsk: async (deploymentId) => {

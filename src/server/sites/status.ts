@@ -133,7 +133,7 @@ function sections(state: SiteState): readonly Section[] {
           counter: 'Groups',
           mismatch: 'GroupDescMismatch',
           has: 'HasGroup',
-          content: ({ GroupDescMap }, name) => canonicalJson({ ...GroupDescMap.get(name), updatedAt: '' }),
+          content: ({ GroupDescMap }, name) => canonicalJson(GroupDescMap.get(name)),
         },
         mappingAspect('GroupPolicies', 'GroupPolicyMapping'),
       ],

@@ -182,7 +182,7 @@ export class PrimarySite {
   async receiveIdentityHint(state: SiteState, accessKey?: string): Promise<void> {
     const following = this.#following;
     if (accessKey !== undefined) this.context.minioExport.changedKeys.add(accessKey);
-    this.#readsAgain ||= state.peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
+    this.#noteMinioHint(state);
     const round = following.run({ readsAll: true });
     // Do not wait while this site is sending a change to MinIO. MinIO echoes the change here before it responds, and
     // the copy waits for that response, so each would wait for the other.
@@ -203,6 +203,7 @@ export class PrimarySite {
    * repeats the copy anyway.
    */
   async receiveBucketHint(
+    state: SiteState,
     name: string,
     { isNew = false, removal }: { isNew?: boolean; removal?: BucketRemoval | undefined } = {},
   ): Promise<void> {
@@ -219,9 +220,12 @@ export class PrimarySite {
     };
     const isEcho = clients.isCallingMinio && (await findBucket(store, name).catch(() => undefined)) !== undefined;
     const copied = copy().catch(() => void this.#following.run({ readsAll: true }));
-    const { peers = [] } = (await context.recorder.state()) ?? {};
-    this.#readsAgain ||= peers.filter((site) => clients.last(site)?.product !== 'mts').length > 1;
+    this.#noteMinioHint(state);
     if (!isEcho) await withLimit(copied, BUCKET_HINT_WAIT_MS);
+  }
+
+  #noteMinioHint({ peers }: SiteState): void {
+    this.#readsAgain ||= peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
   }
 
   /** Undefined unless this site copies a primary now. */
