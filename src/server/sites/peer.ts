@@ -101,7 +101,7 @@ export class PeerClient {
     await change;
   }
 
-  /** Like `put`, for a call with a response. */
+  /** Like `put`, but returns the response. */
   ask(path: string, message: unknown): Promise<Buffer> {
     return this.call('PUT', `site-replication/${path}`, { body: Buffer.from(JSON.stringify(message)) });
   }
@@ -146,7 +146,7 @@ export interface Peer {
   readonly epoch: Pick<Epoch, 'held' | 'confirmed' | 'steps'> | undefined;
   /** True if the peer has made deletions that this site has yet to receive, after a restore from a backup or a join. */
   readonly isAhead: boolean;
-  /** Each site has the other's deletions, so what only one of them holds may be copied. */
+  /** True if each of the two sites has the other's deletions, so a version that only one holds may be copied. */
   readonly isSettled: boolean;
 }
 
@@ -218,7 +218,7 @@ export class PeerClients {
 
   /** Checks who responds at the site's endpoint before anything is sent there. */
   async connect(site: Site): Promise<Peer> {
-    const { recorder, deploymentId } = this.options;
+    const { recorder, deploymentId: ownId } = this.options;
     const client = await this.of(site);
     // Read this site's record before asking the peer. Checkpoints keep advancing, so a record read afterwards could
     // name a newer checkpoint than the peer's response does, and the peer would seem to have been restored from a
@@ -226,9 +226,9 @@ export class PeerClients {
     const own = await this.epochs.of(site);
     const { info, state } = await this.removals.observe(site, await recorder.state(), () => readState(site, client));
     const { mtsEpochs, mts: isMts, mtsStanding: published } = info;
-    const self = findSite(state.peers, deploymentId);
+    const self = findSite(state.peers, ownId);
     if (self === undefined) throw new SiteError(REMOVED_BY_PEER);
-    const epoch = mtsEpochs.get(deploymentId);
+    const epoch = mtsEpochs.get(ownId);
     if ((own.returnedMs ?? 0) > (epoch?.joinedMs ?? Infinity)) throw new OutdatedSite(site.name);
     if (epoch?.returnedMs !== undefined) {
       const joinedMs = own.joinedMs ?? (await recorder.state())?.updatedMs ?? 0;
@@ -236,7 +236,7 @@ export class PeerClients {
     }
     // Learn from the peer when other sites rejoined, because this site may not have been a member at the time.
     for (const [deploymentID, { returnedMs = 0 }] of mtsEpochs) {
-      if (returnedMs === 0 || deploymentID === deploymentId) continue;
+      if (returnedMs === 0 || deploymentID === ownId) continue;
       const known = await this.epochs.of({ deploymentID });
       if (returnedMs > (known.returnedMs ?? 0)) await this.epochs.update({ deploymentID }, () => ({ returnedMs }));
     }
@@ -258,6 +258,7 @@ export class PeerClients {
       .filter(({ site }) => state === undefined || this.removals.removalOf(state, site) === undefined);
   }
 
+  /** The result of the last successful `connect`, however long ago. */
   last({ deploymentID }: Site): Peer | undefined {
     return this.#connected.get(deploymentID);
   }

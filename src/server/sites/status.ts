@@ -189,7 +189,7 @@ export async function siteStatus(context: SiteContext, state: SiteState, deliver
       ],
       quarantined: infos.flatMap(({ mtsQuarantine }) => mtsQuarantine ?? []),
       incomplete: infos.flatMap((info) => incompleteBuckets(state, info)),
-      peers: peers.map(({ site: { name, deploymentID }, info: _, ...rest }) => ({ name, deploymentID, ...rest })),
+      peers: peers.map(({ site: { name, deploymentID }, report }) => ({ name, deploymentID, ...report })),
     },
   };
 }
@@ -241,12 +241,11 @@ function compare(section: Section, tallies: readonly Tally[], listsAll: boolean)
 interface PeerStatus {
   readonly site: Site;
   readonly info: SiteInfo | undefined;
-  /** True if the peer responded, or if overload on either side prevented the comparison, which is no outage. */
-  readonly online: boolean;
-  /** The queued changes that the peer has not accepted yet. */
-  readonly pendingChanges: number;
-  readonly oldestAgeSeconds: number;
-  readonly errors: readonly string[];
+  /**
+   * `online` is also true if overload on either side prevented the comparison, which is no outage. `pendingChanges`
+   * counts the queued changes that the peer has not accepted yet.
+   */
+  readonly report: { online: boolean; pendingChanges: number; oldestAgeSeconds: number; errors: readonly string[] };
 }
 
 async function peerStatus(
@@ -260,12 +259,14 @@ async function peerStatus(
   try {
     const { client } = await context.clients.connect(site);
     await context.clients.removals.requireMembers(state, site);
-    return { site, info: await client.info(site, query), online: true, ...backlog, errors: delivery.errorsOf(site) };
+    const info = await client.info(site, query);
+    return { site, info, report: { online: true, ...backlog, errors: delivery.errorsOf(site) } };
   } catch (error) {
     const hints = isS3Error(error, 'SignatureDoesNotMatch', 'InvalidAccessKeyId')
       ? ['If one of the two sites was removed, or restored from before a join, remove it on both and add it again']
       : [];
-    return { site, info: undefined, online: isOverload(error), ...backlog, errors: [errorMessage(error), ...hints] };
+    const errors = [errorMessage(error), ...hints];
+    return { site, info: undefined, report: { online: isOverload(error), ...backlog, errors } };
   }
 }
 
@@ -285,14 +286,14 @@ function objectMetrics(
   const all = peers.flatMap(({ site }) => targetsOf(objects, site));
   const level = (name: keyof Load, of: keyof Level): number => sum(loads.map((load) => load[name][of]));
   const queued = (of: keyof Level) => ({ count: level('backlogCount', of), bytes: level('backlogBytes', of) });
-  const metrics = peers.map(({ site, online }) => {
+  const metrics = peers.map(({ site, report }) => {
     const some = targetsOf(objects, site);
     const [first] = some;
     const { current = 0, average = 0, max = 0 } = first?.latencyMs ?? {};
     const metric = {
       deploymentID: site.deploymentID,
       endpoint: new URL(site.endpoint).host,
-      isOnline: online,
+      isOnline: report.online,
       lastOnline: first?.lastOnline ?? wireTime(0),
       totalDowntime: Math.round((first?.downtimeSeconds ?? 0) * 1e9),
       latency: { curr: Math.round(current * 1e6), avg: Math.round(average * 1e6), max: Math.round(max * 1e6) },
