@@ -16,6 +16,10 @@ async function labelsOf({ changes }: SiteContext): Promise<Map<string, string>> 
   return new Map(paths.flatMap((path) => [subjectAt(path) ?? []].flat().map((subject) => [path, labelOf(subject)])));
 }
 
+/**
+ * What a site that plans a join needs to know about this one: its former peers, identities and buckets. The peer `*`
+ * stands for former peers of which this site has no record, for example because it ran MinIO then.
+ */
 export async function siteHistory(context: SiteContext): Promise<SiteHistory> {
   const { changes, epochs } = context;
   const peers = new Map<string, SiteHistory['peers'][string]>();
@@ -41,8 +45,8 @@ export async function alignIdentities({ context, joiner, members, isDryRun }: Al
 }
 
 /**
- * Removes the identities whose labels are not in `kept`. Accounts go first, so that none is usable while only some of its
- * policies remain. All temporary credentials except root's are removed too, because their users may be replaced.
+ * Removes the identities whose labels are not in `kept`. Accounts go first, so that none is usable while only some of
+ * its policies remain. All temporary credentials except root's are removed too, because their users may be replaced.
  */
 export async function removeIdentities(context: SiteContext, kept: ReadonlySet<string>): Promise<void> {
   const { changes } = context;

@@ -126,6 +126,7 @@ async function copyOn(
   return { ...copy, modifiedMs: isSame ? ownMs : shownMs };
 }
 
+/** True if this site is a former member, and had sent the version to a peer or received it from one. */
 function wasShared({ joiner, members }: Alignment, version: Version): boolean {
   const ids = [...members.map(({ deploymentID }) => deploymentID), ...Object.keys(joiner.history?.peers ?? {})];
   const wasSent = [...targetStatuses(version)].some(
@@ -175,6 +176,7 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
         .delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition, quarantineReason });
   };
   const [latest] = own;
+  // This site has deleted a key that the members have. Removing that delete marker uncovers the versions below.
   const isUncovered = theirs.length > 0 && latest?.kind === 'delete-marker' && !isCommon(latest);
   const common = new Set<string>();
   let added: Version | undefined;

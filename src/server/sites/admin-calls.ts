@@ -1,8 +1,6 @@
 /**
- * The calls of `admin replicate`.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it.
+ * The calls of `admin replicate`. Several of them need the primary, the site on which all changes of identities and
+ * buckets are made first. The other mts sites, its followers, copy it.
  */
 import { errorMessage, pause, withTimeout } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
@@ -55,8 +53,8 @@ export class AdminCalls {
   }
 
   /**
-   * @param prepare runs under the membership lock. It checks the sites, and removes from the joining ones whatever
-   * would delete or overwrite the data of the others.
+   * @param prepare runs under the lock of the list of sites. It checks the sites, and removes from the joining ones
+   * whatever would delete or overwrite the data of the others.
    */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
     await this.service.senders.refuseCopy();
@@ -138,6 +136,7 @@ export class AdminCalls {
     return { status: 'success', plan };
   }
 
+  /** Deletes this site's list of the changes that it lost when another site was made the primary by force. */
   async clearSaved(): Promise<object> {
     await this.service.state();
     return { success: true, status: `Saved changes cleared: ${await this.service.context.standings.clearSaved()}` };

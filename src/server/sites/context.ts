@@ -24,7 +24,7 @@ export interface SiteOptions {
   readonly recorder: SiteRecorder;
   /** Stores documents unencrypted, because MinIO reads `state.json` without decrypting it. */
   readonly documents: Documents;
-  /** Changes through `store`, `changes` and `identityDocuments` apply only to this site. */
+  /** Changes through `store` and `changes` apply only to this site: they are not passed on to other sites. */
   readonly store: Omit<Store, keyof GuardedChanges>;
   readonly changes: Changes;
   readonly identityDocuments: Pick<IamDocuments, 'read'>;

@@ -19,7 +19,9 @@ import { findSite, type Site, type SiteState } from './state.js';
 export const RETRY_MS = 2000;
 const BACKOFF = { firstMs: RETRY_MS / 2, maxMs: 60_000 };
 
+/** An entry that could not be delivered, although the peer was online. */
 interface Refusal {
+  /** Changes whenever the entry is rewritten. A rewritten entry is tried at once. */
   readonly tag: string;
   readonly attempts: number;
   readonly retryMs: number;
@@ -109,7 +111,7 @@ export class Delivery {
     }
   }
 
-  /** True if an entry was delivered. */
+  /** Tries each entry once, except those that were refused a moment ago. True if an entry was delivered. */
   async #sweep(state: SiteState, site: Site, category: Category, channel: Channel): Promise<boolean> {
     const { outbox, clients, clock, log, requireAcceptable, requireCurrent } = this.context;
     const gone = new Set(channel.refusals.keys());
@@ -167,6 +169,7 @@ export class Delivery {
     await outbox.settle(peer.site, entry);
   }
 
+  /** Tells the peer a site's current endpoint and settings, or that the site was removed. */
   async #sendSite({ self, sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
     if (peer.isAhead) throw new Error('the list of sites may be outdated here');
     const [site, stale] = [findSite(sites, id), findSite(peer.state.peers, id)];

@@ -1,7 +1,8 @@
 /**
- * An epoch is a period in the relation with one peer site; after a new one begins, everything is sent to the peer
- * again. One begins with each join, and when the peer's drives turn out to be restored from a backup. To detect that,
- * sites store numbered checkpoints for each other: a restored peer has lost a checkpoint that it once confirmed.
+ * An epoch is a period in the relation with one peer site. A record that a version was delivered to the peer holds only
+ * within its epoch, so a new epoch can begin with steps that send the peer what it may lack. One begins at a join or a
+ * removal, and when the peer turns out to be restored from a backup. To detect a restore, sites store growing numbers
+ * (checkpoints) for each other: a restored peer has lost a checkpoint that it once confirmed.
  */
 import { storedDocument, type SchemaBuilders } from '../../shared/encoding/index.js';
 import { OWN_PREFIX, siteLock, type FieldOutput, type Site } from './state.js';

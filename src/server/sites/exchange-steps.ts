@@ -1,6 +1,6 @@
 /**
- * The data that is sent to a peer site after a join or its restore from a backup. Each step yields the cursors at which
- * it can continue.
+ * The steps that send a peer site what it may lack, for example after a join or its restore from a backup. Each step
+ * yields cursors, the positions at which it can resume after an interruption.
  */
 import { errorMessage, forEachParallel, isRejectionStatus, orUndefined, pause } from '../../shared/base/index.js';
 import { isS3Error } from '../../shared/client/index.js';

@@ -22,9 +22,11 @@ const CURSOR_GAP_MS = 2000;
 const ROUND_MS = 30_000;
 
 export class Exchange {
-  /** This and the next two collections are keyed by deployment ID. */
+  /** The running rounds. All collections of this class are keyed by deployment ID. */
   readonly #running = new Map<string, Promise<void>>();
+  /** The calls of `requireCurrent` that have succeeded or are still running. */
   readonly #current = new Map<string, Promise<void>>();
+  /** The peers that need no round, because nothing has changed here since their last one. */
   readonly #upToDate = new Set<string>();
   /** The peers that have got a checkpoint from this process. */
   readonly #greeted = new Set<string>();
@@ -100,11 +102,11 @@ export class Exchange {
     if ((await this.context.epochs.of(site)).held < confirmed) await this.#noteRestore(site);
   }
 
+  /** Adopts the peer's list of sites, and makes each bucket of this restored site wait for the peer's versions. */
   async #noteRestore(site: Site): Promise<void> {
     const { context } = this;
     context.log.warn(`this site was restored from a backup; site ${site.name} sends what has changed since`);
-    const witness = await context.clients.connect(site);
-    await adoptSites(context, witness);
+    await adoptSites(context, await context.clients.connect(site));
     this.reset();
     await eachBucket(context, (bucket) =>
       changeSiteState(context, bucket, ({ awaited }) => ({
@@ -138,8 +140,7 @@ export class Exchange {
     await this.#askLaterSites(peer);
     const { peers = [] } = (await recorder.state()) ?? {};
     // Ask the other peers too: MinIO keeps no checkpoints, and a peer that joined late lacks the earlier deletions.
-    const witnesses = [peer, ...(await clients.others(peers, site))];
-    const ahead = witnesses.find(({ isAhead }) => isAhead);
+    const ahead = [peer, ...(await clients.others(peers, site))].find(({ isAhead }) => isAhead);
     if (ahead !== undefined) throw new Error(`waiting for the deletions of site ${ahead.site.name}`);
   }
 
@@ -190,7 +191,7 @@ export class Exchange {
     await this.#checkpoint(peer);
   }
 
-  /** False if the step was interrupted. */
+  /** Runs the first of the peer's pending steps. False if the round's time ran out, or the steps were restarted. */
   async #runStep(peer: Peer, { number, steps: [step, ...rest], cursor }: Epoch): Promise<boolean> {
     const { epochs, clock, signal } = this.context;
     const save = async (progress: Partial<Epoch>): Promise<boolean> =>

@@ -1,9 +1,7 @@
 /**
- * Adding, changing and removing sites.
- *
- * The sites that replicate with each other form a group, and each stores the list of its members. Adding a site is a
- * join. The primary is the site on which all changes of identities and buckets are made first; the other sites copy
- * them from it.
+ * Adding, changing and removing sites. The sites that replicate with each other form a group, and each stores the list
+ * of its members. Adding a site is a join. The primary is the site on which all changes of identities and buckets are
+ * made first.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import { isS3Error, requireJoinable, siteRemovalRefusal } from '../../shared/client/index.js';
@@ -32,7 +30,7 @@ import {
 import type { Site, SiteState } from './state.js';
 import type { Held } from '../../engine/cluster/index.js';
 
-/** The context of work under the membership lock. */
+/** The context of work under the lock of the list of sites. */
 export type Membership = SiteContext & { readonly lock: Held };
 
 export interface PreparedJoin {
@@ -102,6 +100,7 @@ function ignoreNotFound(error: unknown): void {
   if (!isS3Error(error) || error.status !== 404) throw error;
 }
 
+/** True if this site has ever been in a group, because it keeps the group's service account after leaving. */
 async function hasSiteKey({ changes }: SiteContext): Promise<boolean> {
   return (await changes.directory()).accessKeys.has(SITE_ACCESS_KEY);
 }
@@ -124,6 +123,7 @@ async function disableSiteKey({ changes }: SiteContext): Promise<void> {
   await changes.make((draft) => updateAccessKey(draft, SITE_ACCESS_KEY, { isEnabled: false }));
 }
 
+/** Handles another site's request to join its group, or to add sites to this site's group. */
 export async function joinSites(
   context: Membership,
   who: Requester,
@@ -179,7 +179,11 @@ function withOwnSettings(sites: readonly Site[], before: SiteState | undefined):
   });
 }
 
-/** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
+/**
+ * Stores the list of sites, and begins a new epoch (the record of what a peer has yet to get) for each affected peer.
+ * With fewer than two sites, or without this one, site replication ends here.
+ * @param options `wasMember`: this site was in a group before. `isAdopted`: a restored site takes a peer's list.
+ */
 export async function saveSites(
   context: Membership,
   before: SiteState | undefined,
@@ -196,8 +200,8 @@ export async function saveSites(
       await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
   for (const site of added) {
     await outbox.clear(site, lock);
-    // Deletions from before the join are not sent to a new peer. If this site has had peers before, all its versions are
-    // compared with the new peer's, whatever their replication status says.
+    // Deletions from before the join are not sent to a new peer. If this site has had peers before, all its versions
+    // are compared with the new peer's, whatever their replication status says.
     const { number, held } = await epochs.of(site);
     const hasReturned = number > 0 && before !== undefined && !isAdopted;
     await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
@@ -330,6 +334,7 @@ function refuseForgottenRemoval({ clients }: SiteContext, state: SiteState, remo
   }
 }
 
+/** Refuses to remove an offline site while a remaining one is offline too, and would keep accepting its changes. */
 async function refuseUnenforcedRemoval(
   context: SiteContext,
   state: SiteState,
@@ -347,7 +352,7 @@ async function refuseUnenforcedRemoval(
 }
 
 /**
- * Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons.
+ * Removes the sites here even if the others do not respond. Returns the sites that were not notified, and why.
  */
 export async function removeSites(
   context: Membership,

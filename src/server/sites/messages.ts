@@ -1,10 +1,11 @@
 /**
- * The JSON bodies of MinIO's site replication protocol. A member `mts` holds what only mts sends and reads.
+ * The JSON bodies of MinIO's site replication protocol, and of the calls that mts adds. Only mts sends and reads the
+ * fields whose names begin with `mts`.
  *
  * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it. A term is the period in which one site is the primary. A checkpoint is a number that
- * one site has a peer store; a site that has lost one was restored from a backup. `metainfo` is the admin call in which
- * a site lists its buckets and identities for its peers.
+ * followers, copy them from it. A term is the period in which one site is the primary, and a position is a point in the
+ * primary's history of changes. A checkpoint is a number that one site has a peer store; a site that has lost one was
+ * restored from a backup. `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
 import {
   defineSchema,
@@ -132,7 +133,7 @@ export const missingSchema = defineSchema((v) =>
 );
 export type MissingVersions = SchemaOutput<typeof missingSchema>;
 
-/** The index of the first of them that is still to be sent; -1 for none. */
+/** The index of the first missing version that the responding site is still going to send; -1 for none. */
 export const missingReplySchema = defineSchema((v) => wireObject(v, { firstPending: v.pipe(v.number(), v.integer()) }));
 
 const IDENTITY_TYPES = [
@@ -194,6 +195,7 @@ const removalField = (v: SchemaBuilders) =>
 /** The parameter `mts` with which release 0.6 sends the deletion of a bucket. */
 export const bucketRemovalSchema = defineSchema(removalField);
 
+/** A hint asks a follower to read the primary now. */
 export const hintSchema = defineSchema((v) =>
   wireObject(v, {
     /** The number of the sender's term. */
@@ -206,6 +208,7 @@ export type Hint = SchemaOutput<typeof hintSchema>;
 
 const documentField = (v: SchemaBuilders) => v.recordOf(v.unknown());
 
+/** The identities of an mts site, by path. `unknown` has the paths that the site could not read. */
 export const snapshotSchema = defineSchema((v) =>
   wireObject(v, {
     term: v.string(),
@@ -217,7 +220,10 @@ export const snapshotSchema = defineSchema((v) =>
   }),
 );
 
-/** A client's change on a follower. Bucket settings are in the form of `encodeSettings`. */
+/**
+ * A client's change that a follower passes to the primary. `before` is a digest of the identity from which the follower
+ * started. Bucket settings are in the form of `encodeSettings`.
+ */
 export const changeRequestSchema = defineSchema((v) => {
   const [path, bucket, settings] = [required(v), required(v), v.recordOf(v.string())];
   /** Set if the bucket already exists on the sending site: the times that identify it there. */

@@ -20,7 +20,7 @@ import { quarantineNotice } from './waits.js';
 
 export type InfoQuery = Readonly<Record<string, string>>;
 
-/** The names that a query asks for, of one kind. */
+/** Tells which names of one kind a query asks for: all with `flag`, or one with `entity`. Undefined for none. */
 function selection(query: InfoQuery, flag: string, entity: string): ((name: string) => boolean) | undefined {
   if (query['entity'] === entity) return (name) => name === query['entityvalue'];
   return query[flag] === 'true' ? () => true : undefined;
@@ -57,6 +57,7 @@ export async function metainfo(context: SiteContext, state: SiteState | undefine
 export const ownInfo = async (context: SiteContext, state: SiteState, query: InfoQuery): Promise<SiteInfo> =>
   readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, query)));
 
+/** What this site shows its peers about the primary that it follows, and about its progress in copying it. */
 export function publishedStanding({ problems, clock }: SiteContext, standing: Standing): Published {
   const { term, copied, followed, doubt, isJoining, savedChanges, runs, held } = standing;
   const { copiedMs, copying } = problems;
@@ -79,6 +80,7 @@ async function removalsOf({ outbox }: SiteContext, name: string): Promise<object
   return tombstone && (tombstone.removals ?? [{ atMs: tombstone.atMs, isForced: false, by: '' }]);
 }
 
+/** For each peer: the numbers by which the two sites detect a restore, and what the peer has yet to get. */
 async function epochInfo({ epochs }: SiteContext, { peers, updatedMs }: SiteState): Promise<object> {
   const entries = peers.map(async (site) => {
     const { held, confirmed, steps, joinedMs = updatedMs, returnedMs } = await epochs.of(site);

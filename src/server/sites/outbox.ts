@@ -4,8 +4,8 @@
  * again because a site had kept versions in it). Only release 0.6 queued other changes.
  *
  * An entry names a subject, such as one access key, and never its content, so repeated changes need one entry. It is
- * written before the change, under the subject's lock, and removed after the peer accepted it. A tombstone is the
- * record that a bucket was deleted, or that temporary credentials were revoked.
+ * written under the subject's lock, and removed after the peer has accepted it. A tombstone is the record that a bucket
+ * was deleted, or that temporary credentials were revoked.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -39,7 +39,7 @@ export interface Change extends Subject {
 export interface BucketRemoval {
   /** The time of the deletion. It applies only to a bucket that existed by then (`liveMs`). */
   readonly atMs: number;
-  /** The client forced it. */
+  /** True if the client forced the deletion. */
   readonly isForced: boolean;
   /** The deployment ID of the site where the client deleted it; empty if that is unknown. */
   readonly by: string;
@@ -57,7 +57,7 @@ export interface Entry extends Change {
 export const CATEGORIES = ['identities', 'buckets'] as const;
 export type Category = (typeof CATEGORIES)[number];
 
-/** In the order in which they depend on each other. Bucket settings follow them. */
+/** In the order of delivery. A kind's index is part of the stored file names, so the order must not change. */
 const IDENTITY_ORDER: readonly SubjectKind[] = ['site', ...SHARED_KINDS, 'temporary'];
 const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
@@ -152,7 +152,7 @@ export class Outbox {
     return this.read(prefixOf(peer) + fileOf(subject));
   }
 
-  /** Removes an entry. Where the subject changed again meanwhile, the newer entry stays. */
+  /** Removes a delivered entry. If the subject has changed again meanwhile, the newer entry stays. */
   settle(peer: Site, sent: Entry): Promise<void> {
     return this.locked(sent, async (lock) => {
       if ((await this.pending(peer, sent))?.id === sent.id)

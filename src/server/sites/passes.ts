@@ -6,7 +6,7 @@ const FIRST_RESPONSE_MS = 1500;
 const COMPLETION_MS = 3500;
 
 export class Passes {
-  /** Counts the responses of the peer. A pass raises it, so that `waitForPeer` can tell a slow peer from a silent one. */
+  /** Counts the responses of the peer. A pass raises it, so that `waitForPeer` tells a slow peer from a silent one. */
   responses = 0;
   #running: Promise<void> | undefined;
   #next: Promise<void> | undefined;

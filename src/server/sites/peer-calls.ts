@@ -1,9 +1,9 @@
 /**
- * The calls that other sites make. Each but `join` needs the sites' shared key or the root user.
+ * The calls that other sites make. Each but `join` needs the root user or the sites' shared key, the service account
+ * `site-replicator-0`.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. The sites' shared key is the service account `site-replicator-0`, with which they sign their requests to each
- * other.
+ * The primary is the site on which all changes of identities and buckets are made first. Another site's message about
+ * an identity or a bucket is not applied. It is only a hint to read the primary now.
  */
 import type { Held } from '../../engine/cluster/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';

@@ -1,8 +1,6 @@
 /**
- * What this node waits for or could not copy, for `status` and `doctor`.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it.
+ * What this node waits for or could not copy, for `status` and `doctor`. A site copies the primary, the site on which
+ * all changes of identities and buckets are made first.
  */
 
 export interface CatchUpWait {

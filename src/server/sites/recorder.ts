@@ -31,7 +31,7 @@ export interface IdentityWrite {
   readonly path: string;
   readonly before: Document | undefined;
   readonly after: Document | undefined;
-  /** Stores it on this site. */
+  /** Stores the write on this site. */
   readonly apply: (lock?: Held) => Promise<void>;
 }
 
@@ -116,7 +116,7 @@ export class SiteRecorder {
     };
   }
 
-  /** True if it was queued for the peers. */
+  /** Makes one write: on this site only, through the primary, or with an entry in the outbox. True in the last case. */
   async #change(
     documents: IamDocuments,
     writeShared: SharedWriter,

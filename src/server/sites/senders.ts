@@ -1,7 +1,7 @@
 /**
- * Checks who sends a change. A removed site, and a server that runs on a copy of a site's drives, both know the shared
- * key. So each sender names its running node, and the site at the member's endpoint must confirm that the node is its
- * own.
+ * Checks who sends a change. A removed site, and a server that runs on a copy of a site's drives, both know the key
+ * with which the sites sign their requests. So each request names its sender, as the site's deployment ID and the ID of
+ * a running node. The site at the member's endpoint must confirm that the node is its own.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
@@ -27,6 +27,7 @@ const REACHED_PATH = `${OWN_PREFIX}reached-endpoint`;
 
 type Recent<T> = Map<string, { readonly atMs: number; readonly value: T }>;
 
+/** Returns the result that is remembered under `key`, or computes it again after VERDICT_MS. */
 function recent<T>(memory: Recent<T>, key: string, atMs: number, compute: () => T): T {
   const known = memory.get(key);
   if (known !== undefined && atMs - known.atMs < VERDICT_MS) return known.value;
@@ -90,6 +91,7 @@ export class SenderChecks {
     return recent(this.#ownChecks, deploymentId, clock.monotonicMs(), check);
   }
 
+  /** Why this sender's requests are refused; undefined if they are accepted. MinIO's sender is the empty text. */
   refusalOf(sender: string): Promise<SenderRefusal | undefined> {
     const nowMs = this.context.clock.monotonicMs();
     if (this.#confirmedMs.size >= SENDERS_MAX) this.#confirmedMs.clear();
@@ -113,6 +115,7 @@ export class SenderChecks {
     if (this.#areDrivesCurrent) return;
     const { clients, epochs, recorder } = this.context;
     const { peers = [], updatedMs = 0 } = (await recorder.state()) ?? {};
+    // Only an mts peer can detect a restore. `held` is 0 for a peer that has never run mts.
     const own = await Promise.all(peers.map((site) => epochs.of(site)));
     if (own.every(({ held }) => held === 0)) return;
     const confirm = async (site: Site): Promise<void> => {
@@ -163,7 +166,7 @@ export class SenderChecks {
     return undefined;
   }
 
-  /** Never rejects. */
+  /** Asks the site's endpoint whether the sender is one of its nodes. Never rejects. */
   async #confirm(site: Site, sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
     const { clients, replication, documents } = this.context;
     const isOwn = sender === replication.sender;

@@ -42,7 +42,9 @@ export class SiteService {
   readonly primary: PrimarySite;
   readonly delivery: Delivery;
   readonly exchange: Exchange;
+  /** Repairs what no request triggers: queued changes that were left behind, and missing replication rules. */
   readonly healing: PeriodicTask;
+  /** Polls the peers, and repeats what has failed. */
   readonly retrying: PeriodicTask;
   readonly catchUp: CatchUp;
   readonly #catchingUp: PeriodicTask;
@@ -97,7 +99,7 @@ export class SiteService {
     await this.context.deletions.flush();
   }
 
-  /** A version was written, received or deleted. */
+  /** Called after a version was written, received or deleted. */
   recorded({ bucket, key, deleted }: RecordedChange): void {
     if (deleted !== undefined) this.context.deletions.note({ bucket, key, ...deleted });
     this.exchange.touch();

@@ -1,8 +1,7 @@
 /**
- * Loads the site replication service when this site has peers, or when an administrator calls it.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. The outbox is this site's durable queue of the changes that each peer has yet to receive.
+ * Loads the site replication service when this site has peers, or when an administrator calls it. The primary is the
+ * site on which all changes of identities and buckets are made first. The outbox is this site's durable queue of the
+ * changes that each peer has yet to receive.
  */
 import { errorMessage, isStorageError, scheduleByTimers, StorageError, withLimit } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';

@@ -1,4 +1,4 @@
-/** The membership of this site, in MinIO's `config/site-replication/state.json`. */
+/** The sites that replicate with this one, as stored in MinIO's `config/site-replication/state.json`. */
 import type * as Valibot from 'valibot';
 import { httpOrigin, isRecord } from '../../shared/base/index.js';
 import {
@@ -128,7 +128,7 @@ export function stateOf(sites: readonly Site[], deploymentId: string, updatedMs:
   return self === undefined || peers.length === 0 ? undefined : { self, sites, peers, updatedMs };
 }
 
-/** Gives undefined if the site has no peers, and the reason if the document cannot be used. */
+/** Returns undefined if the site has no peers, and the reason if the document cannot be used. */
 export function decodeState(bytes: Uint8Array | undefined, deploymentId: string): SiteState | string | undefined {
   if (bytes === undefined) return undefined;
   try {

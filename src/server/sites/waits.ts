@@ -50,6 +50,7 @@ export function backlogWait({ self }: SiteState, site: Site, targets: readonly T
 
 const SHOWN_ITEMS = 20;
 
+/** What this site could not copy from the primary, the site that owns identities and buckets. */
 export function skippedItems({ problems: { skipped } }: SiteContext): string[] {
   const texts = [...skipped.values()].slice(0, SHOWN_ITEMS);
   if (skipped.size > SHOWN_ITEMS) texts.push(plural(skipped.size - SHOWN_ITEMS, 'further item'));

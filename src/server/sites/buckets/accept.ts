@@ -66,6 +66,7 @@ async function createBucket(
         .under(lock.under(outer))
         .makeBucket(name, { objectLock, documents, versioning: 'enabled', createdMs: originMs }),
     );
+    // A bucket that a client has just created is empty everywhere, so it waits for no peer's versions.
     await linkBucket(context, name, existing === undefined ? peers : []);
     if (originMs <= deletedMs) await outbox.queue(peers, { kind: 'bucket', name, atMs: liveMs, detail: RESTORED });
   });

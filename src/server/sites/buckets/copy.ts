@@ -1,8 +1,6 @@
 /**
- * Makes a bucket and its settings equal to those on the primary site.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. `peer` is the site that is being copied.
+ * Makes a bucket and its settings equal to those on the primary, the site on which all changes of identities and
+ * buckets are made first.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { orUndefined } from '../../../shared/base/index.js';
@@ -34,7 +32,9 @@ import { encodeSettings, forwardedSettings, settingsIn, sharedDocument } from '.
 
 export interface BucketSource {
   readonly view: View;
+  /** The site that is being copied. */
   readonly peer: Peer;
+  /** What the peer owns. With `extras`, that is only the settings that MinIO cannot store, not the bucket itself. */
   readonly scope: Scope;
   /** Runs after the bucket was created here. */
   readonly created: (bucket: string) => Promise<void>;
@@ -192,7 +192,7 @@ async function restore(context: SiteContext, { view, peer, scope }: BucketSource
 }
 
 /**
- * The bucket has its settings from the start, so that no object is stored without its default encryption or retention.
+ * Creates the bucket together with its settings, so that no object is stored without default encryption or retention.
  */
 async function create(
   context: SiteContext,

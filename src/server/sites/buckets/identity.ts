@@ -23,6 +23,7 @@ export async function bucketOn({ client, site }: Peer, name: string): Promise<Bu
   return (await client.info(site, { entity: 'bucket', entityvalue: name })).Buckets.get(name);
 }
 
+/** False if the peer does not list the bucket, or lists it as deleted. */
 export const isLive = (info: BucketInfo | undefined): info is BucketInfo =>
   info !== undefined && timeMs(info.bucketTimestamp) > timeMs(info.bucketDeletedTimestamp);
 
@@ -39,6 +40,7 @@ export function remoteIdentity({ mts, bucketTimestamp }: BucketInfo): BucketIden
 export const lockingBucket = <T>({ outbox }: SiteContext, name: string, work: (lock: Held) => Promise<T>): Promise<T> =>
   outbox.locked({ kind: 'bucket-removal', name }, work);
 
+/** Changes the times that identify a bucket, or the peers that it waits for. The change stays on this site. */
 export function changeSiteState(
   { store, outbox }: Pick<SiteContext, 'store' | 'outbox'>,
   bucket: string,

@@ -68,7 +68,7 @@ export async function recordBeforeJoin(
 
 /**
  * Once expiration rules are replicated, MinIO drops `DelMarkerExpiration` from each rule that also expires versions.
- * It keeps a rule that has only this action, so this function splits such rules beforehand. Their effect stays the same.
+ * It keeps a rule that has only this action, so such rules are split beforehand. Their effect stays the same.
  */
 export async function protectMarkerRules({ log }: SiteContext, client: PeerClient): Promise<void> {
   if (!(await isMinio(client))) return;

@@ -24,7 +24,7 @@ export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<v
   for (const [setting, bytes] of decodeSettings(change.settings)) await putOnMinio(peer, bucket, setting, bytes);
 }
 
-/** Undefined where it is not set. */
+/** Returns undefined if the bucket lacks the setting. */
 export async function readOnMinio(
   { s3, signal }: PeerClient,
   bucket: string,

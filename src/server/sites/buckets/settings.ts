@@ -121,6 +121,7 @@ export type SettingType = Setting['type'];
 
 export const settingOf = (type: SettingType): Setting => SETTINGS.find((setting) => setting.type === type) as Setting;
 
+/** The scope `extras` has the settings that MinIO cannot store, and `shared` has the others. */
 export const isInScope = ({ isMtsOnly }: Setting, scope: Scope): boolean =>
   scope === 'all' || (isMtsOnly === true) === (scope === 'extras');
 
@@ -166,7 +167,7 @@ export function expiryRules(rules: readonly LifecycleRule[], isMinioView = false
   return rules.filter(isShared).map((rule) => ({ ...rule, transitions: [], noncurrentTransitions: [], ...omitted }));
 }
 
-/** The document as other sites get it; undefined where it is not set. */
+/** A setting's document as other sites get it; undefined if the bucket lacks the setting. */
 export function sharedDocument(
   { type, document, isMinioView }: Setting,
   settings: BucketSettings,
@@ -184,7 +185,7 @@ export function sharedDocument(
   return type === 'version-config' ? Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled) : undefined;
 }
 
-/** The member `policy` holds JSON as it is; all others hold base64. */
+/** In a bucket's listing, the member `policy` holds JSON as it is; all others hold base64. */
 const isJson = (member: string): boolean => member === 'policy';
 
 export function encodeMember(member: string, bytes: Uint8Array | undefined): unknown {

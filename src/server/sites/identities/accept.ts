@@ -30,6 +30,7 @@ import {
 } from './shared.js';
 import type { Scope, Subject } from './shared.js';
 
+/** A follower sends this digest of the identity that it has changed, so that the leader can detect an outdated one. */
 export const digestOf = ({ kind }: Subject, document: Document | undefined, scope: Scope): string =>
   hash('sha256', contentOf(kind, document, scope), 'base64url');
 
@@ -58,6 +59,7 @@ export async function acceptIdentity(context: SiteContext, change: IdentityChang
       return;
     }
     const after = merged(subject, own, change.after, scope);
+    // Beside MinIO, the leader owns only SSH keys. A user with another secret key may be a different person.
     const isApplicable = scope === 'all' || accountIn(own)?.secretKey === accountIn(change.after)?.secretKey;
     if (digestOf(subject, own, scope) !== change.before || !isApplicable || lacksHolder(draft, subject, own, after))
       throw new StorageError('precondition-failed', `The ${labelOf(subject)} has changed on the primary site`);
@@ -81,6 +83,7 @@ export async function acceptIdentity(context: SiteContext, change: IdentityChang
   });
 }
 
+/** True if the change refers to a user or group that does not exist here. */
 function lacksHolder(
   { directory, root }: Draft,
   subject: Subject,

@@ -1,8 +1,6 @@
 /**
- * Makes this site's identities equal to those of the primary site.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it.
+ * Makes this site's identities equal to those of the primary, the site on which all changes of identities and buckets
+ * are made first.
  */
 import { inSlices } from '../../../shared/base/index.js';
 import { checkName } from '../../../shared/policy/index.js';
@@ -83,7 +81,7 @@ async function hasChangedHere({ changes }: SiteContext, { theirs, own }: Identit
   return false;
 }
 
-/** False if an identity has changed here meanwhile, so that it must be read again. */
+/** Returns false if an identity has changed here meanwhile, so that the primary must be read again. */
 export async function copyIdentities(context: SiteContext, copy: IdentityCopy): Promise<boolean> {
   const { changes, standings, problems, outbox, clock, signal } = context;
   const { theirs, scope } = copy;
@@ -115,6 +113,7 @@ export async function copyIdentities(context: SiteContext, copy: IdentityCopy): 
   for (let start = 0; start < steps.length; start += BATCH_SIZE) {
     signal.throwIfAborted();
     await changes.make(async (draft) => {
+      // These accounts were disabled here, and stay disabled until the primary has that change.
       const held = new Set((await standings.read()).held);
       for (const step of steps.slice(start, start + BATCH_SIZE)) await apply(draft, held, step);
     });

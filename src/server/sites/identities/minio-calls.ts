@@ -111,7 +111,7 @@ async function editAttachment(iam: Identities, { kind, name, before, after }: Id
   }
 }
 
-/** MinIO would take a policy without statements for none, and give the key all permissions of its user. */
+/** A policy without statements becomes DENY_ALL: MinIO would ignore it, and give the key all its user's permissions. */
 function policyOf({ sessionToken }: Account): object | undefined {
   const policy = sessionPolicyOf(sessionToken);
   if (!isRecord(policy)) return undefined;

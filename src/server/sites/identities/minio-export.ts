@@ -1,8 +1,6 @@
 /**
  * Reads the identities of MinIO, or of an old release of mts, from its IAM export, the only call that shows secret
  * keys.
- *
- * `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
 import { errorMessage, forEachParallel, inSlices, isRecord, type Clock } from '../../../shared/base/index.js';
 import { loadIdentities, type ExportedEntry } from '../../../shared/client/index.js';
@@ -42,7 +40,7 @@ export class MinioExport {
 
   constructor(private readonly context: { readonly changes: Changes; readonly clock: Clock }) {}
 
-  /** Throws if the export is incomplete. @param listed the site's policies in `metainfo` */
+  /** Throws if the export is incomplete. @param listed the policies in the peer's own listing */
   async read(peer: Peer, listed: SiteInfo['Policies']): Promise<IdentityListing> {
     const builtIn = Object.keys(BUILT_IN_DOCUMENTS);
     // A MinIO that is still starting lists no policies, which must not pass for their removal.
@@ -100,7 +98,7 @@ export class MinioExport {
   }
 
   /**
-   * Until April 2024, the export had no expirations, names or descriptions. They are requested for new and changed
+   * Until April 2024, MinIO's export had no expirations, names or descriptions. They are requested for new and changed
    * keys, and for a few of the others in turn. The rest keep those that they have here.
    */
   async #addDetails(

@@ -1,8 +1,7 @@
 /**
- * The identities that sites share, as IAM documents by path, and what counts when two of them are compared. No I/O.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. An attachment is the list of policies that are attached to a user or group.
+ * The identities that sites share, as IAM documents by path, and what counts when two of them are compared. No I/O. An
+ * attachment is the list of policies that are attached to a user or group. The primary is the site on which all changes
+ * of identities and buckets are made first.
  */
 import { isRecord } from '../../../shared/base/index.js';
 import { canonicalPolicy, isExternalGroup } from '../../../shared/policy/index.js';

@@ -1,10 +1,7 @@
 /**
- * Temporary credentials, and the policies that a login records with them. The site that issues or revokes them sends
- * them.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. Temporary credentials are the exception. The sites' shared key is the service account `site-replicator-0`, with
- * which they sign their requests to each other.
+ * Temporary credentials, and the policies that a login records with them. Other identities are copied from one site,
+ * the primary, but any site can issue or revoke these, and then sends them to its peers. Their tokens are signed with
+ * the sites' shared key, the secret key of the service account `site-replicator-0`.
  */
 import { isS3Error } from '../../../shared/client/index.js';
 import { checkName, isExternalGroup, isMisreadByMinio } from '../../../shared/policy/index.js';

@@ -1,8 +1,7 @@
 /**
- * Gives the primary the identities and buckets that only this site has, before this site copies it.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. Copying would remove whatever the primary lacks, so a site that joins the others sends its own items first.
+ * Gives the primary (the site on which all changes of identities and buckets are made first) the identities and buckets
+ * that only this site has. Copying the primary would remove them, so a site that joins the others sends them first. A
+ * subject is the path of an identity, or names a bucket.
  */
 import { errorMessage } from '../../../shared/base/index.js';
 import { attachmentOf, groupOf, pathOf, type Document } from '../../iam/index.js';

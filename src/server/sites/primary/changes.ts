@@ -1,9 +1,9 @@
 /**
- * Routes the changes of identities and buckets that clients make on this site. Unless this site is the primary, it
- * makes them on the primary first.
+ * Routes the changes of identities and buckets that clients make on this site. One site, the primary, gets each change
+ * first; the other sites, its followers, copy it.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it.
+ * The leader is the mts site that numbers (counts) the changes. It is the primary, unless that runs MinIO: then it owns
+ * only the extras, which are the data that MinIO cannot store, such as SSH keys. A term is the period of one leader.
  */
 import { errorMessage, isStorageError, StorageError, withTimeout } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';
@@ -76,7 +76,7 @@ export class ClientChanges {
     private readonly tools: Tools,
   ) {}
 
-  /** Throws primary-unavailable. Undefined if this site is the primary. */
+  /** Connects to the primary, or throws primary-unavailable. Returns undefined if this site is the primary. */
   async reachPrimary(): Promise<Forwarder | undefined> {
     const { context, tools } = this;
     const { standings, problems } = context;
@@ -144,6 +144,7 @@ export class ClientChanges {
     return rolesOf(state, standing).primary === state.self;
   }
 
+  /** Returns `held` if an account was disabled here only. It then stays disabled until the primary has the change. */
   async #writeIdentity(change: IdentityWrite, forwarder: Forwarder | undefined): Promise<'held' | undefined> {
     const { standings } = this.context;
     const { path, before, after, apply } = change;
@@ -226,6 +227,7 @@ export class ClientChanges {
     const scope = to === undefined ? 'all' : scopeOf(to.primary);
     const sent = forwardedSettings(state, scope).filter(({ type }) => changed.some((one) => one.type === type));
     const settings = encodeSettings(sent.map((setting) => [setting, sharedDocument(setting, after)]));
+    // These settings come back when this site copies their owner, so it does not store them itself.
     const copied = sent.filter(
       (setting) => setting.type !== 'lc-config' && (isInScope(setting, scope) || to?.ownsExtras === false),
     );

@@ -1,9 +1,10 @@
 /**
- * Decides whether this site may copy the primary, so that a copy never silently overwrites a change that only it has.
+ * Decides whether this site may copy the primary (the site on which all changes of identities and buckets are made
+ * first), so that a copy never silently overwrites a change that only this site has.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. A snapshot is the primary's identities and buckets as they were just read. A forced promotion makes a site the
- * primary although other sites may have changes that it lacks.
+ * A snapshot is the primary's identities and buckets as they were just read. A term is the period in which one site is
+ * the primary, and runs are a site's history of numbered changes. A forced promotion makes a site the primary although
+ * other sites may have changes that it lacks.
  */
 import type { SiteContext } from '../context.js';
 import { accountIn, type Scope } from '../identities/shared.js';
@@ -32,9 +33,11 @@ export class CopyGate {
       log.error('site replication has stopped copying identities and buckets; see "mts admin replicate status"');
       return standings.updateInTerm(standing, (now) => ({ ...now, doubt })).then(() => false);
     };
+    // `isFirst`: this is the first copy in this term. `isKnown`: the primary's history has this site's last change.
     const isFirst = theirs.runs === undefined ? followed < term.number : runs.at(-1)?.term !== term.number;
     const isKnown = theirs.runs !== undefined && contains(theirs.runs, runs.at(-1));
     if (!isFirst && theirs.runs !== undefined && !isKnown) return stop('restored');
+    // Release 0.6 may have left changes in this site's queue that never reached the other sites.
     const hasUnsent =
       scope !== 'extras' && (isFirst || !this.#hasCheckedOutbox) && (await hasUnsentChanges(context, state));
     if (!isFirst && hasUnsent) return stop('differs');
@@ -58,7 +61,10 @@ export class CopyGate {
     return after.term.id === term.id && after.doubt === undefined;
   }
 
-  /** @param subjects what this site has changed; undefined if that is unknown, so that all differences are saved */
+  /**
+   * Saves the differences for the administrator, and keeps the accounts disabled that only this site has disabled.
+   * @param subjects what this site has changed; undefined if that is unknown, so that all differences are saved
+   */
   async #save(
     { state }: View,
     { site }: Peer,

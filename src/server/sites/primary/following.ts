@@ -1,7 +1,7 @@
 /**
  * Copies the identities and buckets of the primary, the site on which all their changes are made first. A round asks
  * the primary for changes, and applies them here. Between mts sites, a round in which nothing has changed costs one
- * small request.
+ * small request. A term is the period of one primary, and a site's standing records its term and what it has copied.
  */
 import { errorMessage, withLimit } from '../../../shared/base/index.js';
 import type { CatchUp } from '../buckets/catch-up.js';
@@ -72,6 +72,7 @@ export class Following {
     return this.#lanes.primary.passes.waitFor(round, limitMs);
   }
 
+  /** Called by the timer. Starts a round for each site that is copied, unless its last round has just failed. */
   tick(): void {
     for (const name of ['primary', 'leader'] as const)
       if (this.context.clock.monotonicMs() - this.#lanes[name].failedMs >= FAILURE_PAUSE_MS) void this.#run(name);
@@ -81,7 +82,7 @@ export class Following {
     for (const lane of Object.values(this.#lanes)) await lane.passes.idle().then(() => lane.buckets);
   }
 
-  /** For the copy of a single bucket, which a client or MinIO waits for. */
+  /** What `copyBucket` needs to copy a bucket from the peer. */
   bucketSource(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
     const created = async (bucket: string): Promise<void> => {
       this.#lanes.leader.readsAll = true;
@@ -138,6 +139,7 @@ export class Following {
     await withLimit(lane.buckets ?? Promise.resolve(), BUCKETS_WAIT_MS);
   }
 
+  /** False if the peer shows no change that this site lacks, and this site has nothing to send there. */
   #isDue(lane: Lane, { standing }: View, { published }: Peer): boolean {
     const { term, runs, copied, held, followed, isJoining } = standing;
     if (lane.readsAll || followed < term.number) return true;
@@ -160,6 +162,7 @@ export class Following {
     const own = sharedIdentities(await changes.directory(), changes.root);
     const readsAll = lane.readsAll || !hasPosition || peer.product !== 'mts';
     lane.readsAll = false;
+    // If a complete read does not succeed, the next round must read everything again.
     const again = (): void => void (lane.readsAll ||= readsAll);
     try {
       const theirs = await peerSnapshot(context, peer, readsAll ? -1 : copied);

@@ -1,8 +1,8 @@
 /**
- * Makes a change on the site that owns it, and reports a failure as a client should see it.
+ * Makes a change of an identity or a bucket on the site that owns it, and reports a failure as a client should see it.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it. If the primary runs MinIO, one mts site owns the data that MinIO cannot store.
+ * The owner is the primary; the other sites, its followers, copy it. The leader is the primary too, unless that runs
+ * MinIO: then the leader is the mts site that owns the extras, which are the data that MinIO cannot store.
  */
 import {
   errorMessage,

@@ -49,6 +49,7 @@ export class PrimarySite {
   readonly #following: Following;
   readonly #links = new Map<string, Link>();
   readonly #terms = new Passes();
+  /** Resolves once this process has tried to reach each peer, or after CONTACT_WAIT_MS. */
   #contacted: Promise<void> | undefined;
   /**
    * Makes the next tick read the primary once more. With two MinIO sites, the one that is not the primary sends a
@@ -99,6 +100,7 @@ export class PrimarySite {
     await Promise.all(state.peers.map((site) => this.#link(site).polls.run(() => poll(site, this.#link(site)))));
   }
 
+  /** Begins a term if the sites have no primary and are equal. Never rejects. */
   #beginTerm(): Promise<void> {
     const { recorder, standings, problems } = this.context;
     const attempt = async (): Promise<void> => {
@@ -149,7 +151,7 @@ export class PrimarySite {
     await Promise.all(notifying);
   }
 
-  /** The hint of an mts site. */
+  /** Handles the hint of an mts site: learns of a later term if the hint names one, then copies the primary. */
   async receiveHint({ term }: Hint): Promise<void> {
     const { standings } = this.context;
     if (term > (await standings.read()).term.number) await this.#awaitTerm(term);
@@ -178,7 +180,7 @@ export class PrimarySite {
     );
   }
 
-  /** A message of MinIO or of an old release about an identity. @param accessKey the key that it names, if any */
+  /** Handles a hint of MinIO or an old release about an identity. @param accessKey the key that it names, if any */
   async receiveIdentityHint(state: SiteState, accessKey?: string): Promise<void> {
     const following = this.#following;
     if (accessKey !== undefined) this.context.minioExport.changedKeys.add(accessKey);
@@ -199,8 +201,8 @@ export class PrimarySite {
   }
 
   /**
-   * Handles a hint about a bucket. Never rejects: a refusal would end MinIO's first synchronization, and the timer
-   * repeats the copy anyway.
+   * Handles a hint of MinIO or an old release about a bucket. Never rejects: a refusal would end MinIO's first
+   * synchronization, and the timer repeats the copy anyway.
    */
   async receiveBucketHint(
     state: SiteState,
@@ -254,7 +256,7 @@ export class PrimarySite {
     return (hasLists ? detailedStatus : primaryStatus)(context, await context.standings.view(), found);
   }
 
-  /** Goes by the last polls, so that an offline site does not delay the caller. */
+  /** Like `status`, but uses the results of the last polls, so that an offline site does not delay the caller. */
   async lastStatus(): Promise<PrimaryStatus> {
     await this.#contacted;
     const view = await this.context.standings.view();

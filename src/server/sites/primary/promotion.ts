@@ -40,6 +40,7 @@ const HANDOVER_ATTEMPTS = 5;
 /** How long a promotion waits for this site to copy the current primary. */
 const COPY_WAIT_MS = 5000;
 
+/** This site's state, its standing (its term, and what it has copied), and which peers have just responded. */
 interface Situation extends View, Survey {
   /** The member that has to be the primary, because it runs MinIO or an old release and cannot copy another site. */
   readonly source: Site | undefined;
@@ -69,7 +70,7 @@ export class Promotion {
       const isUnknown = (site: Site): boolean => standing.peers[site.deploymentID] === undefined;
       if ((source !== undefined && primary === undefined) || state.peers.some(isUnknown)) return;
       const hasDoubt = standing.doubt !== undefined;
-      // A MinIO that was just added becomes the primary. Give it this site's state first, or copying it would erase that.
+      // A newly added MinIO becomes the primary. Send it this site's state first, which copying MinIO would erase.
       if (primary && !hasDoubt && !standing.isJoining && standing.newcomers.includes(primary.site.deploymentID)) {
         await context.requireAcceptable(primary.site.deploymentID);
         const theirs = await peerSnapshot(context, primary);

@@ -1,6 +1,7 @@
 /**
- * Why a site accepts no changes of identities and buckets, and the command that ends this. The command has site names
- * in place of aliases, because the server does not know the operator's aliases.
+ * Why a site accepts no changes of identities and buckets, and the command that ends this. Such changes need the
+ * primary, the site that owns them. The command has site names in place of aliases, because the server does not know
+ * the operator's aliases.
  */
 import { shell, StorageError } from '../../../shared/base/index.js';
 import { REMOVED_BY_PEER } from '../errors.js';

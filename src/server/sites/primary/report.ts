@@ -1,10 +1,7 @@
 /**
- * The state of site replication for `admin replicate status` and `cluster status`: the primary, each follower's lag,
- * and whatever keeps the sites from copying the primary.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it. Saved changes are a site's list of what it had before a forced change of the primary
- * overwrote it.
+ * The state of site replication for `admin replicate status` and `cluster status`: the primary (the site on which all
+ * changes of identities and buckets are made first), the lag of the followers that copy it, and whatever keeps them
+ * from that. Saved changes are a site's list of what it had before a forced change of the primary overwrote it.
  */
 import { errorMessage, plural, shell } from '../../../shared/base/index.js';
 import type { FollowerStatus, PrimaryStatus } from '../../../shared/client/index.js';

@@ -1,7 +1,8 @@
 /**
- * The identities and buckets of one site, as another one reads them.
+ * A snapshot is the identities and buckets of one site, as another one reads them.
  *
  * The leader is the mts site that numbers all changes of identities and buckets; the counter is the number of a change.
+ * A change's subject is the path of an identity, or names a bucket.
  */
 import { inSlices } from '../../../shared/base/index.js';
 import type { Document } from '../../iam/index.js';

@@ -57,7 +57,7 @@ const commonFields = (v: SchemaBuilders) => ({
   doubt: v.optional(v.oneOf(DOUBTS)),
   /** True from a join until the first complete copy. */
   isJoining: v.boolean(),
-  /** How many of the site's changes a new primary has overwritten. They are listed until an administrator clears them. */
+  /** How many of the site's changes a new primary has overwritten. An administrator can list and clear them. */
   savedChanges: counterField(v),
 });
 
@@ -156,6 +156,7 @@ export interface Roles {
   readonly leader: Site;
 }
 
+/** The primary and the leader, or why the sites have none. */
 export function rolesOf(
   state: SiteState,
   standing: Standing,
@@ -182,7 +183,10 @@ interface Observation {
   readonly published: Published | undefined;
 }
 
-/** Returns its argument if nothing has changed. @param standing must have been read after the peer responded */
+/**
+ * The standing after a peer has responded. Returns its argument if nothing has changed.
+ * @param standing must have been read after the peer responded
+ */
 export function observed(standing: Standing, self: string, { id, product, published }: Observation): Standing {
   let next = standing;
   if (published !== undefined && published.term.number > standing.term.number)

@@ -2,9 +2,8 @@
  * Stores this site's standing (which site is the primary, and how much of it this site has copied), and the list of its
  * own changes that it saved before a new primary overwrote them.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. A term is the period in which one site is the primary. The leader is the mts site that numbers (counts) all
- * changes, and the followers copy it.
+ * The primary is the site on which all changes of identities and buckets are made first, and a term is the period in
+ * which one site has that role. The leader is the mts site that numbers (counts) all changes; its followers copy it.
  */
 import { randomUUID } from 'node:crypto';
 import type { Held } from '../../../engine/cluster/index.js';
@@ -91,7 +90,7 @@ export class Standings {
     return this.documents.locked(LOCK.lockName, work, LOCK.timeoutMs);
   }
 
-  /** With `isHeld`, keeps an account disabled here until the primary has disabled it too. Without, ends that. */
+  /** Sets whether an account is held: kept disabled here, until the primary has disabled it too. */
   async hold(path: string, isHeld: boolean): Promise<void> {
     if ((await this.read()).held.includes(path) === isHeld) return;
     await this.update((now) => ({ ...now, held: now.held.filter((one) => one !== path).concat(isHeld ? path : []) }));

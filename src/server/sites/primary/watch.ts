@@ -8,6 +8,7 @@ import type { Peer } from '../peer.js';
 import type { Site, SiteState } from '../state.js';
 import { observed, type Standing } from './standing.js';
 
+/** Stores what a peer's response shows in this site's standing, its record of the term and of the peers. */
 export async function observe(
   { standings, deploymentId, log }: SiteContext,
   { site, product, published }: Peer,
