@@ -130,6 +130,7 @@ async function copyOn(
   return { ...copy, modifiedMs: isSame ? ownMs : shownMs };
 }
 
+/** True if this site is a former member, and had sent the version to a peer or received it from one. */
 function wasShared({ joiner, members }: Alignment, version: Version): boolean {
   const ids = [...members.map(({ deploymentID }) => deploymentID), ...Object.keys(joiner.history?.peers ?? {})];
   const wasSent = [...targetStatuses(version)].some(
@@ -153,12 +154,8 @@ async function hasOtherContent(
 
 /** True if this site keeps any version of the key. */
 async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<boolean> {
-  const {
-    context: { store, clock },
-    joiner,
-    isDryRun,
-    plan,
-  } = alignment;
+  const { context, joiner, isDryRun, plan } = alignment;
+  const { store, clock } = context;
   const { bucket, key, theirs } = compared;
   const name = `${bucket}/${key}`;
   const own = compared.own.filter(({ metaSys }) => !isPurged(metaSys));
@@ -183,6 +180,7 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
         .delete(bucket, key, { versionId: version.versionId, isLocal: true, precondition, quarantineReason });
   };
   const [latest] = own;
+  // This site has deleted a key that the members have. Removing that delete marker uncovers the versions below.
   const isUncovered = theirs.length > 0 && latest?.kind === 'delete-marker' && !isCommon(latest);
   const common = new Set<string>();
   let added: Version | undefined;
@@ -196,13 +194,8 @@ async function alignKey(alignment: Alignment, compared: ComparedKey): Promise<bo
     } else if (version.kind !== 'object') {
       if (theirs.length > 0 || added === undefined) await drop(version, 'markersRemoved');
     } else {
-      const reason = isReplaced
-        ? 'replaced'
-        : wasShared(alignment, version)
-          ? 'deleted'
-          : isUncovered
-            ? 'hidden'
-            : undefined;
+      const absence = wasShared(alignment, version) ? 'deleted' : isUncovered ? 'hidden' : undefined;
+      const reason = isReplaced ? 'replaced' : absence;
       const lock = lockOf(version.metaUser);
       if (reason !== undefined && !isLocked(lock, { nowMs: clock.now() })) {
         const isFolder = isReplaced && key.endsWith('/') && version.size === 0;

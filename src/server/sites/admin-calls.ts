@@ -1,25 +1,28 @@
 /**
- * The calls of `admin replicate`.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it.
+ * The calls of `admin replicate`. Several of them need the primary, the site on which all changes of identities and
+ * buckets are made first. The other mts sites, its followers, copy it.
  */
-import { errorMessage, withLimit } from '../../shared/base/index.js';
+import { errorMessage, pause, withTimeout } from '../../shared/base/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
+import { linkOnMinio } from './buckets/minio-calls.js';
+import { linkBuckets } from './buckets/rules.js';
+import type { SiteContext } from './context.js';
 import { SiteError } from './errors.js';
 import { idpSettings } from './idp-settings.js';
-import { completeJoin } from './linking.js';
 import { addSites, editSite, removeSites, type PreparedJoin } from './membership.js';
-import { editSchema, readMessage, removeSchema, type Body } from './messages.js';
+import { editSchema, readMessage, removeSchema, type Body, type Hint } from './messages.js';
 import { metainfo, type InfoQuery } from './metainfo.js';
+import type { PrimarySite } from './primary/primary-site.js';
+import type { PromotionOptions } from './primary/promotion.js';
 import { rolesOf } from './primary/standing.js';
 import { cancelResync, resyncProgress, startResync } from './resync.js';
 import type { SiteService } from './service.js';
-import type { Site } from './state.js';
+import { findSite, type Site } from './state.js';
 import { siteStatus } from './status.js';
 
 /** How long `add` waits for the first synchronization, which continues afterwards. */
 const FIRST_SYNC_WAIT_MS = 45_000;
+const POLL_MS = 200;
 
 export class AdminCalls {
   constructor(private readonly service: SiteService) {}
@@ -31,12 +34,14 @@ export class AdminCalls {
   }
 
   async status(query: InfoQuery): Promise<object> {
-    const state = await this.service.context.recorder.state();
+    const { context, delivery, primary } = this.service;
+    const state = await context.recorder.state();
     if (state === undefined) return { Enabled: false };
-    const primary = this.service.primary.status({ hasLists: true });
-    return (
-      await Promise.all([siteStatus(this.service.context, state, this.service.delivery, query, primary), primary])
-    )[0];
+    const [ofPrimary, status] = await Promise.all([
+      primary.status({ hasLists: true }),
+      siteStatus(context, state, delivery, query),
+    ]);
+    return { ...status, mts: { primary: ofPrimary, ...status.mts } };
   }
 
   async metainfo(query: InfoQuery): Promise<object> {
@@ -48,19 +53,18 @@ export class AdminCalls {
   }
 
   /**
-   * @param prepare runs under the membership lock. It checks the sites, and removes from the joining ones whatever
-   * would delete or overwrite the data of the others.
+   * @param prepare runs under the lock of the list of sites. It checks the sites, and removes from the joining ones
+   * whatever would delete or overwrite the data of the others.
    */
   async add(who: Requester, prepare: () => Promise<PreparedJoin>): Promise<object> {
     await this.service.senders.refuseCopy();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.changes.reachPrimary();
     await this.service.changeMembership(async (context) => addSites(context, who, await prepare()));
-    let problems = ['It takes longer than this request waits, and continues in the background'];
-    const synced = completeJoin(this.service.context, this.service.primary, FIRST_SYNC_WAIT_MS).then(
-      (errors) => (problems = errors),
-      (error: unknown) => (problems = [errorMessage(error)]),
-    );
-    await withLimit(synced, FIRST_SYNC_WAIT_MS + 10_000);
+    const syncing = completeJoin(this.service.context, this.service.primary);
+    const late = (): Error => new Error('It takes longer than this request waits, and continues in the background');
+    const problems = await withTimeout(syncing, FIRST_SYNC_WAIT_MS + 10_000, late).catch((error: unknown) => [
+      errorMessage(error),
+    ]);
     this.service.wakeCatchUp();
     return {
       success: true,
@@ -88,7 +92,7 @@ export class AdminCalls {
     const removal = readMessage(removeSchema, body);
     await this.#prepareRemoval(removal.all ? undefined : removal.sites);
     const failures = await this.service.changeMembership(async (context) =>
-      removeSites(context, await this.service.state(), removal, this.service.senders),
+      removeSites(context, await this.service.state(), removal),
     );
     await this.service.deliver();
     if ((await this.service.context.recorder.state()) !== undefined) await this.service.primary.settle();
@@ -124,7 +128,7 @@ export class AdminCalls {
       });
   }
 
-  async promote(options: { readonly isForced: boolean; readonly isDryRun: boolean }): Promise<object> {
+  async promote(options: PromotionOptions): Promise<object> {
     await this.service.state();
     await this.service.senders.refuseCopy();
     const plan = await this.service.primary.promotion.promote(options);
@@ -132,6 +136,7 @@ export class AdminCalls {
     return { status: 'success', plan };
   }
 
+  /** Deletes this site's list of the changes that it lost when another site was made the primary by force. */
   async clearSaved(): Promise<object> {
     await this.service.state();
     return { success: true, status: `Saved changes cleared: ${await this.service.context.standings.clearSaved()}` };
@@ -145,9 +150,42 @@ export class AdminCalls {
   }
 
   async resyncProgress(deploymentId: string): Promise<object | undefined> {
-    const peer = (await this.service.context.recorder.state())?.peers.find(
-      (site) => site.deploymentID === deploymentId,
-    );
+    const peer = findSite((await this.service.context.recorder.state())?.peers, deploymentId);
     return peer && resyncProgress(this.service.context, peer);
   }
+}
+
+/**
+ * Waits until all mts sites have copied the primary, and then gives their buckets replication rules. Returns what is
+ * still unfinished after FIRST_SYNC_WAIT_MS.
+ */
+async function completeJoin(context: SiteContext, primary: PrimarySite): Promise<string[]> {
+  const { clients, standings, problems, clock, signal } = context;
+  for (const deadlineMs = clock.monotonicMs() + FIRST_SYNC_WAIT_MS; ; await pause(POLL_MS, signal)) {
+    signal.throwIfAborted();
+    await primary.catchUp();
+    await primary.notify();
+    const { problem, followers } = await primary.status({ hasLists: false });
+    const unfinished = followers.flatMap(({ name, online, lagChanges, error }) =>
+      online && !lagChanges && error === undefined
+        ? []
+        : `Site ${name}: ${error ?? 'it has not copied the primary yet'}`,
+    );
+    if (problem !== undefined) unfinished.unshift(problems.copying.term ?? problem.reason);
+    if (unfinished.length === 0) break;
+    if (clock.monotonicMs() > deadlineMs) return unfinished;
+  }
+  const { state, standing } = await standings.view();
+  await linkBuckets(context, state, false);
+  const links = state.peers.map(async (site) => {
+    try {
+      const peer = await clients.connect(site);
+      const hint: Hint = { term: standing.term.number, links: true };
+      await (peer.product === 'mts' ? peer.client.put('peer/hint', hint) : linkOnMinio(context, state, peer));
+      return [];
+    } catch (error) {
+      return [`Site ${site.name}: ${errorMessage(error)}`];
+    }
+  });
+  return (await Promise.all(links)).flat();
 }

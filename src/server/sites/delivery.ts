@@ -10,16 +10,18 @@ import { resendBucket } from './buckets/resend.js';
 import type { SiteContext } from './context.js';
 import { sendTemporary } from './identities/temporary.js';
 import { CATEGORIES, type Entry, type Category } from './outbox.js';
-import { Passes, PEER_WAITS_MS } from './passes.js';
+import { Passes } from './passes.js';
 import type { Peer } from './peer.js';
 import { isDeliverable } from './primary/upgrade.js';
-import type { Site, SiteState } from './state.js';
+import { findSite, type Site, type SiteState } from './state.js';
 
 /** While a peer is offline, requests do not wait for it, and it is probed this often. */
 export const RETRY_MS = 2000;
 const BACKOFF = { firstMs: RETRY_MS / 2, maxMs: 60_000 };
 
+/** An entry that could not be delivered, although the peer was online. */
 interface Refusal {
+  /** Changes whenever the entry is rewritten. A rewritten entry is tried at once. */
   readonly tag: string;
   readonly attempts: number;
   readonly retryMs: number;
@@ -30,8 +32,6 @@ interface Refusal {
 class Channel extends Passes {
   /** Why the peer could not be reached at the last attempt. */
   outage: string | undefined;
-  /** Counts the responses of the peer. */
-  responses = 0;
   /** By the path of the entry. One refused entry delays no other. */
   readonly refusals = new Map<string, Refusal>();
 }
@@ -39,11 +39,7 @@ class Channel extends Passes {
 export class Delivery {
   readonly #channels = new Map<string, Channel>();
 
-  /** @param requireCurrent throws while this site, after a restore or a join, may hold what a peer has deleted */
-  constructor(
-    private readonly context: SiteContext,
-    private readonly requireCurrent: (deploymentId: string) => Promise<void>,
-  ) {}
+  constructor(private readonly context: SiteContext) {}
 
   /** Sends what is pending. Waits a short time for the peers that are online; never rejects. */
   async run({ peers }: SiteState): Promise<void> {
@@ -51,9 +47,8 @@ export class Delivery {
     const passes = peers.flatMap((site) =>
       CATEGORIES.map(async (category) => {
         const channel = this.#channel(site, category);
-        const before = channel.responses;
         const done = channel.run(() => this.#pass(site.deploymentID, category, channel));
-        if (channel.outage === undefined) await channel.waitFor(done, PEER_WAITS_MS, () => channel.responses > before);
+        if (channel.outage === undefined) await channel.waitForPeer(done);
       }),
     );
     await Promise.all(passes);
@@ -98,7 +93,7 @@ export class Delivery {
         for (let hasSent = true; hasSent;) {
           signal.throwIfAborted();
           const state = await recorder.state();
-          site = state?.peers.find(({ deploymentID }) => deploymentID === id);
+          site = findSite(state?.peers, id);
           if (state === undefined || site === undefined) return;
           hasSent = await this.#sweep(state, site, category, channel);
         }
@@ -116,9 +111,9 @@ export class Delivery {
     }
   }
 
-  /** True if an entry was delivered. */
+  /** Tries each entry once, except those that were refused a moment ago. True if an entry was delivered. */
   async #sweep(state: SiteState, site: Site, category: Category, channel: Channel): Promise<boolean> {
-    const { outbox, clients, clock, log } = this.context;
+    const { outbox, clients, clock, log, requireAcceptable, requireCurrent } = this.context;
     const gone = new Set(channel.refusals.keys());
     let peer: Peer | undefined;
     let hasSent = false;
@@ -133,7 +128,7 @@ export class Delivery {
       await clients.removals.requireMembers(state, site);
       // MinIO cannot tell that this site was restored from a backup, or that this server runs on a copy of the site's
       // drives. So this site checks that itself before it sends.
-      if (!peer.isMts) await this.requireCurrent(site.deploymentID);
+      if (!peer.isMts) await requireAcceptable(site.deploymentID).then(() => requireCurrent(site.deploymentID));
       let entry: Entry | undefined;
       try {
         entry = await outbox.read(path);
@@ -174,17 +169,13 @@ export class Delivery {
     await outbox.settle(peer.site, entry);
   }
 
-  async #sendSite({ sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
+  /** Tells the peer a site's current endpoint and settings, or that the site was removed. */
+  async #sendSite({ self, sites }: SiteState, peer: Peer, { name: id }: Entry): Promise<void> {
     if (peer.isAhead) throw new Error('the list of sites may be outdated here');
-    const hasId = ({ deploymentID }: Site): boolean => deploymentID === id;
-    const [site, stale] = [sites.find(hasId), peer.state.peers.find(hasId)];
+    const [site, stale] = [findSite(sites, id), findSite(peer.state.peers, id)];
     if (site !== undefined) await peer.client.put('peer/edit', site);
     else if (stale !== undefined)
-      await peer.client.put('peer/remove', {
-        requestingDepID: this.context.deploymentId,
-        sites: [stale.name],
-        all: false,
-      });
+      await peer.client.put('peer/remove', { requestingDepID: self.deploymentID, sites: [stale.name], all: false });
   }
 }
 

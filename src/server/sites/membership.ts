@@ -1,9 +1,7 @@
 /**
- * Adding, changing and removing sites.
- *
- * The sites that replicate with each other form a group, and each stores the list of its members. Adding a site is a
- * join. The primary is the site on which all changes of identities and buckets are made first; the other sites copy
- * them from it.
+ * Adding, changing and removing sites. The sites that replicate with each other form a group, and each stores the list
+ * of its members. Adding a site is a join. The primary is the site on which all changes of identities and buckets are
+ * made first.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import { isS3Error, requireJoinable, siteRemovalRefusal } from '../../shared/client/index.js';
@@ -18,12 +16,21 @@ import { RemovedSite, SiteError } from './errors.js';
 import type { editSchema, joinSchema, NewSite, removeSchema } from './messages.js';
 import type { Peer } from './peer.js';
 import { ownSubjects } from './primary/bring.js';
-import type { SenderChecks } from './senders.js';
-import { encodeState, sortedSites, stateOf, timeMs, wireSites, wireTime } from './state.js';
+import {
+  encodeState,
+  findSite,
+  idsOf,
+  sitesExcept,
+  sortedSites,
+  stateOf,
+  timeMs,
+  wireSites,
+  wireTime,
+} from './state.js';
 import type { Site, SiteState } from './state.js';
 import type { Held } from '../../engine/cluster/index.js';
 
-/** The context of work under the membership lock. */
+/** The context of work under the lock of the list of sites. */
 export type Membership = SiteContext & { readonly lock: Held };
 
 export interface PreparedJoin {
@@ -34,23 +41,19 @@ export interface PreparedJoin {
   readonly first: string;
 }
 
+type Removal = SchemaOutput<typeof removeSchema>;
 type Candidate = NewSite & { readonly endpoint: string; readonly deploymentID: string; readonly hasBuckets: boolean };
 
-const hasId =
-  (id: string) =>
-  ({ deploymentID }: Pick<Site, 'deploymentID'>): boolean =>
-    deploymentID === id;
-
-/** Returns the new peers. Undoes the join if a site refuses. */
-export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<Site[]> {
+/** Has the new sites join, then tells the members. Undoes the join if a site refuses. */
+export async function addSites(context: Membership, who: Requester, prepared: PreparedJoin): Promise<void> {
   const { recorder, clients, deploymentId, clock } = context;
   const { candidates } = prepared;
   const before = await recorder.state();
-  const added = candidates.filter(({ deploymentID: id }) => id !== deploymentId && !before?.sites.some(hasId(id)));
+  const added = candidates.filter(({ deploymentID: id }) => id !== deploymentId && !findSite(before?.sites, id));
   const sites = candidates.map(({ name, endpoint, deploymentID }): Site => ({
     sync: '',
     defaultbandwidth: { bandwidthLimitPerBucket: 0, set: false, updatedAt: wireTime(0) },
-    ...before?.sites.find(hasId(deploymentID)),
+    ...findSite(before?.sites, deploymentID),
     endpoint,
     name,
     deploymentID,
@@ -73,13 +76,12 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
   };
   const joined: Candidate[] = [];
   try {
-    for (const site of [...added, ...candidates.filter((one) => before?.peers.some(hasId(one.deploymentID)))]) {
+    for (const site of [...added, ...candidates.filter((one) => findSite(before?.peers, one.deploymentID))]) {
       await clients.using(site, async (client) => {
         // Delete the service account of an earlier membership first, because MinIO would keep its old secret key.
+        const query = { accessKey: SITE_ACCESS_KEY };
         if (added.includes(site))
-          await client
-            .call('DELETE', 'delete-service-account', { query: { accessKey: SITE_ACCESS_KEY } })
-            .catch(ignoreNotFound);
+          await client.call('DELETE', 'delete-service-account', { query }).catch(ignoreNotFound);
         await client.putSealed('peer/join', { ...join, svcAcctParent: site.accessKey, updatedAt: wireTime(updatedMs) });
       });
       joined.push(site);
@@ -92,13 +94,13 @@ export async function addSites(context: Membership, who: Requester, prepared: Pr
   }
   if (before === undefined) await enterGroup(context, prepared.first);
   await saveSites(context, before, sites, updatedMs, { wasMember });
-  return sites.filter(({ deploymentID }) => added.some(hasId(deploymentID)));
 }
 
 function ignoreNotFound(error: unknown): void {
   if (!isS3Error(error) || error.status !== 404) throw error;
 }
 
+/** True if this site has ever been in a group, because it keeps the group's service account after leaving. */
 async function hasSiteKey({ changes }: SiteContext): Promise<boolean> {
   return (await changes.directory()).accessKeys.has(SITE_ACCESS_KEY);
 }
@@ -121,6 +123,7 @@ async function disableSiteKey({ changes }: SiteContext): Promise<void> {
   await changes.make((draft) => updateAccessKey(draft, SITE_ACCESS_KEY, { isEnabled: false }));
 }
 
+/** Handles another site's request to join its group, or to add sites to this site's group. */
 export async function joinSites(
   context: Membership,
   who: Requester,
@@ -162,22 +165,25 @@ async function enterGroup(context: SiteContext, first: string): Promise<void> {
 export function adoptSites(context: SiteContext, { state: { peers, updatedAt } }: Peer): Promise<void> {
   return context.outbox.exclusively('membership', async (lock) => {
     const before = await context.recorder.state();
-    if (before !== undefined && timeMs(updatedAt) > before.updatedMs)
-      await saveSites({ ...context, lock }, before, withOwnSettings(peers, before), timeMs(updatedAt), {
-        isAdopted: true,
-      });
+    if (before === undefined || timeMs(updatedAt) <= before.updatedMs) return;
+    const sites = withOwnSettings(peers, before);
+    await saveSites({ ...context, lock }, before, sites, timeMs(updatedAt), { isAdopted: true });
   });
 }
 
 /** Keeps each peer's synchronous mode and bandwidth limit from `before`, because every site sets those for itself. */
 function withOwnSettings(sites: readonly Site[], before: SiteState | undefined): Site[] {
   return sites.map((site) => {
-    const { sync, defaultbandwidth } = before?.sites.find(hasId(site.deploymentID)) ?? site;
+    const { sync, defaultbandwidth } = findSite(before?.sites, site.deploymentID) ?? site;
     return { ...site, sync, defaultbandwidth };
   });
 }
 
-/** Stores the membership. With fewer than two sites, or without this one, site replication ends here. */
+/**
+ * Stores the list of sites, and begins a new epoch (the record of what a peer has yet to get) for each affected peer.
+ * With fewer than two sites, or without this one, site replication ends here.
+ * @param options `wasMember`: this site was in a group before. `isAdopted`: a restored site takes a peer's list.
+ */
 export async function saveSites(
   context: Membership,
   before: SiteState | undefined,
@@ -187,26 +193,30 @@ export async function saveSites(
 ): Promise<void> {
   const { documents, outbox, standings, epochs, deploymentId, lock } = context;
   const after = stateOf(sortedSites(sites), deploymentId, Math.max(updatedMs, (before?.updatedMs ?? 0) + 1));
-  const lacking = (some: SiteState | undefined, others: SiteState | undefined): readonly Site[] =>
-    some?.peers.filter(({ deploymentID }) => others?.peers.some(hasId(deploymentID)) !== true) ?? [];
-  const [added, removed] = [lacking(after, before), lacking(before, after)];
+  const [added, removed] = [sitesExcept(after?.peers, before?.peers), sitesExcept(before?.peers, after?.peers)];
   // If MinIO or an earlier release recorded no time for a peer's join, use the time of the last membership change.
   for (const site of after?.peers ?? [])
     if (before !== undefined && !added.includes(site) && (await epochs.of(site)).joinedMs === undefined)
       await epochs.update(site, () => ({ joinedMs: before.updatedMs }));
   for (const site of added) {
     await outbox.clear(site, lock);
-    await beginEpoch(context, site, { wasMember, joinedMs: updatedMs, isAdmitted: before !== undefined && !isAdopted });
+    // Deletions from before the join are not sent to a new peer. If this site has had peers before, all its versions
+    // are compared with the new peer's, whatever their replication status says.
+    const { number, held } = await epochs.of(site);
+    const hasReturned = number > 0 && before !== undefined && !isAdopted;
+    await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
+      confirmed: 0,
+      parting: undefined,
+      joinedMs: updatedMs,
+      ...(hasReturned && { returnedMs: updatedMs }),
+    });
   }
-  const [addedIds, changedIds] = [added, [...added, ...removed]].map((some) =>
-    some.map(({ deploymentID }) => deploymentID),
-  );
-  if (after !== undefined && added.length + removed.length > 0)
+  const changed = [...added, ...removed];
+  if (after !== undefined && changed.length > 0)
     await standings.update((now) => ({
       ...now,
-      newcomers:
-        now.term.source !== '' || now.isJoining || isAdopted ? now.newcomers : now.newcomers.concat(addedIds ?? []),
-      peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => changedIds?.includes(id) !== true)),
+      newcomers: now.newcomers.concat(now.term.source !== '' || now.isJoining || isAdopted ? [] : idsOf(added)),
+      peers: Object.fromEntries(Object.entries(now.peers).filter(([id]) => !findSite(changed, id))),
     }));
   // Compare all versions with the remaining peers: a removed site may have sent a version to only some of them.
   if (removed.length > 0) for (const site of after?.peers ?? []) await epochs.begin(site, ['versions']);
@@ -220,32 +230,9 @@ export async function saveSites(
   if (added.length === 0) await eachBucket(context, (bucket) => linkBucket(context, bucket));
   for (const site of removed) {
     await outbox.clear(site, lock);
-    const parting = sites.some(hasId(deploymentId))
-      ? 'stayed'
-      : sites.some(hasId(site.deploymentID))
-        ? 'left'
-        : undefined;
+    const parting = findSite(sites, deploymentId) ? 'stayed' : findSite(sites, site.deploymentID) && 'left';
     await epochs.begin(site, [], { steps: [], parting });
   }
-}
-
-/**
- * Resets what this site records about a peer that has joined. Deletions from before the join are not sent to it. If
- * this site has had peers before, all its versions are compared with the peer's, whatever their replication status
- * says.
- */
-async function beginEpoch(
-  { epochs }: SiteContext,
-  site: Site,
-  { wasMember, joinedMs, isAdmitted }: { wasMember: boolean; joinedMs: number; isAdmitted: boolean },
-): Promise<void> {
-  const { number, held } = await epochs.of(site);
-  await epochs.begin(site, wasMember || number + held > 0 ? ['versions'] : [], {
-    confirmed: 0,
-    parting: undefined,
-    joinedMs,
-    ...(isAdmitted && number > 0 && { returnedMs: joinedMs }),
-  });
 }
 
 /**
@@ -259,7 +246,7 @@ export async function editSite(
   expiry: boolean | undefined,
 ): Promise<string[]> {
   const { clients, recorder, outbox, clock } = context;
-  const before = state.sites.find(hasId(edit.deploymentID));
+  const before = findSite(state.sites, edit.deploymentID);
   const { sync, defaultbandwidth: bandwidth } = edit;
   const endpoint = edit.endpoint && new URL(edit.endpoint).origin;
   const changes = [
@@ -303,7 +290,7 @@ export async function editSite(
 export const withExpiry = (site: Site, expiry: boolean | undefined): Site =>
   expiry === undefined ? site : { ...site, 'replicate-ilm-expiry': expiry };
 
-function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<typeof removeSchema>): readonly Site[] {
+function removedSites({ sites }: SiteState, { all, sites: names }: Removal): readonly Site[] {
   const unknown = names.find((name) => !sites.some((site) => site.name === name));
   if (unknown !== undefined)
     throw new SiteError(
@@ -315,13 +302,9 @@ function removedSites({ sites }: SiteState, { all, sites: names }: SchemaOutput<
 }
 
 /** The sites that a peer's notification removes here. A peer that was removed itself cannot remove a member. */
-export function notifiedRemovals(
-  context: SiteContext,
-  state: SiteState,
-  removal: SchemaOutput<typeof removeSchema>,
-): readonly Site[] {
+export function notifiedRemovals(context: SiteContext, state: SiteState, removal: Removal): readonly Site[] {
   const { removals } = context.clients;
-  const sender = state.peers.find(hasId(removal.requestingDepID));
+  const sender = findSite(state.peers, removal.requestingDepID);
   if (sender === undefined && removal.requestingDepID !== '')
     throw new SiteError('The requesting site is not a peer of this one');
   const named = removedSites(state, removal);
@@ -351,6 +334,7 @@ function refuseForgottenRemoval({ clients }: SiteContext, state: SiteState, remo
   }
 }
 
+/** Refuses to remove an offline site while a remaining one is offline too, and would keep accepting its changes. */
 async function refuseUnenforcedRemoval(
   context: SiteContext,
   state: SiteState,
@@ -368,13 +352,12 @@ async function refuseUnenforcedRemoval(
 }
 
 /**
- * Removes the sites here even if the others do not respond. Gives the sites that were not notified, with the reasons.
+ * Removes the sites here even if the others do not respond. Returns the sites that were not notified, and why.
  */
 export async function removeSites(
   context: Membership,
   state: SiteState,
-  removal: SchemaOutput<typeof removeSchema>,
-  senders: SenderChecks,
+  removal: Removal,
 ): Promise<{ readonly site: Site; readonly isRemoved: boolean; readonly reason: string }[]> {
   const { clients, outbox, clock, deploymentId } = context;
   const removed = removedSites(state, removal);
@@ -382,7 +365,7 @@ export async function removeSites(
   const kept = state.sites.filter((site) => !removed.includes(site));
   const check = async (site: Site): Promise<Peer> => {
     const peer = await clients.connect(site);
-    await senders.requireAcceptable(site.deploymentID).catch((error: unknown) => {
+    await context.requireAcceptable(site.deploymentID).catch((error: unknown) => {
       // A peer that has missed its own removal still has to learn of it.
       if (!(error instanceof RemovedSite && error.site === site.name)) throw error;
     });
@@ -391,7 +374,7 @@ export async function removeSites(
   // Check all peers before notifying any: once this site has announced its own removal, the checks would fail.
   const checks = state.peers.map((site) => ({ site, checked: check(site) }));
   await Promise.allSettled(checks.map(({ checked }) => checked));
-  const failures = await Promise.all(
+  const results = await Promise.all(
     checks.map(async ({ site, checked }) => {
       try {
         const { client, isMts, state: listed } = await checked;
@@ -407,9 +390,8 @@ export async function removeSites(
   );
   const atMs = clock.now();
   await saveSites(context, state, kept, atMs);
-  const unaware = failures
-    .flat()
-    .flatMap(({ site, isRemoved }) => (isRemoved || !kept.includes(state.self) ? [] : [site]));
+  const failures = results.flat();
+  const unaware = failures.flatMap(({ site, isRemoved }) => (isRemoved || !kept.includes(state.self) ? [] : [site]));
   for (const { deploymentID: name } of removed) await outbox.queue(unaware, { kind: 'site', name, atMs });
-  return failures.flat();
+  return failures;
 }

@@ -1,10 +1,11 @@
 /**
- * The JSON bodies of MinIO's site replication protocol. A member `mts` holds what only mts sends and reads.
+ * The JSON bodies of MinIO's site replication protocol, and of the calls that mts adds. Only mts sends and reads the
+ * fields whose names begin with `mts`.
  *
  * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it. A term is the period in which one site is the primary. A checkpoint is a number that
- * one site has a peer store; a site that has lost one was restored from a backup. `metainfo` is the admin call in which
- * a site lists its buckets and identities for its peers.
+ * followers, copy them from it. A term is the period in which one site is the primary, and a position is a point in the
+ * primary's history of changes. A checkpoint is a number that one site has a peer store; a site that has lost one was
+ * restored from a backup. `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
 import {
   defineSchema,
@@ -18,8 +19,17 @@ import { STORAGE_ERROR_CODES } from '../../shared/base/index.js';
 import { SETTINGS } from './buckets/settings.js';
 import { EXCHANGE_STEPS } from './epochs.js';
 import { SiteError } from './errors.js';
-import { runField, standingFields, termField, type Run, type Term } from './primary/standing.js';
-import { ENDPOINT_FORMAT, isEndpoint, siteFields, SITES_MAX, sitesField, timeField, wireObject } from './state.js';
+import { publishedField, runField, termField } from './primary/standing.js';
+import {
+  ENDPOINT_FORMAT,
+  isEndpoint,
+  siteFields,
+  SITES_MAX,
+  sitesField,
+  timeField,
+  wireObject,
+  type FieldOutput,
+} from './state.js';
 
 export type Body = string | Uint8Array;
 
@@ -37,10 +47,10 @@ const text = (v: SchemaBuilders) => v.nullish(v.string(), '');
 const required = (v: SchemaBuilders) => v.pipe(v.string(), v.nonEmpty());
 const flag = (v: SchemaBuilders) => v.nullish(v.boolean(), false);
 const names = (v: SchemaBuilders) => v.nullish(v.array(v.string()), []);
-const milliseconds = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
+const wholeNumber = (v: SchemaBuilders) => v.pipe(v.number(), v.safeInteger(), v.minValue(0));
 const identityFields = (v: SchemaBuilders) => ({
-  originMs: milliseconds(v),
-  replacedMs: milliseconds(v),
+  originMs: wholeNumber(v),
+  replacedMs: wholeNumber(v),
 });
 /** A switch in a message; undefined if the message leaves it unchanged. */
 const isEnabled = (v: SchemaBuilders) =>
@@ -104,14 +114,14 @@ export const checkpointSchema = defineSchema((v) =>
   wireObject(v, {
     from: required(v),
     /** The last checkpoint that the receiver has stored for the sender. */
-    confirmed: milliseconds(v),
+    confirmed: wholeNumber(v),
     /** The sender has just started, and needs a checkpoint in return. */
     isFirst: flag(v),
   }),
 );
 export type Checkpoint = SchemaOutput<typeof checkpointSchema>;
 
-export const checkpointReplySchema = defineSchema((v) => wireObject(v, { held: milliseconds(v) }));
+export const checkpointReplySchema = defineSchema((v) => wireObject(v, { held: wholeNumber(v) }));
 
 /** The versions of one page of a listing that the sender lacks. */
 export const missingSchema = defineSchema((v) =>
@@ -123,7 +133,7 @@ export const missingSchema = defineSchema((v) =>
 );
 export type MissingVersions = SchemaOutput<typeof missingSchema>;
 
-/** The index of the first of them that is still to be sent; -1 for none. */
+/** The index of the first missing version that the responding site is still going to send; -1 for none. */
 export const missingReplySchema = defineSchema((v) => wireObject(v, { firstPending: v.pipe(v.number(), v.integer()) }));
 
 const IDENTITY_TYPES = [
@@ -180,15 +190,16 @@ export const bucketItemSchema = defineSchema((v) =>
 );
 
 const removalField = (v: SchemaBuilders) =>
-  wireObject(v, { atMs: milliseconds(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) });
+  wireObject(v, { atMs: wholeNumber(v), isForced: v.boolean(), by: v.pipe(v.string(), v.maxLength(64)) });
 
 /** The parameter `mts` with which release 0.6 sends the deletion of a bucket. */
 export const bucketRemovalSchema = defineSchema(removalField);
 
+/** A hint asks a follower to read the primary now. */
 export const hintSchema = defineSchema((v) =>
   wireObject(v, {
     /** The number of the sender's term. */
-    term: milliseconds(v),
+    term: wholeNumber(v),
     /** A join has ended, so each bucket gets its rules for the new sites. */
     links: flag(v),
   }),
@@ -197,6 +208,7 @@ export type Hint = SchemaOutput<typeof hintSchema>;
 
 const documentField = (v: SchemaBuilders) => v.recordOf(v.unknown());
 
+/** The identities of an mts site, by path. `unknown` has the paths that the site could not read. */
 export const snapshotSchema = defineSchema((v) =>
   wireObject(v, {
     term: v.string(),
@@ -208,11 +220,14 @@ export const snapshotSchema = defineSchema((v) =>
   }),
 );
 
-/** A client's change on a follower. Bucket settings are in the form of `encodeSettings`. */
+/**
+ * A client's change that a follower passes to the primary. `before` is a digest of the identity from which the follower
+ * started. Bucket settings are in the form of `encodeSettings`.
+ */
 export const changeRequestSchema = defineSchema((v) => {
   const [path, bucket, settings] = [required(v), required(v), v.recordOf(v.string())];
   /** Set if the bucket already exists on the sending site: the times that identify it there. */
-  const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: milliseconds(v) }));
+  const existing = v.optional(wireObject(v, { ...identityFields(v), liveMs: wholeNumber(v) }));
   return wireObject(v, {
     term: v.string(),
     position: v.optional(runField(v)),
@@ -229,6 +244,8 @@ export type ChangeRequest = SchemaOutput<typeof changeRequestSchema>;
 export type Change = ChangeRequest['change'];
 export type IdentityChange = Extract<Change, { path: string }>;
 export type BucketChange = Extract<Change, { bucket: string }>;
+export type BucketCreation = Extract<Change, { type: 'create-bucket' }>;
+export type BucketDeletion = Extract<Change, { type: 'delete-bucket' }>;
 
 export const changeReplySchema = defineSchema((v) =>
   wireObject(v, {
@@ -238,17 +255,15 @@ export const changeReplySchema = defineSchema((v) =>
 );
 
 export const handoverSchema = defineSchema((v) =>
-  wireObject(v, { previous: required(v), position: runField(v), term: termField(v) }),
+  wireObject(v, {
+    /** The ID of the term that ends. */
+    previous: required(v),
+    /** The site that takes over has copied all changes of the former primary up to here. */
+    position: runField(v),
+    term: termField(v),
+  }),
 );
-export interface Handover {
-  /** The ID of the term that ends. */
-  readonly previous: string;
-  /**
-   * The site that takes over as the primary has copied all changes up to this position in the old primary's history.
-   */
-  readonly position: Run;
-  readonly term: Term;
-}
+export type Handover = FieldOutput<typeof handoverSchema>;
 
 export const handoverReplySchema = defineSchema((v) => wireObject(v, { isDone: v.boolean() }));
 
@@ -259,7 +274,7 @@ export const siteInfoSchema = defineSchema((v) => {
   const updatedAt = timeField(v);
   const each = <Value>(value: ReturnType<ReturnType<typeof defineSchema<Value>>>) =>
     v.nullish(v.dictionary(v.string(), value), {});
-  const mapping = wireObject(v, { policy: text(v), userType: v.nullish(v.number(), 0), updatedAt });
+  const mapping = wireObject(v, { policy: text(v) });
   const bucket = v.pipe(
     wireObject(v, {
       ...Object.fromEntries(SETTINGS.map(({ listed }) => [listed, v.optional(v.unknown())])),
@@ -278,19 +293,11 @@ export const siteInfoSchema = defineSchema((v) => {
     UserInfoMap: each(wireObject(v, { status: isEnabled(v) })),
     UserPolicies: each(mapping),
     GroupPolicies: each(mapping),
-    GroupDescMap: each(wireObject(v, { status: isEnabled(v), members: names(v), updatedAt })),
+    GroupDescMap: each(wireObject(v, { status: isEnabled(v), members: names(v) })),
     ILMExpiryRules: each(wireObject(v, { 'ilm-rule': text(v), bucket: text(v) })),
     State: v.nullish(wireObject(v, { peers: sitesField(v), updatedAt }), {}),
     mts: v.optional(v.boolean(), false),
-    mtsStanding: v.optional(
-      wireObject(v, {
-        ...standingFields(v),
-        position: v.optional(runField(v)),
-        heldAccounts: v.number(),
-        copiedSecondsAgo: v.optional(v.number()),
-        error: v.optional(v.string()),
-      }),
-    ),
+    mtsStanding: v.optional(publishedField(v)),
     /** The recorded deletions of the one bucket that was asked for. */
     mtsRemovals: v.nullish(v.array(removalField(v)), []),
     mtsSaved: v.nullish(v.array(wireObject(v, { item: v.string(), states: v.recordOf(v.string()) })), []),
@@ -298,11 +305,11 @@ export const siteInfoSchema = defineSchema((v) => {
     mtsQuarantine: v.optional(v.string()),
     mtsEpochs: each(
       wireObject(v, {
-        held: milliseconds(v),
-        confirmed: milliseconds(v),
+        held: wholeNumber(v),
+        confirmed: wholeNumber(v),
         steps: v.array(v.oneOf(EXCHANGE_STEPS)),
-        joinedMs: v.optional(milliseconds(v)),
-        returnedMs: v.optional(milliseconds(v)),
+        joinedMs: v.optional(wholeNumber(v)),
+        returnedMs: v.optional(wholeNumber(v)),
       }),
     ),
   });

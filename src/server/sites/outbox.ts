@@ -4,8 +4,8 @@
  * again because a site had kept versions in it). Only release 0.6 queued other changes.
  *
  * An entry names a subject, such as one access key, and never its content, so repeated changes need one entry. It is
- * written before the change, under the subject's lock, and removed after the peer accepted it. A tombstone is the
- * record that a bucket was deleted, or that temporary credentials were revoked.
+ * written under the subject's lock, and removed after the peer has accepted it. A tombstone is the record that a bucket
+ * was deleted, or that temporary credentials were revoked.
  */
 import { createHash, randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
@@ -39,7 +39,7 @@ export interface Change extends Subject {
 export interface BucketRemoval {
   /** The time of the deletion. It applies only to a bucket that existed by then (`liveMs`). */
   readonly atMs: number;
-  /** The client forced it. */
+  /** True if the client forced the deletion. */
   readonly isForced: boolean;
   /** The deployment ID of the site where the client deleted it; empty if that is unknown. */
   readonly by: string;
@@ -57,7 +57,7 @@ export interface Entry extends Change {
 export const CATEGORIES = ['identities', 'buckets'] as const;
 export type Category = (typeof CATEGORIES)[number];
 
-/** In the order in which they depend on each other. Bucket settings follow them. */
+/** In the order of delivery. A kind's index is part of the stored file names, so the order must not change. */
 const IDENTITY_ORDER: readonly SubjectKind[] = ['site', ...SHARED_KINDS, 'temporary'];
 const BUCKET_ORDER: readonly SubjectKind[] = ['bucket-removal', 'bucket'];
 
@@ -143,19 +143,16 @@ export class Outbox {
   }
 
   async #add(peers: readonly Site[], change: Change, lock: Held): Promise<void> {
-    await Promise.all(
-      peers.map(async (peer) => {
-        const all = combined(await this.pending(peer, change), change);
-        await this.#write(peer, { ...all, id: randomUUID(), writtenMs: this.clock.now() }, lock);
-      }),
-    );
+    const add = async (peer: Site): Promise<void> =>
+      this.#write(prefixOf(peer), combined(await this.pending(peer, change), change), randomUUID(), lock);
+    await Promise.all(peers.map(add));
   }
 
   pending(peer: Site, subject: Subject): Promise<Entry | undefined> {
     return this.read(prefixOf(peer) + fileOf(subject));
   }
 
-  /** Removes an entry. Where the subject changed again meanwhile, the newer entry stays. */
+  /** Removes a delivered entry. If the subject has changed again meanwhile, the newer entry stays. */
   settle(peer: Site, sent: Entry): Promise<void> {
     return this.locked(sent, async (lock) => {
       if ((await this.pending(peer, sent))?.id === sent.id)
@@ -165,7 +162,8 @@ export class Outbox {
 
   /** Records the deletion of a bucket, or the revocation of temporary credentials. @param lock of the subject */
   async noteTombstone({ kind, name, atMs, removals }: Change, lock: Held): Promise<void> {
-    await this.#writeTombstone(combined(await this.tombstone({ kind, name }), { kind, name, atMs, removals }), lock);
+    const all = combined(await this.tombstone({ kind, name }), { kind, name, atMs, removals });
+    await this.#write(TOMBSTONES, all, '', lock);
   }
 
   /**
@@ -176,15 +174,7 @@ export class Outbox {
     const [before, last] = [await this.tombstone(subject), removals.at(-1)];
     if (isDeepStrictEqual(before?.removals, last && removals) && before?.atMs === last?.atMs) return;
     if (last === undefined) await this.documents.remove(TOMBSTONES + fileOf(subject), lock);
-    else await this.#writeTombstone({ ...subject, atMs: last.atMs, removals }, lock);
-  }
-
-  #writeTombstone(change: Change, lock: Held): Promise<void> {
-    return this.documents.write(
-      TOMBSTONES + fileOf(change),
-      stored.encode({ ...change, id: '', writtenMs: this.clock.now() }),
-      lock,
-    );
+    else await this.#write(TOMBSTONES, { ...subject, atMs: last.atMs, removals }, '', lock);
   }
 
   tombstone(subject: Subject): Promise<Entry | undefined> {
@@ -227,7 +217,8 @@ export class Outbox {
         });
   }
 
-  #write(peer: Site, entry: Entry, lock: Held): Promise<void> {
-    return this.documents.write(prefixOf(peer) + fileOf(entry), stored.encode(entry), lock);
+  #write(prefix: string, change: Change, id: string, lock: Held): Promise<void> {
+    const bytes = stored.encode({ ...change, id, writtenMs: this.clock.now() });
+    return this.documents.write(prefix + fileOf(change), bytes, lock);
   }
 }

@@ -1,9 +1,9 @@
 /**
- * The calls that other sites make. Each but `join` needs the sites' shared key or the root user.
+ * The calls that other sites make. Each but `join` needs the root user or the sites' shared key, the service account
+ * `site-replicator-0`.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. The sites' shared key is the service account `site-replicator-0`, with which they sign their requests to each
- * other.
+ * The primary is the site on which all changes of identities and buckets are made first. Another site's message about
+ * an identity or a bucket is not applied. It is only a hint to read the primary now.
  */
 import type { Held } from '../../engine/cluster/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
@@ -11,10 +11,9 @@ import { S3Error } from '../s3/index.js';
 import { findBucket } from './buckets/identity.js';
 import { restoreAfterJoin } from './buckets/join-record.js';
 import { indexOfPending } from './buckets/pending-versions.js';
-import { linkBucket } from './buckets/rules.js';
+import { linkBucket, linkBuckets } from './buckets/rules.js';
 import { SiteError } from './errors.js';
 import { isTemporaryItem, receiveTemporary, UnknownUser } from './identities/temporary.js';
-import { linkBuckets } from './linking.js';
 import { joinSites, notifiedRemovals, saveSites, withExpiry } from './membership.js';
 import {
   bucketItemSchema,
@@ -73,10 +72,10 @@ export class PeerCalls {
   }
 
   async receiveSetting(who: Requester, body: Body): Promise<void> {
-    await this.#stateFor(who);
+    const state = await this.#stateFor(who);
     const { bucket, mts } = readMessage(bucketItemSchema, body);
     await this.#refuseOldNode(mts.from);
-    await this.service.primary.receiveBucketHint(bucket);
+    await this.service.primary.receiveBucketHint(state, bucket);
   }
 
   /**
@@ -103,7 +102,7 @@ export class PeerCalls {
     const request = readMessage(changeRequestSchema, body);
     return this.service.primary.changes
       .accept(request)
-      .finally(() => 'bucket' in request.change && this.service.changed());
+      .finally(() => 'bucket' in request.change && this.service.context.changed());
   }
 
   async receiveHandover(who: Requester, body: Body): Promise<object> {
@@ -141,13 +140,13 @@ export class PeerCalls {
     const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
-        return primary.receiveBucketHint(bucket, { isNew: true });
+        return primary.receiveBucketHint(state, bucket, { isNew: true });
       case 'configure-replication': {
         // MinIO makes this call after it has reset the bucket's settings on all sites, so restore them now.
         const source = mts === undefined ? sourceOf(state, await context.standings.read()) : undefined;
         const minio = source && context.clients.last(source);
         if (minio !== undefined) await restoreAfterJoin(context, minio, bucket).catch(() => undefined);
-        await primary.receiveBucketHint(bucket);
+        await primary.receiveBucketHint(state, bucket);
         if ((await findBucket(context.store, bucket)) === undefined) return;
         await linkBucket(context, bucket);
         await this.service.catchUp.checkBriefly(state, bucket);
@@ -155,7 +154,7 @@ export class PeerCalls {
       }
       case 'delete-bucket':
       case 'force-delete-bucket':
-        return primary.receiveBucketHint(bucket, {
+        return primary.receiveBucketHint(state, bucket, {
           removal: mts === undefined ? undefined : readMessage(bucketRemovalSchema, mts),
         });
       // MinIO's marker of a deleted bucket has no counterpart here.

@@ -31,7 +31,7 @@ export interface IdentityWrite {
   readonly path: string;
   readonly before: Document | undefined;
   readonly after: Document | undefined;
-  /** Stores it on this site. */
+  /** Stores the write on this site. */
   readonly apply: (lock?: Held) => Promise<void>;
 }
 
@@ -116,7 +116,7 @@ export class SiteRecorder {
     };
   }
 
-  /** True if it was queued for the peers. */
+  /** Makes one write: on this site only, through the primary, or with an entry in the outbox. True in the last case. */
   async #change(
     documents: IamDocuments,
     writeShared: SharedWriter,
@@ -167,22 +167,15 @@ export class SiteRecorder {
     const route = async (request: BucketRequest, alone: () => Promise<void>): Promise<void> =>
       (await this.state()) === undefined ? alone() : this.options.sites().changeBucket(request);
     const changes: BucketChanges = {
-      makeBucket: (bucket, options) =>
-        route(
-          {
-            type: 'create-bucket',
-            bucket,
-            objectLock: options.objectLock === true,
-            documents: [...(options.documents ?? [])],
-          },
-          () => store.makeBucket(bucket, options),
-        ),
-      updateBucket: (bucket, documents) =>
-        SETTINGS.some(({ document }) => documents.has(document))
-          ? route({ type: 'update-bucket', bucket, documents: [...documents] }, () =>
-              store.updateBucket(bucket, documents),
-            )
-          : store.updateBucket(bucket, documents),
+      makeBucket: (bucket, options) => {
+        const [objectLock, documents] = [options.objectLock === true, [...(options.documents ?? [])]];
+        return route({ type: 'create-bucket', bucket, objectLock, documents }, () => store.makeBucket(bucket, options));
+      },
+      updateBucket: (bucket, documents) => {
+        const alone = (): Promise<void> => store.updateBucket(bucket, documents);
+        const isShared = SETTINGS.some(({ document }) => documents.has(document));
+        return isShared ? route({ type: 'update-bucket', bucket, documents: [...documents] }, alone) : alone();
+      },
       deleteBucket: (bucket, options) =>
         route({ type: 'delete-bucket', bucket, isForced: options.force }, () => store.deleteBucket(bucket, options)),
     };

@@ -1,14 +1,14 @@
 /**
- * Checks who sends a change. A removed site, and a server that runs on a copy of a site's drives, both know the shared
- * key. So each sender names its running node, and the site at the member's endpoint must confirm that the node is its
- * own.
+ * Checks who sends a change. A removed site, and a server that runs on a copy of a site's drives, both know the key
+ * with which the sites sign their requests. So each request names its sender, as the site's deployment ID and the ID of
+ * a running node. The site at the member's endpoint must confirm that the node is its own.
  */
 import { errorMessage } from '../../shared/base/index.js';
 import type { SenderRefusal } from '../s3/index.js';
 import type { SiteContext } from './context.js';
 import { OutdatedSite, RemovedSite, SiteError } from './errors.js';
 import { PROBE_TIMEOUT_MS } from './peer.js';
-import { OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
+import { findSite, OWN_PREFIX, timeMs, type Site, type SiteState } from './state.js';
 import { unshared } from '../../engine/cluster/index.js';
 
 /** How soon a node notices that another node has removed a site. */
@@ -27,6 +27,7 @@ const REACHED_PATH = `${OWN_PREFIX}reached-endpoint`;
 
 type Recent<T> = Map<string, { readonly atMs: number; readonly value: T }>;
 
+/** Returns the result that is remembered under `key`, or computes it again after VERDICT_MS. */
 function recent<T>(memory: Recent<T>, key: string, atMs: number, compute: () => T): T {
   const known = memory.get(key);
   if (known !== undefined && atMs - known.atMs < VERDICT_MS) return known.value;
@@ -43,7 +44,7 @@ export class SenderChecks {
   readonly #verdicts: Recent<Promise<SenderRefusal | undefined>> = new Map();
   readonly #ownChecks: Recent<Promise<void>> = new Map();
   /** A peer has confirmed that this site's drives know of its last join. */
-  #isWitnessed = false;
+  #areDrivesCurrent = false;
   readonly #confirmedMs = new Map<string, number>();
 
   /** @param onContact runs before the first change of a node is accepted */
@@ -72,7 +73,7 @@ export class SenderChecks {
     const { clients, recorder, replication, clock } = this.context;
     const check = async (): Promise<void> => {
       const state = await recorder.state();
-      const site = state?.peers.find(({ deploymentID }) => deploymentID === deploymentId);
+      const site = findSite(state?.peers, deploymentId);
       // The ID belongs to no peer: a bucket keeps its rule for a moment after a site is removed. If this deployment
       // never joined, the rule is a user's own, with an ID that only looks like a site's.
       if (site === undefined && recorder.hasEverJoined)
@@ -83,13 +84,14 @@ export class SenderChecks {
       if (!(await clients.connect(site)).isMts) {
         const refusal = await this.refusalOf(replication.sender);
         if (refusal !== undefined) throw new SiteError(refusal.reason);
-        await this.requireCurrentDrives();
+        await this.#requireCurrentDrives();
       }
       await clients.removals.requireMembers(state, site);
     };
     return recent(this.#ownChecks, deploymentId, clock.monotonicMs(), check);
   }
 
+  /** Why this sender's requests are refused; undefined if they are accepted. MinIO's sender is the empty text. */
   refusalOf(sender: string): Promise<SenderRefusal | undefined> {
     const nowMs = this.context.clock.monotonicMs();
     if (this.#confirmedMs.size >= SENDERS_MAX) this.#confirmedMs.clear();
@@ -109,10 +111,11 @@ export class SenderChecks {
    * Throws until a peer has confirmed that these drives are not a backup from before the site's last join. A MinIO peer
    * counts as a confirmation only if its list of sites is no newer than this site's.
    */
-  async requireCurrentDrives(): Promise<void> {
-    if (this.#isWitnessed) return;
+  async #requireCurrentDrives(): Promise<void> {
+    if (this.#areDrivesCurrent) return;
     const { clients, epochs, recorder } = this.context;
     const { peers = [], updatedMs = 0 } = (await recorder.state()) ?? {};
+    // Only an mts peer can detect a restore. `held` is 0 for a peer that has never run mts.
     const own = await Promise.all(peers.map((site) => epochs.of(site)));
     if (own.every(({ held }) => held === 0)) return;
     const confirm = async (site: Site): Promise<void> => {
@@ -125,7 +128,7 @@ export class SenderChecks {
       const reasons = (error as AggregateError).errors.map((one) => errorMessage(one)).join('; ');
       throw new SiteError(`No mts peer has confirmed that this site's drives are current (${reasons})`);
     });
-    this.#isWitnessed = true;
+    this.#areDrivesCurrent = true;
   }
 
   async #decide(sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
@@ -163,7 +166,7 @@ export class SenderChecks {
     return undefined;
   }
 
-  /** Never rejects. */
+  /** Asks the site's endpoint whether the sender is one of its nodes. Never rejects. */
   async #confirm(site: Site, sender: string, nowMs: number): Promise<SenderRefusal | undefined> {
     const { clients, replication, documents } = this.context;
     const isOwn = sender === replication.sender;
@@ -173,12 +176,8 @@ export class SenderChecks {
     try {
       if (isOwn) mustRespond = Buffer.from((await documents.read(REACHED_PATH)) ?? []).toString() === site.endpoint;
       const info = await (await clients.of(site)).info(site, { 'mts-sender': sender }, PROBE_TIMEOUT_MS);
-      if (!mustRespond)
-        await documents.write(
-          REACHED_PATH,
-          Buffer.from(site.endpoint),
-          unshared('a stale endpoint is replaced by the next probe'),
-        );
+      const guard = unshared('a stale endpoint is replaced by the next probe');
+      if (!mustRespond) await documents.write(REACHED_PATH, Buffer.from(site.endpoint), guard);
       if (info.mtsHasSender === undefined) throw new Error('not all of its nodes respond');
       if (!info.mtsHasSender) {
         this.#confirmedMs.delete(sender);
@@ -187,11 +186,8 @@ export class SenderChecks {
       if (!isOwn) await this.onContact(site);
     } catch (error) {
       if (error instanceof OutdatedSite) return { isCertain: true, reason: error.message };
-      if (mustRespond)
-        return {
-          isCertain: false,
-          reason: `The sender was not confirmed by ${where} (${errorMessage(error)}). ${remedy}`,
-        };
+      const reason = `The sender was not confirmed by ${where} (${errorMessage(error)}). ${remedy}`;
+      if (mustRespond) return { isCertain: false, reason };
     }
     this.#confirmedMs.set(sender, nowMs);
     return undefined;

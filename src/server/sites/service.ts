@@ -6,13 +6,14 @@ import { PeriodicTask } from '../../engine/jobs/index.js';
 import type { RecordedChange } from '../../engine/store/index.js';
 import { CatchUp } from './buckets/catch-up.js';
 import { linkOnMinio } from './buckets/minio-calls.js';
+import { linkBuckets } from './buckets/rules.js';
 import type { SiteContext, SiteOptions } from './context.js';
 import { DeletionLog } from './deletion-log.js';
 import { Delivery, RETRY_MS } from './delivery.js';
 import { Epochs } from './epochs.js';
 import { SiteError } from './errors.js';
 import { Exchange } from './exchange.js';
-import { linkBuckets } from './linking.js';
+import { MinioExport } from './identities/minio-export.js';
 import type { Membership } from './membership.js';
 import { PeerClients } from './peer.js';
 import { PrimarySite } from './primary/primary-site.js';
@@ -20,7 +21,7 @@ import { primaryWarnings } from './primary/report.js';
 import { Standings } from './primary/standings.js';
 import { Problems } from './problems.js';
 import { SenderChecks } from './senders.js';
-import type { Site, SiteState } from './state.js';
+import { findSite, type Site, type SiteState } from './state.js';
 import { waitWarnings } from './waits.js';
 import { requireCurrentTags } from './witnesses.js';
 
@@ -41,7 +42,9 @@ export class SiteService {
   readonly primary: PrimarySite;
   readonly delivery: Delivery;
   readonly exchange: Exchange;
+  /** Repairs what no request triggers: queued changes that were left behind, and missing replication rules. */
   readonly healing: PeriodicTask;
+  /** Polls the peers, and repeats what has failed. */
   readonly retrying: PeriodicTask;
   readonly catchUp: CatchUp;
   readonly #catchingUp: PeriodicTask;
@@ -50,7 +53,7 @@ export class SiteService {
   #prunedMs = -Infinity;
 
   constructor(options: SiteOptions) {
-    const { recorder, documents, deploymentId, clock, log } = options;
+    const { recorder, documents, log } = options;
     const { signal } = this.#closing;
     const { outbox } = recorder;
     setMaxListeners(0, signal);
@@ -60,25 +63,27 @@ export class SiteService {
       outbox,
       epochs,
       signal,
-      clients: new PeerClients(deploymentId, recorder, epochs, options, signal, clock),
+      clients: new PeerClients(options, epochs, signal),
       standings: new Standings(documents, () => recorder.state()),
       deletions: new DeletionLog(options),
       problems: new Problems(),
+      minioExport: new MinioExport(options),
+      requireAcceptable: (id) => this.senders.requireAcceptable(id),
+      requireCurrent: (id) => this.exchange.requireCurrent(id),
+      changed: () => {
+        this.wakeCatchUp();
+        this.deliver().catch(() => undefined);
+      },
     };
     this.exchange = new Exchange(this.context, () => this.healing.wake());
     this.senders = new SenderChecks(this.context, (site) => this.exchange.noticeRestore(site));
-    this.delivery = new Delivery(this.context, (id) => this.requireCurrent(id));
+    this.delivery = new Delivery(this.context);
     const failed = (error: unknown): void =>
       log.warn('site replication healing failed; retrying', { reason: errorMessage(error) });
     this.healing = new PeriodicTask(scheduleByTimers, HEAL_MS, () => this.#heal(), failed);
     this.retrying = new PeriodicTask(scheduleByTimers, RETRY_MS, () => this.#retry(), failed);
     this.catchUp = new CatchUp(this.context);
-    this.primary = new PrimarySite(this.context, {
-      catchUp: this.catchUp,
-      requireAcceptable: (id) => this.senders.requireAcceptable(id),
-      requireCurrent: (id) => this.exchange.requireCurrent(id),
-      deliver: () => this.changed(),
-    });
+    this.primary = new PrimarySite(this.context, this.catchUp);
     const catchUpMs = (): number => (this.#isCatchingUp ? CATCH_UP_MS : HEAL_MS);
     this.#catchingUp = new PeriodicTask(scheduleByTimers, catchUpMs, () => this.#checkCatchUp(), failed);
     this.#catchingUp.start();
@@ -94,13 +99,18 @@ export class SiteService {
     await this.context.deletions.flush();
   }
 
-  /** A version was written, received or deleted. */
+  /** Called after a version was written, received or deleted. */
   recorded({ bucket, key, deleted }: RecordedChange): void {
     if (deleted !== undefined) this.context.deletions.note({ bucket, key, ...deleted });
     this.exchange.touch();
   }
 
-  async requireCurrent(deploymentId: string, isNew = false, hasOldTags = false): Promise<void> {
+  /**
+   * Throws while this site must not send a change of an object to the peer.
+   * @param isNew this process has accepted the change, so it cannot come from a backup
+   * @param hasOldTags it includes a change of tags from before this process started
+   */
+  async requireSendable(deploymentId: string, isNew = false, hasOldTags = false): Promise<void> {
     await this.senders.requireAcceptable(deploymentId);
     if (hasOldTags) await requireCurrentTags(this.context, deploymentId);
     if (!isNew) await this.exchange.requireCurrent(deploymentId);
@@ -108,12 +118,6 @@ export class SiteService {
 
   async warnings(state: SiteState): Promise<string[]> {
     return [...primaryWarnings(await this.primary.lastStatus()), ...(await waitWarnings(this.context, state))];
-  }
-
-  /** Starts the background work that is due after a bucket was created or deleted here. */
-  changed(): void {
-    this.wakeCatchUp();
-    this.deliver().catch(() => undefined);
   }
 
   /** Sends the changes that are queued for the peers. */
@@ -143,7 +147,7 @@ export class SiteService {
   }
 
   async peer(deploymentId: string): Promise<Site> {
-    const peer = (await this.state()).peers.find(({ deploymentID }) => deploymentID === deploymentId);
+    const peer = findSite((await this.state()).peers, deploymentId);
     if (peer !== undefined) return peer;
     throw new SiteError(`No peer site has the deployment ID ${JSON.stringify(deploymentId.slice(0, 64))}`);
   }
@@ -203,7 +207,7 @@ export class SiteService {
   async #linkOn(state: SiteState, site: Site): Promise<void> {
     const peer = await this.context.clients.connect(site);
     if (peer.product === 'mts' || !peer.isSettled) return;
-    await this.requireCurrent(site.deploymentID);
+    await this.requireSendable(site.deploymentID);
     await linkOnMinio(this.context, state, peer);
   }
 }

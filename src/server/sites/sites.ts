@@ -1,8 +1,7 @@
 /**
- * Loads the site replication service when this site has peers, or when an administrator calls it.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. The outbox is this site's durable queue of the changes that each peer has yet to receive.
+ * Loads the site replication service when this site has peers, or when an administrator calls it. The primary is the
+ * site on which all changes of identities and buckets are made first. The outbox is this site's durable queue of the
+ * changes that each peer has yet to receive.
  */
 import { errorMessage, isStorageError, scheduleByTimers, StorageError, withLimit } from '../../shared/base/index.js';
 import { isSiteRule, replicationDocument, replicationRules, type ReplicationRule } from '../../shared/bucket/index.js';
@@ -46,17 +45,14 @@ export class Sites implements SiteCalls {
         void (change.deleted === undefined ? this.#service : this.service())?.then((service) =>
           service.recorded(change),
         ),
-      requireCurrent: async (...of) => (await this.service()).requireCurrent(...of),
+      requireCurrent: async (...of) => (await this.service()).requireSendable(...of),
       // A read-only server proxies no requests to peers. It runs no site service, so it cannot check that it is still
       // a member.
-      mayAsk: async (deploymentId) =>
-        this.#isStarted &&
-        this.service()
-          .then(({ senders }) => senders.requireAcceptable(deploymentId))
-          .then(
-            () => true,
-            () => false,
-          ),
+      mayAsk: async (deploymentId) => {
+        if (!this.#isStarted) return false;
+        const checked = this.service().then(({ context }) => context.requireAcceptable(deploymentId));
+        return checked.then(() => true).catch(() => false);
+      },
     };
   }
 
@@ -94,7 +90,7 @@ export class Sites implements SiteCalls {
   async changeBucket(request: BucketRequest): Promise<void> {
     const service = await this.service();
     await service.primary.changes.bucket(request);
-    service.changed();
+    service.context.changed();
   }
 
   async changeIdentities<T>(attempt: (write: SharedWriter) => Promise<T>): Promise<T> {

@@ -1,4 +1,4 @@
-/** The membership of this site, in MinIO's `config/site-replication/state.json`. */
+/** The sites that replicate with this one, as stored in MinIO's `config/site-replication/state.json`. */
 import type * as Valibot from 'valibot';
 import { httpOrigin, isRecord } from '../../shared/base/index.js';
 import {
@@ -41,6 +41,13 @@ export function wireObject<Entries extends Valibot.ObjectEntries>(
       : input;
   return v.pipe(v.unknown(), v.transform(known), v.fields(entries));
 }
+
+type DeepReadonly<Value> = { readonly [Key in keyof Value]: DeepReadonly<Value[Key]> };
+
+/** The type of the values that a part of a schema accepts: `FieldOutput<typeof termField>`. */
+export type FieldOutput<Field extends (v: SchemaBuilders) => Valibot.GenericSchema> = DeepReadonly<
+  Valibot.InferOutput<ReturnType<Field>>
+>;
 
 export function timeField(v: SchemaBuilders) {
   const isTime = (text: string): boolean => /^\d{4}-\d\d-\d\dT/.test(text) && !Number.isNaN(Date.parse(text));
@@ -97,6 +104,15 @@ export interface SiteState {
   readonly updatedMs: number;
 }
 
+export const findSite = (sites: readonly Site[] | undefined, deploymentId: string): Site | undefined =>
+  sites?.find(({ deploymentID }) => deploymentID === deploymentId);
+
+export const idsOf = (sites: readonly Site[]): string[] => sites.map(({ deploymentID }) => deploymentID);
+
+/** The `sites` that are not among `others`, compared by deployment ID. */
+export const sitesExcept = (sites: readonly Site[] = [], others: readonly Site[] = []): Site[] =>
+  sites.filter(({ deploymentID }) => findSite(others, deploymentID) === undefined);
+
 export const replicatesExpiry = ({ sites }: SiteState): boolean => sites.some((site) => site['replicate-ilm-expiry']);
 
 const stateSchema = defineSchema((v) =>
@@ -107,17 +123,17 @@ const stateSchema = defineSchema((v) =>
 );
 
 export function stateOf(sites: readonly Site[], deploymentId: string, updatedMs: number): SiteState | undefined {
-  const self = sites.find((site) => site.deploymentID === deploymentId);
+  const self = findSite(sites, deploymentId);
   const peers = sites.filter((site) => site !== self);
   return self === undefined || peers.length === 0 ? undefined : { self, sites, peers, updatedMs };
 }
 
-/** Gives undefined if the site has no peers, and the reason if the document cannot be used. */
+/** Returns undefined if the site has no peers, and the reason if the document cannot be used. */
 export function decodeState(bytes: Uint8Array | undefined, deploymentId: string): SiteState | string | undefined {
   if (bytes === undefined) return undefined;
   try {
     const { peers, updatedAt } = readJson(stateSchema, bytes).srState;
-    if (peers.length > 0 && !peers.some((site) => site.deploymentID === deploymentId))
+    if (peers.length > 0 && findSite(peers, deploymentId) === undefined)
       return `it does not list this deployment (${deploymentId})`;
     return stateOf(peers, deploymentId, timeMs(updatedAt));
   } catch (error) {

@@ -1,8 +1,6 @@
 /**
- * Makes a bucket and its settings equal to those on the primary site.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites copy them from
- * it. `peer` is the site that is being copied.
+ * Makes a bucket and its settings equal to those on the primary, the site on which all changes of identities and
+ * buckets are made first.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { orUndefined } from '../../../shared/base/index.js';
@@ -12,28 +10,34 @@ import type { Held } from '../../../engine/cluster/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { Scope } from '../identities/shared.js';
-import type { BucketChange, BucketInfo } from '../messages.js';
+import type { BucketCreation, BucketInfo } from '../messages.js';
 import { RESTORED, type BucketRemoval } from '../outbox.js';
 import type { Peer } from '../peer.js';
 import { Forwarder } from '../primary/forward.js';
 import type { View } from '../primary/standings.js';
-import { timeMs, type SiteState } from '../state.js';
-import { afterDeletion, documentFor, isBlocked, mustStore, remoteDocument, withoutGrants } from './documents.js';
+import { idsOf, sitesExcept, timeMs, type SiteState } from '../state.js';
+import {
+  afterDeletion,
+  documentFor,
+  isBlocked,
+  mustStore,
+  NO_SETTINGS,
+  remoteDocument,
+  withoutGrants,
+} from './documents.js';
 import { bucketOn, changeSiteState, findBucket, isLive, lockingBucket, remoteIdentity } from './identity.js';
 import { deleteIfEmpty, deleteReplicated } from './removal.js';
 import { linkBucket } from './rules.js';
-import { canonicalSetting, encodeSettings, settingsIn, sharedDocument } from './settings.js';
+import { encodeSettings, forwardedSettings, settingsIn, sharedDocument } from './settings.js';
 
 export interface BucketSource {
   readonly view: View;
+  /** The site that is being copied. */
   readonly peer: Peer;
+  /** What the peer owns. With `extras`, that is only the settings that MinIO cannot store, not the bucket itself. */
   readonly scope: Scope;
-  /** Throws while this site, after a restore from a backup, may hold versions that the peer has deleted. */
-  readonly requireCurrent: () => Promise<void>;
   /** Runs after the bucket was created here. */
   readonly created: (bucket: string) => Promise<void>;
-  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
-  readonly deliver: () => void;
 }
 
 /** False if a listing of the peer shows nothing to copy. */
@@ -110,8 +114,8 @@ export async function copyLockedBucket(
     // Adopt the primary's record of deletions. After a change of primary, this site's own record could delete a bucket
     // that the new primary has kept.
     await outbox.replaceTombstone(subject, removals, lock);
-    if (isNew) return source.created(name).then(source.deliver);
-    if (isKept) source.deliver();
+    if (isNew) return source.created(name).then(context.changed);
+    if (isKept) context.changed();
   }
   const settings = await findBucket(store, name);
   if (settings === undefined || !isLive(remote)) return;
@@ -131,12 +135,11 @@ interface Listed {
  */
 async function applyDeletion(
   context: SiteContext,
-  source: BucketSource,
+  { view, peer }: BucketSource,
   { name, remote, removals }: Listed,
   lock: Held,
 ): Promise<boolean> {
   const { store, log } = context;
-  const { view, peer } = source;
   const settings = await findBucket(store, name);
   if (settings === undefined) return false;
   const own = bucketSiteState(name, settings);
@@ -146,7 +149,7 @@ async function applyDeletion(
   const isGone = !isLive(remote) || replaces(remoteIdentity(remote), own);
   if (!isGone && removal === undefined && (peer.isMts || !lostItsLock(settings, remote))) return false;
   if (!isLive(remote) && !peer.isMts) await requireMissing(peer, name);
-  await source.requireCurrent();
+  await context.requireCurrent(peer.site.deploymentID);
   if (removal?.isForced === true) await deleteReplicated(context, view.state, name, removal.by, lock);
   if ((await deleteIfEmpty(context, name, lock)) || (!isGone && removal === undefined)) return false;
   log.warn(
@@ -171,30 +174,15 @@ async function requireMissing({ client, site }: Peer, name: string): Promise<voi
 }
 
 /** The change that gives the primary a bucket of this site, with the settings that are set. */
-export function creationOf(
-  state: SiteState,
-  bucket: string,
-  settings: BucketSettings,
-  scope: Scope,
-): Extract<BucketChange, { type: 'create-bucket' }> {
-  const { originMs, replacedMs, liveMs } = bucketSiteState(bucket, settings);
-  const all = [...settingsIn(state, scope), ...(scope === 'shared' ? settingsIn(state, 'extras') : [])];
-  const documents = all.map((setting) => [setting, sharedDocument(setting, settings)] as const);
-  const set = documents.filter(
-    ([setting, bytes]) =>
-      canonicalSetting(setting, bytes).includes(setting.type === 'version-config' ? 'Enabled' : '') &&
-      canonicalSetting(setting, bytes) !== '',
-  );
-  const { objectLockEnabled: objectLock } = settings;
-  return {
-    type: 'create-bucket',
-    bucket,
-    objectLock,
-    existing: { originMs, replacedMs, liveMs },
-    settings: encodeSettings(set),
-  };
+export function creationOf(state: SiteState, bucket: string, own: BucketSettings, scope: Scope): BucketCreation {
+  const { originMs, replacedMs, liveMs } = bucketSiteState(bucket, own);
+  const documents = forwardedSettings(state, scope).map((setting) => [setting, sharedDocument(setting, own)] as const);
+  const settings = encodeSettings(documents.filter(([setting, bytes]) => mustStore(setting, NO_SETTINGS, bytes)));
+  const existing = { originMs, replacedMs, liveMs };
+  return { type: 'create-bucket', bucket, objectLock: own.objectLockEnabled, existing, settings };
 }
 
+/** Creates on the primary a bucket that it has deleted, and that this site has kept. Returns the primary's listing. */
 async function restore(context: SiteContext, { view, peer, scope }: BucketSource, name: string): Promise<BucketInfo> {
   const creation = creationOf(view.state, name, await context.store.bucketSettings(name), scope);
   await orUndefined(new Forwarder(context, view, peer).bucket(creation), 'bucket-exists');
@@ -204,7 +192,7 @@ async function restore(context: SiteContext, { view, peer, scope }: BucketSource
 }
 
 /**
- * The bucket has its settings from the start, so that no object is stored without its default encryption or retention.
+ * Creates the bucket together with its settings, so that no object is stored without default encryption or retention.
  */
 async function create(
   context: SiteContext,
@@ -215,30 +203,22 @@ async function create(
 ): Promise<void> {
   const { peers } = view.state;
   const identity = remoteIdentity(remote);
-  const ids = remote.mts === undefined ? undefined : [...remote.mts.awaited, peer.site.deploymentID];
-  const awaited = peers.map(({ deploymentID }) => deploymentID).filter((id) => ids?.includes(id) !== false);
-  const blank = {
-    documents: new Map(),
-    updatedMs: new Map(),
-    createdMs: 0,
-    versioning: 'unversioned',
-    objectLockEnabled: false,
-  } as const;
+  // An mts primary shows whose versions it still awaits. The other peers have no versions that the primary lacks.
+  const ids = remote.mts && [...remote.mts.awaited, peer.site.deploymentID];
+  const empty = peers.filter(({ deploymentID }) => ids?.includes(deploymentID) === false);
+  const awaited = idsOf(sitesExcept(peers, empty));
   const documents = new Map(siteStateDocuments({ ...identity, awaited }));
   for (const setting of settingsIn(view.state, scope)) {
     const bytes = remoteDocument(setting, remote);
-    if (mustStore(setting, blank, bytes)) documents.set(setting.document, documentFor(setting, blank, bytes));
+    if (mustStore(setting, NO_SETTINGS, bytes))
+      documents.set(setting.document, documentFor(setting, NO_SETTINGS, bytes));
   }
   const objectLock = documents.has('ObjectLockConfigXML');
   await context.store
     .under(lock)
     .makeBucket(name, { versioning: 'enabled', objectLock, createdMs: identity.originMs, documents });
   // Add the replication rules at once, so that objects that clients write here from now on are replicated.
-  await linkBucket(
-    context,
-    name,
-    peers.filter(({ deploymentID }) => !awaited.includes(deploymentID)),
-  );
+  await linkBucket(context, name, empty);
 }
 
 async function copySettings(
@@ -251,18 +231,13 @@ async function copySettings(
   for (const setting of settingsIn(view.state, scope)) {
     const settings = await store.bucketSettings(name);
     let bytes = remoteDocument(setting, remote);
-    if (setting.type === 'policy-config') problems.skipped.delete(name);
-    if (
-      setting.type === 'policy-config' &&
-      !peer.isMts &&
-      mustStore(setting, settings, bytes) &&
-      isBlocked(name, settings, bytes)
-    ) {
-      problems.skipped.set(
-        name,
-        `the grants in the policy of bucket ${name} (its public access block allows no public policy)`,
-      );
-      bytes = withoutGrants(bytes);
+    if (setting.type === 'policy-config') {
+      problems.skipped.delete(name);
+      if (!peer.isMts && mustStore(setting, settings, bytes) && isBlocked(name, settings, bytes)) {
+        const item = `the grants in the policy of bucket ${name} (its public access block allows no public policy)`;
+        problems.skipped.set(name, item);
+        bytes = withoutGrants(bytes);
+      }
     }
     if (!mustStore(setting, settings, bytes)) continue;
     // Keep the peer's time. With a later one, an old release of mts would copy the setting back from this site.

@@ -6,7 +6,7 @@ import { isS3Error, md5Header, readText } from '../../../shared/client/index.js'
 import type { SiteContext } from '../context.js';
 import type { BucketChange } from '../messages.js';
 import { policyFor, type Peer, type PeerClient } from '../peer.js';
-import type { SiteState } from '../state.js';
+import { sitesExcept, type SiteState } from '../state.js';
 import { remoteDocument, withExpiry } from './documents.js';
 import { findBucket, isLive } from './identity.js';
 import { hasSiteRule } from './rules.js';
@@ -14,26 +14,25 @@ import { canonicalSetting, decodeSettings, SETTINGS, type Setting } from './sett
 
 export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<void> {
   const { bucket } = change;
-  const send = async (method: 'PUT' | 'DELETE', headers = {}): Promise<void> => {
-    const { s3, signal } = peer.client;
-    await readText((await s3.request({ method, bucket, headers, signal, attempts: 1 })).body);
-  };
-  if (change.type === 'delete-bucket') return send('DELETE');
-  if (change.type === 'create-bucket')
-    await send('PUT', change.objectLock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {});
+  const { s3, signal } = peer.client;
+  const request = { bucket, signal, attempts: 1 };
+  if (change.type === 'delete-bucket') return void (await s3.request({ ...request, method: 'DELETE' }));
+  if (change.type === 'create-bucket') {
+    const headers = change.objectLock ? { 'x-amz-bucket-object-lock-enabled': 'true' } : {};
+    await s3.request({ ...request, method: 'PUT', headers });
+  }
   for (const [setting, bytes] of decodeSettings(change.settings)) await putOnMinio(peer, bucket, setting, bytes);
 }
 
-/** Undefined where it is not set. */
+/** Returns undefined if the bucket lacks the setting. */
 export async function readOnMinio(
   { s3, signal }: PeerClient,
   bucket: string,
-  { resource }: Pick<Setting, 'resource'>,
+  { resource }: Setting,
 ): Promise<Buffer | undefined> {
   try {
-    return Buffer.from(
-      await readText((await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal })).body),
-    );
+    const { body } = await s3.request({ method: 'GET', bucket, query: { [resource]: '' }, signal });
+    return Buffer.from(await readText(body));
   } catch (error) {
     if (isS3Error(error) && error.status === 404 && error.code !== 'NoSuchBucket') return undefined;
     throw error;
@@ -68,16 +67,12 @@ export async function putOnMinio(
 export async function writeOnMinio(
   { s3, signal }: PeerClient,
   bucket: string,
-  { resource }: Pick<Setting, 'resource'>,
+  { resource }: Setting,
   body: Uint8Array | undefined,
 ): Promise<void> {
   const request = { bucket, query: { [resource]: '' }, signal };
-  const response = await s3.request(
-    body === undefined
-      ? { ...request, method: 'DELETE' }
-      : { ...request, method: 'PUT', body, headers: md5Header(body) },
-  );
-  await readText(response.body);
+  if (body === undefined) await s3.request({ ...request, method: 'DELETE' });
+  else await s3.request({ ...request, method: 'PUT', body, headers: md5Header(body) });
 }
 
 /**
@@ -86,7 +81,7 @@ export async function writeOnMinio(
  */
 export async function linkOnMinio({ store, signal }: SiteContext, { sites }: SiteState, peer: Peer): Promise<void> {
   const { Buckets: buckets } = await peer.client.info(peer.site, { buckets: 'true' });
-  const others = sites.filter(({ deploymentID }) => deploymentID !== peer.site.deploymentID);
+  const others = sitesExcept(sites, [peer.site]);
   const [versioning] = SETTINGS;
   for (const [name, remote] of buckets) {
     signal.throwIfAborted();
@@ -94,6 +89,7 @@ export async function linkOnMinio({ store, signal }: SiteContext, { sites }: Sit
     if ((await findBucket(store, name)) === undefined) continue;
     if (!canonicalSetting(versioning, remoteDocument(versioning, remote)).includes('Enabled'))
       await putOnMinio(peer, name, versioning, Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled));
-    await peer.client.bucketOperation(name, 'configure-replication');
+    const query = { mts: '{}', bucket: name, operation: 'configure-replication' };
+    await peer.client.call('PUT', 'site-replication/peer/bucket-ops', { query });
   }
 }

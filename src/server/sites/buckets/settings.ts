@@ -119,6 +119,9 @@ export const SETTINGS = [
 export type Setting = (typeof SETTINGS)[number];
 export type SettingType = Setting['type'];
 
+export const settingOf = (type: SettingType): Setting => SETTINGS.find((setting) => setting.type === type) as Setting;
+
+/** The scope `extras` has the settings that MinIO cannot store, and `shared` has the others. */
 export const isInScope = ({ isMtsOnly }: Setting, scope: Scope): boolean =>
   scope === 'all' || (isMtsOnly === true) === (scope === 'extras');
 
@@ -130,6 +133,10 @@ export const settingsIn = (state: SiteState, scope: Scope): readonly Setting[] =
       ? setting
       : { ...setting, isMinioView: true, canonical: (bytes: Uint8Array) => canonicalRules(bytes, true) },
   );
+
+/** Every replicated setting, in the form for a primary that owns `scope`. Those that MinIO cannot store come last. */
+export const forwardedSettings = (state: SiteState, scope: Scope): readonly Setting[] =>
+  settingsIn(state, scope).concat(scope === 'shared' ? settingsIn(state, 'extras') : []);
 
 /** Undefined stands for a setting that is removed. */
 type Values = readonly (readonly [Setting, Uint8Array | undefined])[];
@@ -160,7 +167,7 @@ export function expiryRules(rules: readonly LifecycleRule[], isMinioView = false
   return rules.filter(isShared).map((rule) => ({ ...rule, transitions: [], noncurrentTransitions: [], ...omitted }));
 }
 
-/** The document as other sites get it; undefined where it is not set. */
+/** A setting's document as other sites get it; undefined if the bucket lacks the setting. */
 export function sharedDocument(
   { type, document, isMinioView }: Setting,
   settings: BucketSettings,
@@ -178,7 +185,7 @@ export function sharedDocument(
   return type === 'version-config' ? Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled) : undefined;
 }
 
-/** The member `policy` holds JSON as it is; all others hold base64. */
+/** In a bucket's listing, the member `policy` holds JSON as it is; all others hold base64. */
 const isJson = (member: string): boolean => member === 'policy';
 
 export function encodeMember(member: string, bytes: Uint8Array | undefined): unknown {

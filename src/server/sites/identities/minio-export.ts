@@ -1,10 +1,8 @@
 /**
  * Reads the identities of MinIO, or of an old release of mts, from its IAM export, the only call that shows secret
  * keys.
- *
- * `metainfo` is the admin call in which a site lists its buckets and identities for its peers.
  */
-import { errorMessage, forEachParallel, inSlices, isRecord } from '../../../shared/base/index.js';
+import { errorMessage, forEachParallel, inSlices, isRecord, type Clock } from '../../../shared/base/index.js';
 import { loadIdentities, type ExportedEntry } from '../../../shared/client/index.js';
 import { BUILT_IN_DOCUMENTS, heldPolicy } from '../../../shared/policy/index.js';
 import {
@@ -12,13 +10,13 @@ import {
   pathOf,
   sessionPolicyIn,
   signToken,
-  tokenClaims,
-  type Claims,
   SITE_ACCESS_KEY,
+  tokenClaims,
   type Account,
+  type Changes,
+  type Claims,
   type Document,
 } from '../../iam/index.js';
-import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import type { SiteInfo } from '../messages.js';
 import type { Peer } from '../peer.js';
@@ -40,9 +38,9 @@ export class MinioExport {
   readonly changedKeys = new Set<string>();
   #nextKey = 0;
 
-  constructor(private readonly context: SiteContext) {}
+  constructor(private readonly context: { readonly changes: Changes; readonly clock: Clock }) {}
 
-  /** Throws if the export is incomplete. @param listed the site's policies in `metainfo` */
+  /** Throws if the export is incomplete. @param listed the policies in the peer's own listing */
   async read(peer: Peer, listed: SiteInfo['Policies']): Promise<IdentityListing> {
     const builtIn = Object.keys(BUILT_IN_DOCUMENTS);
     // A MinIO that is still starting lists no policies, which must not pass for their removal.
@@ -100,7 +98,7 @@ export class MinioExport {
   }
 
   /**
-   * Until April 2024, the export had no expirations, names or descriptions. They are requested for new and changed
+   * Until April 2024, MinIO's export had no expirations, names or descriptions. They are requested for new and changed
    * keys, and for a few of the others in turn. The rest keep those that they have here.
    */
   async #addDetails(

@@ -1,28 +1,34 @@
 /**
- * Routes the changes of identities and buckets that clients make on this site. Unless this site is the primary, it
- * makes them on the primary first.
+ * Routes the changes of identities and buckets that clients make on this site. One site, the primary, gets each change
+ * first; the other sites, its followers, copy it.
  *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it.
+ * The leader is the mts site that numbers (counts) the changes. It is the primary, unless that runs MinIO: then it owns
+ * only the extras, which are the data that MinIO cannot store, such as SSH keys. A term is the period of one leader.
  */
-import { errorMessage, isStorageError, StorageError, withLimit } from '../../../shared/base/index.js';
+import { errorMessage, isStorageError, StorageError, withTimeout } from '../../../shared/base/index.js';
 import type { BucketSettings } from '../../../shared/bucket/index.js';
 import type { Held } from '../../../engine/cluster/index.js';
 import { acceptBucket } from '../buckets/accept.js';
 import { copyBucket, copyLockedBucket } from '../buckets/copy.js';
 import { findBucket, lockingBucket } from '../buckets/identity.js';
 import { deleteEverywhere, requireCaughtUp, requireEmpty } from '../buckets/removal.js';
-import { canonicalSetting, encodeSettings, isInScope, settingsIn, sharedDocument } from '../buckets/settings.js';
+import {
+  canonicalSetting,
+  encodeSettings,
+  forwardedSettings,
+  isInScope,
+  settingsIn,
+  sharedDocument,
+} from '../buckets/settings.js';
 import type { SiteContext } from '../context.js';
 import { acceptIdentity } from '../identities/accept.js';
 import { accountIn, contentOf, subjectAt, withStatus } from '../identities/shared.js';
-import type { BucketChange, ChangeRequest } from '../messages.js';
-import type { Peer } from '../peer.js';
+import type { BucketChange, BucketDeletion, ChangeRequest } from '../messages.js';
 import type { BucketRequest, IdentityWrite, SharedWriter } from '../recorder.js';
 import type { Following } from './following.js';
 import { Forwarder, scopeOf } from './forward.js';
 import { joiningProblem, noPrimary, offlineProblem } from './refusal.js';
-import { bucketSubject, contains, rolesOf } from './standing.js';
+import { bucketSubject, contains, isFollowing, rolesOf } from './standing.js';
 import { requireRoles } from './standings.js';
 import { contact } from './watch.js';
 
@@ -44,7 +50,6 @@ const STATE_ERRORS = [
 
 interface Tools {
   readonly following: Following;
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
   /** Resolves once this process has tried to reach its peers, of which one may have been promoted meanwhile. */
   readonly contacted: () => Promise<void>;
   /** Gives sites without a primary a short time to find one. */
@@ -71,7 +76,7 @@ export class ClientChanges {
     private readonly tools: Tools,
   ) {}
 
-  /** Throws primary-unavailable. Undefined if this site is the primary. */
+  /** Connects to the primary, or throws primary-unavailable. Returns undefined if this site is the primary. */
   async reachPrimary(): Promise<Forwarder | undefined> {
     const { context, tools } = this;
     const { standings, problems } = context;
@@ -80,19 +85,12 @@ export class ClientChanges {
     if (rolesOf(view.state, view.standing).stop !== undefined) view = await tools.settle().then(() => standings.view());
     const { primary } = requireRoles(view);
     if (primary === view.state.self) return undefined;
-    let result: Peer | string = `no response within ${CONTACT_MS / 1000} s`;
     const reaching = contact(context, view.state, primary).then(async (peer) => {
-      await tools.requireAcceptable(primary.deploymentID);
+      await context.requireAcceptable(primary.deploymentID);
       return peer;
     });
-    await withLimit(
-      reaching.then(
-        (peer) => (result = peer),
-        (error: unknown) => (result = errorMessage(error)),
-      ),
-      CONTACT_MS,
-    );
-    const peer = result as Peer | string;
+    const silent = (): Error => new Error(`no response within ${CONTACT_MS / 1000} s`);
+    const peer = await withTimeout(reaching, CONTACT_MS, silent).catch(errorMessage);
     if (typeof peer === 'string') throw noPrimary(offlineProblem(view.state, view.standing, primary, peer));
     // Copy the primary first. MinIO can only be read as a whole, so for it, that is done only if this site may be far
     // behind.
@@ -101,8 +99,7 @@ export class ClientChanges {
       await tools.following.run();
     const now = await standings.view();
     if (requireRoles(now).primary.deploymentID !== primary.deploymentID) return this.reachPrimary();
-    if (now.standing.followed !== now.standing.term.number || now.standing.brings !== undefined)
-      throw noPrimary(joiningProblem(now.state, primary, problems.copying.primary));
+    if (!isFollowing(now.standing)) throw noPrimary(joiningProblem(now.state, primary, problems.copying.primary));
     return new Forwarder(context, now, peer);
   }
 
@@ -144,10 +141,10 @@ export class ClientChanges {
 
   async #isPrimary(): Promise<boolean> {
     const { state, standing } = await this.context.standings.view();
-    const roles = rolesOf(state, standing);
-    return roles.stop === undefined && roles.primary === state.self;
+    return rolesOf(state, standing).primary === state.self;
   }
 
+  /** Returns `held` if an account was disabled here only. It then stays disabled until the primary has the change. */
   async #writeIdentity(change: IdentityWrite, forwarder: Forwarder | undefined): Promise<'held' | undefined> {
     const { standings } = this.context;
     const { path, before, after, apply } = change;
@@ -196,7 +193,7 @@ export class ClientChanges {
     // Store locally before copying the primary, so that the copy corrects expiration rules that another site has
     // changed.
     if (change.type === 'bucket-settings') await storeLocal();
-    await this.#copy(to, () => copyBucket(context, this.tools.following.sourceOf(to.view, to.primary), bucket));
+    await this.#copy(to, () => copyBucket(context, this.tools.following.bucketSource(to.view, to.primary), bucket));
     if (change.type === 'create-bucket') await storeLocal();
   }
 
@@ -228,9 +225,9 @@ export class ClientChanges {
       return lockingBucket(this.context, bucket, (lock) => store.under(lock).updateBucket(bucket, documents));
     const to = await this.reachPrimary();
     const scope = to === undefined ? 'all' : scopeOf(to.primary);
-    const all = settingsIn(state, scope).concat(scope === 'shared' ? settingsIn(state, 'extras') : []);
-    const sent = all.filter(({ type }) => changed.some((one) => one.type === type));
+    const sent = forwardedSettings(state, scope).filter(({ type }) => changed.some((one) => one.type === type));
     const settings = encodeSettings(sent.map((setting) => [setting, sharedDocument(setting, after)]));
+    // These settings come back when this site copies their owner, so it does not store them itself.
     const copied = sent.filter(
       (setting) => setting.type !== 'lc-config' && (isInScope(setting, scope) || to?.ownsExtras === false),
     );
@@ -241,13 +238,13 @@ export class ClientChanges {
     if (sent.some((setting) => !isInScope(setting, scope))) await this.tools.following.runExtras();
   }
 
-  async #delete(change: Extract<BucketChange, { type: 'delete-bucket' }>): Promise<void> {
+  async #delete(change: BucketDeletion): Promise<void> {
     const { context } = this;
     const { bucket, isForced } = change;
     await context.store.bucketSettings(bucket);
     const to = await this.reachPrimary();
     if (to === undefined) return this.#make(to, change, new Map());
-    const source = this.tools.following.sourceOf(to.view, to.primary);
+    const source = this.tools.following.bucketSource(to.view, to.primary);
     if (isForced && to.primary.product === 'mts')
       return lockingBucket(context, bucket, async (lock) => {
         await to.bucket(change);

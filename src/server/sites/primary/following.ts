@@ -1,7 +1,7 @@
 /**
  * Copies the identities and buckets of the primary, the site on which all their changes are made first. A round asks
  * the primary for changes, and applies them here. Between mts sites, a round in which nothing has changed costs one
- * small request.
+ * small request. A term is the period of one primary, and a site's standing records its term and what it has copied.
  */
 import { errorMessage, withLimit } from '../../../shared/base/index.js';
 import type { CatchUp } from '../buckets/catch-up.js';
@@ -10,7 +10,6 @@ import { restoreAfterJoin } from '../buckets/join-record.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
 import { copyIdentities } from '../identities/copy.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { sharedIdentities, type Scope } from '../identities/shared.js';
 import { Passes } from '../passes.js';
 import type { Peer } from '../peer.js';
@@ -19,7 +18,7 @@ import { bring } from './bring.js';
 import { CopyGate } from './copy-gate.js';
 import { Forwarder, scopeOf } from './forward.js';
 import { peerSnapshot, type Snapshot } from './snapshots.js';
-import { rolesOf } from './standing.js';
+import { isFollowing, rolesOf } from './standing.js';
 import type { View } from './standings.js';
 import { observe } from './watch.js';
 
@@ -30,15 +29,11 @@ const FAILURE_PAUSE_MS = 10_000;
 /** The deletion of a large bucket continues in the background, so that it delays no revocation. */
 const BUCKETS_WAIT_MS = 4000;
 
-export interface FollowingTools {
-  readonly minio: MinioExport;
-  /** Throws unless this site may exchange changes with the peer. */
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
-  readonly requireCurrent: (deploymentId: string) => Promise<void>;
-  readonly catchUp: CatchUp;
-  /** Starts sending this site's queued changes, and the check that a new bucket has received the peer's versions. */
-  readonly deliver: () => void;
-}
+/**
+ * The sites that a follower copies. If the primary runs MinIO, one mts site (the leader) owns the `extras` that MinIO
+ * cannot store, such as SSH keys. The leader is copied separately, so that its outage delays nothing else.
+ */
+type Owner = 'primary' | 'leader';
 
 /** The state of copying from one site. */
 class Lane {
@@ -47,20 +42,17 @@ class Lane {
   readsAll = true;
   readAllMs = -Infinity;
   failedMs = -Infinity;
+  /** The copy of the buckets, while it continues in the background. */
   buckets: Promise<void> | undefined;
 }
 
 export class Following {
-  /**
-   * If the primary runs MinIO, one mts site (the leader) owns what MinIO cannot store, such as SSH keys. It is copied
-   * separately, so that its outage delays nothing else.
-   */
   readonly #lanes = { primary: new Lane(), leader: new Lane() };
   readonly #gate: CopyGate;
 
   constructor(
     private readonly context: SiteContext,
-    private readonly tools: FollowingTools,
+    private readonly catchUp: CatchUp,
   ) {
     this.#gate = new CopyGate(context);
   }
@@ -77,9 +69,10 @@ export class Following {
   }
 
   waitFor(round: Promise<void>, limitMs: number): Promise<void> {
-    return this.#lanes.primary.passes.waitFor(round, [limitMs]);
+    return this.#lanes.primary.passes.waitFor(round, limitMs);
   }
 
+  /** Called by the timer. Starts a round for each site that is copied, unless its last round has just failed. */
   tick(): void {
     for (const name of ['primary', 'leader'] as const)
       if (this.context.clock.monotonicMs() - this.#lanes[name].failedMs >= FAILURE_PAUSE_MS) void this.#run(name);
@@ -89,17 +82,16 @@ export class Following {
     for (const lane of Object.values(this.#lanes)) await lane.passes.idle().then(() => lane.buckets);
   }
 
-  /** For the copy of a single bucket, which a client or MinIO waits for. */
-  sourceOf(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
-    const { requireCurrent, catchUp, deliver } = this.tools;
+  /** What `copyBucket` needs to copy a bucket from the peer. */
+  bucketSource(view: View, peer: Peer, scope = scopeOf(peer)): BucketSource {
     const created = async (bucket: string): Promise<void> => {
       this.#lanes.leader.readsAll = true;
-      await catchUp.checkBriefly(view.state, bucket);
+      await this.catchUp.checkBriefly(view.state, bucket);
     };
-    return { view, peer, scope, created, deliver, requireCurrent: () => requireCurrent(peer.site.deploymentID) };
+    return { view, peer, scope, created };
   }
 
-  #run(name: 'primary' | 'leader'): Promise<void> {
+  #run(name: Owner): Promise<void> {
     const { problems, log, signal } = this.context;
     const lane = this.#lanes[name];
     return lane.passes.run(() =>
@@ -112,7 +104,7 @@ export class Following {
     );
   }
 
-  async #round(name: 'primary' | 'leader', lane: Lane): Promise<void> {
+  async #round(name: Owner, lane: Lane): Promise<void> {
     const { recorder, standings, clients, outbox, problems, clock } = this.context;
     const owner = async (): Promise<(View & { readonly site: Site }) | undefined> => {
       if ((await recorder.state()) === undefined) return undefined;
@@ -120,9 +112,7 @@ export class Following {
       const roles = rolesOf(view.state, view.standing);
       if (roles.stop !== undefined || roles[name] === view.state.self) return undefined;
       const hasExtras =
-        view.standing.peers[roles.primary.deploymentID]?.product === 'minio' &&
-        view.standing.followed === view.standing.term.number &&
-        view.standing.brings === undefined;
+        view.standing.peers[roles.primary.deploymentID]?.product === 'minio' && isFollowing(view.standing);
       return name === 'primary' || hasExtras ? { ...view, site: roles[name] } : undefined;
     };
     const { site } = (await owner()) ?? {};
@@ -149,6 +139,7 @@ export class Following {
     await withLimit(lane.buckets ?? Promise.resolve(), BUCKETS_WAIT_MS);
   }
 
+  /** False if the peer shows no change that this site lacks, and this site has nothing to send there. */
   #isDue(lane: Lane, { standing }: View, { published }: Peer): boolean {
     const { term, runs, copied, held, followed, isJoining } = standing;
     if (lane.readsAll || followed < term.number) return true;
@@ -157,8 +148,8 @@ export class Following {
     return published.position?.id !== runs.at(-1)?.id || published.position?.last !== copied;
   }
 
-  async #copy(name: 'primary' | 'leader', lane: Lane, start: View, peer: Peer): Promise<void> {
-    const { context, tools } = this;
+  async #copy(name: Owner, lane: Lane, start: View, peer: Peer): Promise<void> {
+    const { context } = this;
     const { standings, changes, problems, clock } = context;
     const scope: Scope = name === 'leader' ? 'extras' : scopeOf(peer);
     const isFollowed = start.standing.followed === start.standing.term.number;
@@ -171,9 +162,10 @@ export class Following {
     const own = sharedIdentities(await changes.directory(), changes.root);
     const readsAll = lane.readsAll || !hasPosition || peer.product !== 'mts';
     lane.readsAll = false;
+    // If a complete read does not succeed, the next round must read everything again.
     const again = (): void => void (lane.readsAll ||= readsAll);
     try {
-      const theirs = await peerSnapshot(peer, tools.minio, readsAll ? -1 : copied);
+      const theirs = await peerSnapshot(context, peer, readsAll ? -1 : copied);
       if (theirs.term !== undefined && theirs.term !== term.id) throw new SiteError('It is in another term');
       if (!(await this.#gate.mayCopy(view, peer, theirs, scope))) return again();
       if (name === 'primary' && !isFollowed && (await this.#send(await standings.view(), peer))) {
@@ -182,17 +174,12 @@ export class Following {
       }
       const unaware = peer.product === 'mts' ? [] : view.state.peers;
       const hasSameOrigin = scope === 'all' && peer.product === 'mts' && hasPosition && copied >= 0;
-      const isComplete = await copyIdentities(context, {
-        theirs: theirs.identities,
-        own,
-        scope,
-        hasSameOrigin,
-        unaware,
-      });
-      if (unaware.length > 0) tools.deliver();
+      const copy = { theirs: theirs.identities, own, scope, hasSameOrigin, unaware };
+      const isComplete = await copyIdentities(context, copy);
+      if (unaware.length > 0) context.changed();
       if (!isComplete || lane.buckets !== undefined) again();
       const finish = async (): Promise<void> => {
-        await this.#copyBuckets(this.sourceOf(view, peer, scope), theirs);
+        await this.#copyBuckets(this.bucketSource(view, peer, scope), theirs);
         if (!isComplete) return;
         const last = theirs.runs?.at(-1)?.last ?? -1;
         await standings.updateInTerm(view.standing, (now) =>
@@ -222,14 +209,14 @@ export class Following {
    * a join, and the accounts that were disabled only here. Returns true if there were any.
    */
   async #send(view: View, peer: Peer): Promise<boolean> {
-    const { context, tools } = this;
+    const { context } = this;
     const { standings, changes, problems } = context;
     const { held, brings } = view.standing;
     if (held.length === 0 && brings === undefined) return false;
-    await tools.requireAcceptable(peer.site.deploymentID);
+    await context.requireAcceptable(peer.site.deploymentID);
     const to = new Forwarder(context, view, peer);
     if (brings !== undefined) {
-      if (brings.length > 0) await bring(context, to, await peerSnapshot(peer, tools.minio), brings);
+      if (brings.length > 0) await bring(context, to, await peerSnapshot(context, peer), brings);
       await standings.update((now) => ({ ...now, brings: undefined }));
     }
     for (const path of held)

@@ -6,21 +6,21 @@
  */
 import { errorMessage, getOrInsert, pause, withLimit } from '../../../shared/base/index.js';
 import type { PrimaryStatus } from '../../../shared/client/index.js';
-import { copyBucket } from '../buckets/copy.js';
+import type { CatchUp } from '../buckets/catch-up.js';
+import { copyBucket, type BucketSource } from '../buckets/copy.js';
 import { findBucket } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
-import { MinioExport } from '../identities/minio-export.js';
 import type { Hint } from '../messages.js';
 import type { BucketRemoval } from '../outbox.js';
-import { Passes, PEER_WAITS_MS } from '../passes.js';
+import { Passes } from '../passes.js';
 import type { Peer } from '../peer.js';
 import type { Site, SiteState } from '../state.js';
 import { ClientChanges } from './changes.js';
-import { Following, type FollowingTools } from './following.js';
+import { Following } from './following.js';
 import { Promotion } from './promotion.js';
-import { primaryStatus, withLists } from './report.js';
-import { rolesOf, type Standing } from './standing.js';
-import { contact, survey, type Survey } from './watch.js';
+import { detailedStatus, primaryStatus } from './report.js';
+import { canFollow, isFollowing, rolesOf } from './standing.js';
+import { contact, survey } from './watch.js';
 
 /** How long the first change after a start waits for a peer that may have been promoted meanwhile. */
 const CONTACT_WAIT_MS = 3000;
@@ -39,7 +39,6 @@ const CREATION_POLL_MS = 200;
 class Link {
   readonly polls = new Passes();
   readonly hints = new Passes();
-  responses = 0;
   /** The result of the last poll: the peer, or why it failed. */
   last: Peer | string | undefined;
 }
@@ -48,9 +47,9 @@ export class PrimarySite {
   readonly changes: ClientChanges;
   readonly promotion: Promotion;
   readonly #following: Following;
-  readonly #minio: MinioExport;
   readonly #links = new Map<string, Link>();
   readonly #terms = new Passes();
+  /** Resolves once this process has tried to reach each peer, or after CONTACT_WAIT_MS. */
   #contacted: Promise<void> | undefined;
   /**
    * Makes the next tick read the primary once more. With two MinIO sites, the one that is not the primary sends a
@@ -60,19 +59,13 @@ export class PrimarySite {
 
   constructor(
     private readonly context: SiteContext,
-    tools: Omit<FollowingTools, 'minio'>,
+    catchUp: CatchUp,
   ) {
-    const minio = (this.#minio = new MinioExport(context));
-    const following = (this.#following = new Following(context, { ...tools, minio }));
-    this.promotion = new Promotion(context, { ...tools, minio, following });
+    const following = (this.#following = new Following(context, catchUp));
+    this.promotion = new Promotion(context, following);
     this.changes = new ClientChanges(context, {
-      ...tools,
       following,
-      contacted: () =>
-        (this.#contacted ??= withLimit(
-          this.#poll().catch(() => undefined),
-          CONTACT_WAIT_MS,
-        )),
+      contacted: () => (this.#contacted ??= withLimit(this.#poll(), CONTACT_WAIT_MS)),
       settle: () => this.settle(),
       notify: () => this.notify(),
     });
@@ -80,7 +73,7 @@ export class PrimarySite {
 
   /** Called by the timer: polls the peers and copies the primary, in case a hint was lost. Returns without waiting. */
   tick(): void {
-    const polled = this.#poll().catch(() => undefined);
+    const polled = this.#poll();
     this.#contacted ??= withLimit(polled, CONTACT_WAIT_MS);
     void this.#beginTerm();
     if (this.#readsAgain) void this.#following.run({ readsAll: true });
@@ -98,14 +91,16 @@ export class PrimarySite {
     return getOrInsert(this.#links, deploymentID, () => new Link());
   }
 
+  /** Contacts all peers. Never rejects. */
   async #poll(): Promise<void> {
-    const state = await this.context.recorder.state();
+    const state = await this.context.recorder.state().catch(() => undefined);
     if (state === undefined) return;
     const poll = async (site: Site, link: Link): Promise<void> =>
       void (link.last = await contact(this.context, state, site).catch(errorMessage));
     await Promise.all(state.peers.map((site) => this.#link(site).polls.run(() => poll(site, this.#link(site)))));
   }
 
+  /** Begins a term if the sites have no primary and are equal. Never rejects. */
   #beginTerm(): Promise<void> {
     const { recorder, standings, problems } = this.context;
     const attempt = async (): Promise<void> => {
@@ -124,14 +119,10 @@ export class PrimarySite {
 
   /** Tries briefly to establish a primary. If that is another site's task, the peers get a hint. */
   async settle(): Promise<void> {
-    const settling = async (): Promise<void> => {
-      await this.#beginTerm();
+    const settling = this.#beginTerm().then(async () => {
       if (await this.#isStopped()) await this.notify().then(() => this.#poll());
-    };
-    await withLimit(
-      settling().catch(() => undefined),
-      SETTLE_WAIT_MS,
-    );
+    });
+    await withLimit(Promise.allSettled([settling]), SETTLE_WAIT_MS);
   }
 
   async #isStopped(): Promise<boolean> {
@@ -144,29 +135,23 @@ export class PrimarySite {
     const { standings, clients } = this.context;
     const view = await standings.view().catch(() => undefined);
     if (view === undefined) return;
-    const { term, peers, doubt } = view.standing;
-    const hint: Hint = { term: term.number, links: false };
-    const isWorking = doubt === undefined && rolesOf(view.state, view.standing).stop === undefined;
-    const isPrimary = (id: string): boolean => isWorking && id === term.leader && term.source === '';
-    const sites = view.state.peers.filter(
-      ({ deploymentID: id }) => (peers[id]?.product ?? 'mts') === 'mts' && !isPrimary(id),
-    );
-    const send = async (site: Site, link: Link): Promise<void> => {
-      const peer = await clients.connect(site);
-      link.responses++;
-      if (peer.product === 'mts') await peer.client.put('peer/hint', hint);
-    };
-    await Promise.all(
-      sites.map(async (site) => {
-        const link = this.#link(site);
-        const before = link.responses;
-        const done = link.hints.run(() => send(site, link).catch(() => undefined));
-        await link.hints.waitFor(done, PEER_WAITS_MS, () => link.responses > before);
-      }),
-    );
+    const { state, standing } = view;
+    const hint: Hint = { term: standing.term.number, links: false };
+    const { primary } = rolesOf(state, standing);
+    const sites = state.peers.filter((site) => canFollow(standing, site) && site !== primary);
+    const notifying = sites.map((site) => {
+      const { hints } = this.#link(site);
+      const send = async (): Promise<void> => {
+        const peer = await clients.connect(site);
+        hints.responses++;
+        if (peer.product === 'mts') await peer.client.put('peer/hint', hint);
+      };
+      return hints.waitForPeer(hints.run(() => send().catch(() => undefined)));
+    });
+    await Promise.all(notifying);
   }
 
-  /** The hint of an mts site. */
+  /** Handles the hint of an mts site: learns of a later term if the hint names one, then copies the primary. */
   async receiveHint({ term }: Hint): Promise<void> {
     const { standings } = this.context;
     if (term > (await standings.read()).term.number) await this.#awaitTerm(term);
@@ -195,11 +180,11 @@ export class PrimarySite {
     );
   }
 
-  /** A message of MinIO or of an old release about an identity. @param accessKey the key that it names, if any */
+  /** Handles a hint of MinIO or an old release about an identity. @param accessKey the key that it names, if any */
   async receiveIdentityHint(state: SiteState, accessKey?: string): Promise<void> {
     const following = this.#following;
-    if (accessKey !== undefined) this.#minio.changedKeys.add(accessKey);
-    this.#readsAgain ||= state.peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
+    if (accessKey !== undefined) this.context.minioExport.changedKeys.add(accessKey);
+    this.#noteMinioHint(state);
     const round = following.run({ readsAll: true });
     // Do not wait while this site is sending a change to MinIO. MinIO echoes the change here before it responds, and
     // the copy waits for that response, so each would wait for the other.
@@ -216,10 +201,11 @@ export class PrimarySite {
   }
 
   /**
-   * Handles a hint about a bucket. Never rejects: a refusal would end MinIO's first synchronization, and the timer
-   * repeats the copy anyway.
+   * Handles a hint of MinIO or an old release about a bucket. Never rejects: a refusal would end MinIO's first
+   * synchronization, and the timer repeats the copy anyway.
    */
   async receiveBucketHint(
+    state: SiteState,
     name: string,
     { isNew = false, removal }: { isNew?: boolean; removal?: BucketRemoval | undefined } = {},
   ): Promise<void> {
@@ -227,31 +213,36 @@ export class PrimarySite {
     const { store, clients, signal } = context;
     const copy = async (): Promise<void> => {
       for (let polls = 0; polls < CREATION_POLLS; polls++) {
-        const to = await this.#bucketPrimary();
-        if (to === undefined) return;
-        await copyBucket(context, this.#following.sourceOf(...to), name, removal);
+        const source = await this.#bucketSource();
+        if (source === undefined) return;
+        await copyBucket(context, source, name, removal);
         if (!isNew || (await findBucket(store, name)) !== undefined) return;
         await pause(CREATION_POLL_MS, signal);
       }
     };
     const isEcho = clients.isCallingMinio && (await findBucket(store, name).catch(() => undefined)) !== undefined;
     const copied = copy().catch(() => void this.#following.run({ readsAll: true }));
-    const { peers = [] } = (await context.recorder.state()) ?? {};
-    this.#readsAgain ||= peers.filter((site) => clients.last(site)?.product !== 'mts').length > 1;
+    this.#noteMinioHint(state);
     if (!isEcho) await withLimit(copied, BUCKET_HINT_WAIT_MS);
   }
 
+  #noteMinioHint({ peers }: SiteState): void {
+    this.#readsAgain ||= peers.filter((site) => this.context.clients.last(site)?.product !== 'mts').length > 1;
+  }
+
   /** Undefined unless this site copies a primary now. */
-  async #bucketPrimary(): Promise<Parameters<Following['sourceOf']> | undefined> {
+  async #bucketSource(): Promise<BucketSource | undefined> {
     const { context } = this;
     if (await this.#isStopped()) await this.settle();
-    const isBegun = ({ followed, term, brings }: Standing): boolean => followed === term.number && brings === undefined;
-    if (!isBegun(await context.standings.read())) await this.#following.run();
+    if (!isFollowing(await context.standings.read())) await this.#following.run();
     const view = await context.standings.view();
-    const roles = rolesOf(view.state, view.standing);
-    if (roles.stop !== undefined || roles.primary === view.state.self || !isBegun(view.standing)) return undefined;
-    await context.clients.removals.requireMembers(view.state, roles.primary);
-    return [view, context.clients.last(roles.primary) ?? (await context.clients.connect(roles.primary))];
+    const { primary } = rolesOf(view.state, view.standing);
+    if (primary === undefined || primary === view.state.self || !isFollowing(view.standing)) return undefined;
+    await context.clients.removals.requireMembers(view.state, primary);
+    return this.#following.bucketSource(
+      view,
+      context.clients.last(primary) ?? (await context.clients.connect(primary)),
+    );
   }
 
   /**
@@ -262,26 +253,19 @@ export class PrimarySite {
   async status({ hasLists }: { readonly hasLists: boolean }): Promise<PrimaryStatus> {
     const { context } = this;
     const found = await survey(context, (await context.standings.view()).state);
-    const view = await context.standings.view();
-    const status = primaryStatus(context, view, found);
-    return hasLists
-      ? withLists(context, view, found, status, () => this.promotion.differences(view, found.online))
-      : status;
+    return (hasLists ? detailedStatus : primaryStatus)(context, await context.standings.view(), found);
   }
 
-  /** Goes by the last polls, so that an offline site does not delay the caller. */
+  /** Like `status`, but uses the results of the last polls, so that an offline site does not delay the caller. */
   async lastStatus(): Promise<PrimaryStatus> {
     await this.#contacted;
     const view = await this.context.standings.view();
-    const results = view.state.peers.map(
-      (site) => [site, this.#link(site).last ?? 'it has not responded yet'] as const,
-    );
-    const found: Survey = {
-      online: results.flatMap(([site, last]) =>
-        typeof last === 'string' ? [] : (this.context.clients.last(site) ?? last),
-      ),
-      offline: new Map(results.flatMap(([site, last]) => (typeof last === 'string' ? [[site, last]] : []))),
-    };
-    return primaryStatus(this.context, view, found);
+    const [online, offline] = [[] as Peer[], new Map<string, string>()];
+    for (const site of view.state.peers) {
+      const last = this.#link(site).last ?? 'it has not responded yet';
+      if (typeof last === 'string') offline.set(site.deploymentID, last);
+      else online.push(this.context.clients.last(site) ?? last);
+    }
+    return primaryStatus(this.context, view, { online, offline });
   }
 }

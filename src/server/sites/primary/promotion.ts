@@ -8,19 +8,28 @@
  */
 import { randomUUID } from 'node:crypto';
 import { plural, shell } from '../../../shared/base/index.js';
-import type { PromotionPlan, ItemDifference } from '../../../shared/client/index.js';
+import type { PromotionPlan } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { SiteError } from '../errors.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { readMessage, handoverReplySchema, type Handover } from '../messages.js';
-import type { Peer } from '../peer.js';
-import type { Site } from '../state.js';
+import { peerAmong, type Peer } from '../peer.js';
+import { idsOf, type Site } from '../state.js';
 import { bring, ownSubjects } from './bring.js';
-import { differencesOf } from './differences.js';
+import { currentDifferences } from './differences.js';
 import type { Following } from './following.js';
 import { Forwarder } from './forward.js';
-import { ownSnapshot, peerSnapshot, type Snapshot } from './snapshots.js';
-import { contains, inTerm, leaderOf, leading, rolesOf, sourceOf, type Standing, type Term } from './standing.js';
+import { peerSnapshot } from './snapshots.js';
+import {
+  canFollow,
+  contains,
+  inTerm,
+  leaderOf,
+  leading,
+  rolesOf,
+  sourceOf,
+  type Standing,
+  type Term,
+} from './standing.js';
 import type { View } from './standings.js';
 import { forgetUnsentChanges, hasUnsentChanges } from './upgrade.js';
 import { survey, type Survey } from './watch.js';
@@ -28,57 +37,28 @@ import { survey, type Survey } from './watch.js';
 /** Sites that differ are compared again this often. */
 const COMPARE_MS = 10_000;
 const HANDOVER_ATTEMPTS = 5;
+/** How long a promotion waits for this site to copy the current primary. */
+const COPY_WAIT_MS = 5000;
 
+/** This site's state, its standing (its term, and what it has copied), and which peers have just responded. */
 interface Situation extends View, Survey {
   /** The member that has to be the primary, because it runs MinIO or an old release and cannot copy another site. */
   readonly source: Site | undefined;
 }
 
-interface Tools {
-  readonly minio: MinioExport;
-  readonly following: Following;
-  readonly requireAcceptable: (deploymentId: string) => Promise<void>;
-}
-
-const isSite =
-  (site: Site | undefined) =>
-  (peer: Peer): boolean =>
-    peer.site.deploymentID === site?.deploymentID;
+export type PromotionOptions = Readonly<Record<'isForced' | 'isDryRun', boolean>>;
 
 export class Promotion {
   #differedMs = -Infinity;
 
   constructor(
     private readonly context: SiteContext,
-    private readonly tools: Tools,
+    private readonly following: Following,
   ) {}
-
-  /**
-   * The differences between the sites that respond. A joining site is left out, because it adopts the others' state
-   * anyway.
-   */
-  async differences({ state, standing }: View, online: readonly Peer[]): Promise<ItemDifference[]> {
-    const { context } = this;
-    const source = online.find(isSite(sourceOf(state, standing)));
-    const read = async (peer: Peer): Promise<readonly [Site, Snapshot]> => [
-      peer.site,
-      await peerSnapshot(peer, this.tools.minio),
-    ];
-    const peers = online.filter(({ published }) => published?.isJoining === false);
-    if (peers.length + Number(!standing.isJoining) + Number(source !== undefined) < 2) return [];
-    const own = standing.isJoining ? [] : [[state.self, await ownSnapshot(context, state)] as const];
-    const ofMts = [...own, ...(await Promise.all(peers.map(read)))];
-    const all = source === undefined ? ofMts : [await read(source), ...ofMts];
-    if (source?.product !== 'minio') return differencesOf(context, state, all, 'all');
-    return [
-      ...(await differencesOf(context, state, all, 'shared')),
-      ...(await differencesOf(context, state, ofMts, 'extras')),
-    ];
-  }
 
   /** Begins a term if the sites have no primary, if it is this site's turn, and if nothing can be lost. */
   async continueIfEqual(): Promise<void> {
-    const { context, tools } = this;
+    const { context } = this;
     const { standings, clock, deploymentId, log } = context;
     const isOpen = ({ state, standing }: View): boolean =>
       ['unsettled', 'differs'].includes(rolesOf(state, standing).stop ?? '');
@@ -86,31 +66,23 @@ export class Promotion {
     await this.#exclusively(async (situation) => {
       const { state, standing, online, source } = situation;
       if (!isOpen(situation) || candidateOf(situation) !== deploymentId) return;
-      const primary = online.find(isSite(source));
+      const primary = peerAmong(online, source);
       const isUnknown = (site: Site): boolean => standing.peers[site.deploymentID] === undefined;
       if ((source !== undefined && primary === undefined) || state.peers.some(isUnknown)) return;
-      if (
-        primary !== undefined &&
-        !standing.isJoining &&
-        standing.newcomers.includes(primary.site.deploymentID) &&
-        standing.doubt === undefined
-      ) {
-        await tools.requireAcceptable(primary.site.deploymentID);
-        const theirs = await peerSnapshot(primary, tools.minio);
+      const hasDoubt = standing.doubt !== undefined;
+      // A newly added MinIO becomes the primary. Send it this site's state first, which copying MinIO would erase.
+      if (primary && !hasDoubt && !standing.isJoining && standing.newcomers.includes(primary.site.deploymentID)) {
+        await context.requireAcceptable(primary.site.deploymentID);
+        const theirs = await peerSnapshot(context, primary);
         await bring(context, new Forwarder(context, situation, primary), theirs, await ownSubjects(context));
-        return this.#begin(situation, { equal: state.sites.map(({ deploymentID }) => deploymentID) });
+        return this.#begin(situation, { equal: idsOf(state.sites) });
       }
       // A site that has only ever copied MinIO, or ran MinIO itself, has no changes of its own that could be lost.
       const hasFollowed = standing.term.number === 0 || standing.term.source !== '';
-      if (
-        primary?.product === 'minio' &&
-        hasFollowed &&
-        standing.doubt === undefined &&
-        !(await hasUnsentChanges(context, state))
-      )
-        return this.#begin(situation, { equal: [] });
+      if (primary?.product === 'minio' && hasFollowed && !hasDoubt && !(await hasUnsentChanges(context, state)))
+        return this.#begin(situation);
       if (offlineFollowers(situation).length > 0) return;
-      const differences = await this.differences(situation, online);
+      const differences = await currentDifferences(context, situation, online);
       if (differences.length === 0) return this.#begin(situation, { equal: comparedSites(situation) });
       if (this.#differedMs === -Infinity)
         log.error(
@@ -121,16 +93,10 @@ export class Promotion {
   }
 
   /** Throws SiteError unless this site is the primary afterwards, or it is a dry run. */
-  async promote({
-    isForced,
-    isDryRun,
-  }: {
-    readonly isForced: boolean;
-    readonly isDryRun: boolean;
-  }): Promise<PromotionPlan> {
+  async promote(options: PromotionOptions): Promise<PromotionPlan> {
     for (let attempt = 1; ; attempt++) {
-      await this.tools.following.waitFor(this.tools.following.run(), 5000);
-      const plan = await this.#exclusively((situation) => this.#promote(situation, isForced, isDryRun));
+      await this.following.waitFor(this.following.run(), COPY_WAIT_MS);
+      const plan = await this.#exclusively((situation) => this.#promote(situation, options));
       if (plan !== undefined) return plan;
       if (attempt === HANDOVER_ATTEMPTS)
         throw new SiteError(
@@ -140,12 +106,12 @@ export class Promotion {
   }
 
   /** Undefined if the primary has changes that this site must copy first. */
-  async #promote(situation: Situation, isForced: boolean, isDryRun: boolean): Promise<PromotionPlan | undefined> {
+  async #promote(situation: Situation, { isForced, isDryRun }: PromotionOptions): Promise<PromotionPlan | undefined> {
     const { state, standing, online, source } = situation;
     const { self } = state;
     const roles = rolesOf(state, standing);
-    const leader = roles.stop === undefined ? online.find(isSite(roles.leader)) : undefined;
-    const isLeader = roles.stop === undefined && roles.leader === self;
+    const leader = peerAmong(online, roles.leader);
+    const isLeader = roles.leader === self;
     if (source !== undefined)
       refuseBesideSource(situation, source, (isLeader || leader !== undefined) && !standing.isJoining);
     const plan = { site: self.name, primary: (source ?? self).name, term: standing.term.number + 1, needsForce: false };
@@ -155,7 +121,8 @@ export class Promotion {
         ? { ...plan, offline: [], differences: [] }
         : undefined;
     const offline = offlineFollowers(situation).map(({ name }) => name);
-    const differences = await this.differences({ state, standing: { ...standing, isJoining: false } }, online);
+    const asMember = { state, standing: { ...standing, isJoining: false } };
+    const differences = await currentDifferences(this.context, asMember, online);
     const needsForce = offline.length + differences.length > 0;
     if (needsForce && !isForced && !isDryRun)
       throw new SiteError(
@@ -166,7 +133,7 @@ export class Promotion {
       );
     if (!isDryRun) {
       await this.context.standings.update((now) => ({ ...now, isJoining: false, brings: undefined }));
-      await this.#begin(situation, { equal: needsForce ? [] : comparedSites(situation), isForced: needsForce });
+      await this.#begin(situation, needsForce ? { forced: plan.term } : { equal: comparedSites(situation) });
     }
     return { ...plan, needsForce, offline, differences };
   }
@@ -177,7 +144,7 @@ export class Promotion {
    */
   async #takeOver({ standing }: Situation, { client }: Peer): Promise<boolean> {
     const { standings } = this.context;
-    const term = this.#nextTerm(standing, undefined, { equal: [] });
+    const term = this.#nextTerm(standing);
     // Hold the lock during the call. Otherwise this site could see the new term on the former primary before storing
     // it, and conclude that it was restored from a backup.
     const after = await standings.updateInTerm(standing, async (now) => {
@@ -200,29 +167,15 @@ export class Promotion {
     return after.term.id === term.id;
   }
 
-  #nextTerm(
-    { term }: Standing,
-    source: Site | undefined,
-    { equal, isForced = false }: { equal: readonly string[]; isForced?: boolean },
-  ): Term {
-    const number = term.number + 1;
+  /** Unless `changes` says otherwise, this site is the primary in the term, and no site is known to equal it. */
+  #nextTerm({ term: { number, forced } }: Standing, changes: Partial<Term> = {}): Term {
     const leader = this.context.deploymentId;
-    return {
-      number,
-      id: randomUUID(),
-      leader,
-      source: source?.deploymentID ?? '',
-      forced: isForced ? number : term.forced,
-      equal,
-    };
+    return { number: number + 1, id: randomUUID(), leader, source: '', forced, equal: [], ...changes };
   }
 
-  async #begin(
-    { state, standing, source }: Situation,
-    how: { equal: readonly string[]; isForced?: boolean },
-  ): Promise<void> {
+  async #begin({ state, standing, source }: Situation, changes: Partial<Term> = {}): Promise<void> {
     const { context } = this;
-    const term = this.#nextTerm(standing, source, how);
+    const term = this.#nextTerm(standing, { ...changes, source: source?.deploymentID ?? '' });
     const after = await context.standings.updateInTerm(standing, (now) => leading(now, term));
     if (after.term.id !== term.id)
       throw new SiteError('Another site has been promoted meanwhile. See "mts admin replicate status"');
@@ -251,18 +204,16 @@ export class Promotion {
 }
 
 /** The offline sites that run this release of mts, or whose software is not known. */
-const offlineFollowers = ({ standing, offline }: Situation): Site[] =>
-  [...offline.keys()].filter(({ deploymentID }) => (standing.peers[deploymentID]?.product ?? 'mts') === 'mts');
+const offlineFollowers = ({ state, standing, offline }: Situation): Site[] =>
+  state.peers.filter((site) => offline.has(site.deploymentID) && canFollow(standing, site));
 
 const comparedSites = ({ state, online }: Situation): string[] =>
-  [state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)].map(
-    ({ deploymentID }) => deploymentID,
-  );
+  idsOf([state.self, ...online.filter(({ product }) => product === 'mts').map(({ site }) => site)]);
 
 /** The mts site that should begin the next term: the current leader, or else the first by name that is not joining. */
 function candidateOf({ state, standing, online }: Situation): string | undefined {
   const isJoining = (site: Site): boolean =>
-    (site === state.self ? standing : online.find(isSite(site))?.published)?.isJoining === true;
+    (site === state.self ? standing : peerAmong(online, site)?.published)?.isJoining === true;
   const able = state.sites.filter(
     (site) => site === state.self || standing.peers[site.deploymentID]?.product === 'mts',
   );
@@ -278,7 +229,7 @@ function refuseBesideSource({ state, standing, online }: Situation, source: Site
     throw new SiteError(
       `The site ${source.name} runs a release of mts that cannot follow a primary. Upgrade it, or run "${removal}"`,
     );
-  if (isWorking || !online.some(isSite(source)))
+  if (isWorking || peerAmong(online, source) === undefined)
     throw new SiteError(
       `The site ${source.name} runs MinIO, so it is the primary while it is a member. To replace it, run "${removal}"`,
     );

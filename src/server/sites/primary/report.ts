@@ -1,41 +1,47 @@
 /**
- * The state of site replication for `admin replicate status` and `cluster status`: the primary, each follower's lag,
- * and whatever keeps the sites from copying the primary.
- *
- * The primary is the site on which all changes of identities and buckets are made first; the other sites, its
- * followers, copy them from it. Saved changes are a site's list of what it had before a forced change of the primary
- * overwrote it.
+ * The state of site replication for `admin replicate status` and `cluster status`: the primary (the site on which all
+ * changes of identities and buckets are made first), the lag of the followers that copy it, and whatever keeps them
+ * from that. Saved changes are a site's list of what it had before a forced change of the primary overwrote it.
  */
 import { errorMessage, plural, shell } from '../../../shared/base/index.js';
-import type { FollowerStatus, PrimaryStatus, ItemDifference } from '../../../shared/client/index.js';
+import type { FollowerStatus, PrimaryStatus } from '../../../shared/client/index.js';
 import type { SiteContext } from '../context.js';
 import { publishedStanding } from '../metainfo.js';
-import type { Peer } from '../peer.js';
+import { peerAmong } from '../peer.js';
 import type { Site } from '../state.js';
+import { currentDifferences } from './differences.js';
 import { joiningProblem, offlineProblem, problemText, stopProblem } from './refusal.js';
-import { rolesOf, sourceOf, type Published } from './standing.js';
+import { canFollow, rolesOf, sourceOf, type Published } from './standing.js';
 import type { View } from './standings.js';
 import type { Survey } from './watch.js';
 
 const clearCommand = (site: string): string => shell`mts admin replicate update ${site} --clear-saved`;
 
+/** Why this site refuses changes of identities and buckets; undefined if it accepts them. */
+function problemOf({ problems }: SiteContext, { state, standing }: View, offline: Survey['offline']) {
+  const { stop, primary } = rolesOf(state, standing);
+  if (stop !== undefined) {
+    const needed = state.peers.filter((site) => canFollow(standing, site) || site === sourceOf(state, standing));
+    const missing = needed.filter(({ deploymentID }) => offline.has(deploymentID));
+    return stopProblem(state, standing, stop, missing);
+  }
+  const failure = offline.get(primary.deploymentID);
+  if (failure !== undefined) return offlineProblem(state, standing, primary, failure);
+  return standing.isJoining ? joiningProblem(state, primary, problems.copying.primary) : undefined;
+}
+
 /** Sends no request. The lists of differences and saved changes stay empty. */
 export function primaryStatus(context: SiteContext, view: View, { online, offline }: Survey): PrimaryStatus {
   const { state, standing } = view;
-  const roles = rolesOf(state, standing);
-  const peerOf = (site: Site): Peer | undefined => online.find((peer) => peer.site.deploymentID === site.deploymentID);
-  const failureOf = (site: Site): string | undefined =>
-    [...offline].find(([one]) => one.deploymentID === site.deploymentID)?.[1];
   const shownBy = (site: Site): Published | undefined =>
-    site === state.self ? publishedStanding(context, standing) : peerOf(site)?.published;
+    site === state.self ? publishedStanding(context, standing) : peerAmong(online, site)?.published;
   const copiedBy = (site: Site): number => {
     const shown = shownBy(site);
     if (shown === undefined) return standing.peers[site.deploymentID]?.copied ?? -1;
     return shown.position?.term === standing.term.number ? shown.copied : -1;
   };
-  const primary = roles.stop === undefined ? roles.primary : undefined;
-  const runsMts = (site: Site): boolean =>
-    site === state.self || (standing.peers[site.deploymentID]?.product ?? 'mts') === 'mts';
+  const { primary } = rolesOf(state, standing);
+  const runsMts = (site: Site): boolean => site === state.self || canFollow(standing, site);
   const followers = state.sites
     .filter((site) => site !== primary && runsMts(site))
     .map((site): FollowerStatus => {
@@ -54,30 +60,14 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
         ...(error !== undefined && { error }),
       };
     });
-  const failure = primary && failureOf(primary);
-  const problem =
-    roles.stop !== undefined
-      ? stopProblem(
-          state,
-          standing,
-          roles.stop,
-          [...offline.keys()].filter(
-            (site) => runsMts(site) || site.deploymentID === sourceOf(state, standing)?.deploymentID,
-          ),
-        )
-      : failure !== undefined
-        ? offlineProblem(state, standing, roles.primary, failure)
-        : standing.isJoining
-          ? joiningProblem(state, roles.primary, context.problems.copying.primary)
-          : undefined;
   const saved = state.sites.flatMap((site) =>
     (shownBy(site)?.savedChanges ?? 0) > 0 ? [{ site: site.name, command: clearCommand(site.name), changes: [] }] : [],
   );
-  const name = primary?.name ?? '';
+  const problem = problemOf(context, view, offline);
   return {
-    name,
+    name: primary?.name ?? '',
     term: standing.term.number,
-    online: primary !== undefined && failure === undefined,
+    online: primary !== undefined && !offline.has(primary.deploymentID),
     followers,
     ...(problem && { problem }),
     differences: [],
@@ -85,30 +75,20 @@ export function primaryStatus(context: SiteContext, view: View, { online, offlin
   };
 }
 
-/**
- * Adds the lists of differences and saved changes. @param compare gives the differences between the sites that respond
- */
-export async function withLists(
-  { standings }: SiteContext,
-  { state }: View,
-  { online }: Survey,
-  status: PrimaryStatus,
-  compare: () => Promise<readonly ItemDifference[]>,
-): Promise<PrimaryStatus> {
+/** Like `primaryStatus`, but reads the saved changes of each site, and compares the sites if they have no primary. */
+export async function detailedStatus(context: SiteContext, view: View, found: Survey): Promise<PrimaryStatus> {
+  const status = primaryStatus(context, view, found);
   const { problem } = status;
   const saved = await Promise.all(
     status.saved.map(async (one) => {
-      const peer = online.find(({ site }) => site.name === one.site);
-      const read =
-        one.site === state.self.name
-          ? standings.saved()
-          : peer?.client.info(peer.site, { 'mts-saved': 'true' }).then((info) => info.mtsSaved);
-      return { ...one, changes: (await read) ?? [] };
+      if (one.site === view.state.self.name) return { ...one, changes: await context.standings.saved() };
+      const peer = found.online.find(({ site }) => site.name === one.site);
+      return { ...one, changes: (await peer?.client.info(peer.site, { 'mts-saved': 'true' }))?.mtsSaved ?? [] };
     }),
   );
   if (problem === undefined || status.name !== '') return { ...status, saved };
   try {
-    const differences = await compare();
+    const differences = await currentDifferences(context, view, found.online);
     const kind = problem.kind === 'unsettled' && differences.length > 0 ? 'differs' : problem.kind;
     return { ...status, problem: { ...problem, kind }, differences, saved };
   } catch (error) {

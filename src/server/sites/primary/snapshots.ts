@@ -1,16 +1,16 @@
 /**
- * The identities and buckets of one site, as another one reads them.
+ * A snapshot is the identities and buckets of one site, as another one reads them.
  *
  * The leader is the mts site that numbers all changes of identities and buckets; the counter is the number of a change.
+ * A change's subject is the path of an identity, or names a bucket.
  */
 import { inSlices } from '../../../shared/base/index.js';
 import type { Document } from '../../iam/index.js';
 import { isLive } from '../buckets/identity.js';
 import type { SiteContext } from '../context.js';
-import type { MinioExport } from '../identities/minio-export.js';
 import { sharedAt, sharedIdentities, type IdentityListing } from '../identities/shared.js';
-import { readMessage, siteInfoSchema, snapshotSchema, type BucketInfo, type SiteInfo } from '../messages.js';
-import { metainfo } from '../metainfo.js';
+import { readMessage, snapshotSchema, type BucketInfo, type SiteInfo } from '../messages.js';
+import { ownInfo } from '../metainfo.js';
 import type { Peer } from '../peer.js';
 import type { SiteState } from '../state.js';
 import { bucketIn, type Run } from './standing.js';
@@ -29,6 +29,8 @@ export interface Snapshot {
 const liveBuckets = ({ Buckets }: SiteInfo): Map<string, BucketInfo> =>
   new Map([...Buckets].filter(([, bucket]) => isLive(bucket)));
 
+const identitiesAmong = (subjects?: readonly string[]) => subjects?.filter((one) => bucketIn(one) === undefined);
+
 /** The response to `peer/snapshot`. @param since the counter up to which the reader has all changes; -1 for none */
 export async function wireSnapshot(context: SiteContext, since: number): Promise<object> {
   const { standings, deploymentId } = context;
@@ -36,10 +38,7 @@ export async function wireSnapshot(context: SiteContext, since: number): Promise
   const { term, runs, copied, recent } = await standings.update((now) => now);
   const isPartial = term.leader === deploymentId && since >= 0 && since <= copied && copied - since <= recent.length;
   const subjects = isPartial ? [...new Set(recent.slice(recent.length - (copied - since)))] : undefined;
-  const { documents, unknown } = await ownIdentities(
-    context,
-    subjects?.filter((one) => bucketIn(one) === undefined),
-  );
+  const { documents, unknown } = await ownIdentities(context, identitiesAmong(subjects));
   return { term: term.id, runs, subjects, identities: [...documents], unknown: [...unknown.keys()] };
 }
 
@@ -59,17 +58,17 @@ async function ownIdentities({ changes }: SiteContext, paths?: readonly string[]
 }
 
 export async function ownSnapshot(context: SiteContext, state: SiteState): Promise<Snapshot> {
-  const info = readMessage(siteInfoSchema, JSON.stringify(await metainfo(context, state, { buckets: 'true' })));
+  const info = await ownInfo(context, state, { buckets: 'true' });
   return { identities: await ownIdentities(context), buckets: liveBuckets(info) };
 }
 
 /** Throws unless the read is complete. @param since only the leader can leave out the changes up to this counter */
-export async function peerSnapshot(peer: Peer, minio: MinioExport, since = -1): Promise<Snapshot> {
+export async function peerSnapshot({ minioExport }: SiteContext, peer: Peer, since = -1): Promise<Snapshot> {
   const { client, site } = peer;
   if (peer.product !== 'mts') {
     // Without `buckets`, MinIO responds with a cached listing that lacks the changes of the last 30 seconds.
     const info = await client.info(site, { buckets: 'true', policies: 'true' });
-    return { identities: await minio.read(peer, info.Policies), buckets: liveBuckets(info) };
+    return { identities: await minioExport.read(peer, info.Policies), buckets: liveBuckets(info) };
   }
   const options = { query: { since: String(since) }, timeoutMs: 300_000 };
   const { term, runs, subjects, ...sent } = readMessage(
@@ -78,7 +77,7 @@ export async function peerSnapshot(peer: Peer, minio: MinioExport, since = -1): 
   );
   const identities = {
     documents: new Map(sent.identities),
-    paths: subjects?.filter((one) => bucketIn(one) === undefined),
+    paths: identitiesAmong(subjects),
     unknown: new Map(sent.unknown.map((path) => [path, `site ${site.name} cannot read it`])),
     hasOrigins: true,
   };
