@@ -5,8 +5,8 @@ import { expect, it } from 'vitest';
 /** Allocates as requests do: objects survive for a while. Prints the largest size of the young generation, in MiB. */
 const WORK = `
   const v8 = await import('node:v8');
-  const { limitHeaps } = await import(process.argv[1]);
-  const end = process.argv[2] === 'limited' ? limitHeaps() : () => undefined;
+  const limits = await import(process.argv[1]);
+  const end = limits[process.argv[2]]?.() ?? (() => undefined);
   const kept = [];
   let largest = 0;
   for (const start = process.cpuUsage(); process.cpuUsage(start).user < 1_500_000; ) {
@@ -19,7 +19,7 @@ const WORK = `
   console.log(largest / 1024 / 1024);
 `;
 
-async function youngHeapMiB(how: 'limited' | 'free'): Promise<number> {
+async function youngHeapMiB(how: 'limitHeaps' | 'limitYoungGeneration' | 'none'): Promise<number> {
   const module = new URL('../../../src/shared/platform/heap-limits.ts', import.meta.url).href;
   const { stdout } = await promisify(execFile)(process.execPath, [
     '--import',
@@ -34,12 +34,11 @@ async function youngHeapMiB(how: 'limited' | 'free'): Promise<number> {
 }
 
 it(
-  'the heap limits keep the V8 young generation of a serving process at no more than half of its unrestricted size',
+  'the V8 young generation stops growing at 16 MiB in a command, and at 32 MiB in a server',
   { tags: ['soak', 'long'] },
   async () => {
-    const limited = await youngHeapMiB('limited');
-    const free = await youngHeapMiB('free');
-    expect(free).toBeGreaterThan(16);
-    expect(limited).toBeLessThanOrEqual(free / 2);
+    expect(await youngHeapMiB('none')).toBeGreaterThan(16);
+    expect(await youngHeapMiB('limitYoungGeneration')).toBeLessThanOrEqual(16);
+    expect(await youngHeapMiB('limitHeaps')).toBeLessThanOrEqual(32);
   },
 );

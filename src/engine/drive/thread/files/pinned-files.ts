@@ -23,9 +23,12 @@ export class PinnedFiles {
    * Keeps `paths` open while `remove` runs. Each path is a file or an empty directory, and `remove` must delete them
    * before its first `await`. Resolves when `remove` has ended and their space is free.
    */
-  async during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
-    const isNeeded = this.root.fileSystem.freesSynchronously === true;
-    const fds = isNeeded ? paths.flatMap((path) => this.#pin(path) ?? []) : [];
+  during(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
+    return this.root.fileSystem.freesSynchronously === true ? this.#pinning(paths, remove) : remove();
+  }
+
+  async #pinning(paths: readonly string[], remove: () => Promise<void>): Promise<void> {
+    const fds = paths.flatMap((path) => this.#pin(path) ?? []);
     const removed = (async () => remove())();
     await Promise.all([removed, ...fds.map((fd) => this.syncs.close(fd).finally(() => this.#unpin()))]);
   }

@@ -96,9 +96,9 @@ export class Syncs {
    */
   async withParents(directory: string): Promise<void> {
     const { fileSystem, path: root } = this.root;
+    if (fileSystem.isKnown) return this.folder(directory);
     const paths = [directory];
-    if (!fileSystem.isKnown)
-      for (let path = dirname(directory); path.length > root.length; path = dirname(path)) paths.push(path);
+    for (let path = dirname(directory); path.length > root.length; path = dirname(path)) paths.push(path);
     await Promise.all(paths.map((path) => this.folder(path)));
   }
 
