@@ -76,6 +76,13 @@ export interface VolumeInfo {
   readonly admitsOthers?: true;
 }
 
+export interface ListVolumesOptions {
+  /** Allows the drive to leave out everything but the names, which saves one `stat` for each volume. */
+  readonly namesOnly?: boolean;
+}
+
+export type ListedVolume = Pick<VolumeInfo, 'name'> & Partial<VolumeInfo>;
+
 /**
  * The change of one version of an object. `put` inserts the entry into the object's xl.meta, replacing the version with
  * the same id. `remove` deletes a version, and deletes the object too if that was its last version.
@@ -349,7 +356,7 @@ export interface Drive {
   makeVolume(volume: string): Promise<void>;
   statVolume(volume: string): Promise<VolumeInfo>;
   /** Directories in the drive's root that could be buckets; `.minio.sys` left out. */
-  listVolumes(): Promise<VolumeInfo[]>;
+  listVolumes(options?: ListVolumesOptions): Promise<ListedVolume[]>;
   /** Refuses a volume with anything in it (`volume-not-empty`; empty directories do not count) unless `force`. */
   deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void>;
 

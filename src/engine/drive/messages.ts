@@ -17,6 +17,8 @@ import type {
   StagedTransaction,
   StageResult,
   UploadFolders,
+  ListedVolume,
+  ListVolumesOptions,
   VolumeInfo,
   WalkRequest,
   ReadMetaOptions,
@@ -83,7 +85,7 @@ export interface Calls {
   info: { args: readonly []; result: DriveInfo };
   makeVolume: { args: readonly [volume: string]; result: void };
   statVolume: { args: readonly [volume: string]; result: VolumeInfo };
-  listVolumes: { args: readonly []; result: VolumeInfo[] };
+  listVolumes: { args: readonly [options: ListVolumesOptions]; result: ListedVolume[] };
   deleteVolume: { args: readonly [volume: string, force: boolean]; result: void };
   readFile: { args: readonly [volume: string, path: string]; result: Uint8Array };
   writeFile: { args: readonly [volume: string, path: string, bytes: BytesRef, isFormatting: boolean]; result: void };

@@ -167,7 +167,7 @@ export function createStore(options: StoreOptions): Store {
   const listings = listingsOf(context, settings, poolStates);
   const buckets = new Buckets({ context, settings });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
-  const listBuckets: Store['listBuckets'] = (wanted) => checked.checkAll(() => buckets.list(wanted));
+  const listBuckets: Store['listBuckets'] = () => checked.checkAll(() => buckets.list());
   const { cluster, onJob, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
   const node = cluster?.node ?? '';
   const activeThrottles = new Set<Throttle>();
@@ -210,6 +210,7 @@ export function createStore(options: StoreOptions): Store {
       );
     },
     listBuckets,
+    bucketNames: async () => (await checked.checkAll(() => buckets.names())).map(({ name }) => name),
     capacity: async (bucket) =>
       bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
     async bucketSettings(bucket) {

@@ -345,8 +345,9 @@ export interface ObjectStore {
       readonly documents?: BucketSettings['documents'];
     },
   ): Promise<void>;
-  /** With `skipsSettings`, a bucket has the creation time of its directory, which saves a read for each bucket. */
-  listBuckets(options?: { readonly skipsSettings?: boolean }): Promise<BucketInfo[]>;
+  listBuckets(): Promise<BucketInfo[]>;
+  /** Cheaper than `listBuckets`, which reads the settings of each bucket for its creation time. */
+  bucketNames(): Promise<string[]>;
   capacity(bucket: string): Promise<BucketCapacity>;
   /** Throws bucket-not-found. */
   bucketSettings(bucket: string): Promise<BucketSettings>;

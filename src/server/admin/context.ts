@@ -63,7 +63,7 @@ export interface AdminContext {
   readonly deployment: Deployment;
   readonly locker: Locker;
   readonly store: AccessStore &
-    Pick<ObjectStore, 'list' | 'makeBucket' | 'listBuckets' | 'bucketSettings' | 'updateBucket'>;
+    Pick<ObjectStore, 'list' | 'makeBucket' | 'listBuckets' | 'bucketNames' | 'bucketSettings' | 'updateBucket'>;
   readonly kms: Kms | undefined;
   /** The targets that bucket notification rules may use. */
   readonly events: Pick<EventDispatcher, 'targets'>;

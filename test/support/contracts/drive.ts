@@ -74,6 +74,7 @@ export function describeDrive(name: string, make: () => Promise<DriveUnderTest>)
         await drive.makeVolume('another');
         await refusal(drive.makeVolume('bucket'), 'volume-exists');
         expect((await drive.listVolumes()).map((volume) => volume.name)).toEqual(['another', 'bucket']);
+        expect(await drive.listVolumes({ namesOnly: true })).toEqual([{ name: 'another' }, { name: 'bucket' }]);
         expect((await drive.statVolume('bucket')).createdMs).toBeGreaterThan(Date.now() - 60_000);
         await refusal(drive.statVolume('nowhere'), 'volume-not-found');
       });

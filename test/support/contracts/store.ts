@@ -64,6 +64,7 @@ export function describeReads(name: string, make: () => Promise<StoreUnderTest>)
 
     it('finds its buckets, and reports any other as missing', async () => {
       expect((await store.listBuckets()).map((bucket) => bucket.name)).toEqual([BUCKET]);
+      expect(await store.bucketNames()).toEqual([BUCKET]);
       expect(await store.bucketSettings(BUCKET)).toMatchObject({ versioning: 'unversioned', objectLockEnabled: false });
       const questions = [
         store.bucketSettings('nowhere'),

@@ -15,6 +15,8 @@ import type {
   StagedTransaction,
   StageResult,
   VersionChange,
+  ListedVolume,
+  ListVolumesOptions,
   VolumeInfo,
   WalkEntry,
   WalkOptions,
@@ -149,8 +151,8 @@ export class FaultyDrive implements Drive {
   statVolume(volume: string): Promise<VolumeInfo> {
     return this.#do('statVolume', () => this.inner.statVolume(volume));
   }
-  listVolumes(): Promise<VolumeInfo[]> {
-    return this.#do('listVolumes', () => this.inner.listVolumes());
+  listVolumes(options?: ListVolumesOptions): Promise<ListedVolume[]> {
+    return this.#do('listVolumes', () => this.inner.listVolumes(options));
   }
   deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void> {
     return this.#do('deleteVolume', () => this.inner.deleteVolume(volume, options));

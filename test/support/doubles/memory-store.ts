@@ -85,6 +85,10 @@ export class MemoryStore implements store.ObjectStore {
     });
   }
 
+  async bucketNames(): Promise<string[]> {
+    return (await this.listBuckets()).map(({ name }) => name);
+  }
+
   listBuckets(): Promise<store.BucketInfo[]> {
     return attempt(() => [...this.buckets].map(([name, { createdMs }]) => ({ name, createdMs })));
   }

@@ -20,7 +20,7 @@ export const fastPause: Schedule = (callback, delayMs) => {
 export function healingOf(testSet: TestSet): StoreHealing {
   const listBuckets = async (): Promise<{ name: string; createdMs: number }[]> => {
     const volumes = await testSet.drives.find((_, slot) => testSet.faulty[slot]!.state === 'online')!.listVolumes();
-    return volumes.filter(({ name }) => isBucketName(name));
+    return volumes.flatMap(({ name, createdMs = 0 }) => (isBucketName(name) ? { name, createdMs } : []));
   };
   // Discard every document that the healing service stores.
   const files = new Map<string, Uint8Array>();

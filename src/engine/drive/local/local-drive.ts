@@ -27,6 +27,8 @@ import type {
   StageResult,
   UploadFolders,
   VersionChange,
+  ListedVolume,
+  ListVolumesOptions,
   VolumeInfo,
   WalkEntry,
   WalkOptions,
@@ -216,8 +218,8 @@ export class LocalDrive implements Drive {
     return this.#link.call('statVolume', [volume]);
   }
 
-  listVolumes(): Promise<VolumeInfo[]> {
-    return this.#link.call('listVolumes', []);
+  listVolumes(options: ListVolumesOptions = {}): Promise<ListedVolume[]> {
+    return this.#link.call('listVolumes', [options]);
   }
 
   deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void> {

@@ -25,6 +25,8 @@ import type {
   StagedTransaction,
   UploadFolders,
   VersionChange,
+  ListedVolume,
+  ListVolumesOptions,
   VolumeInfo,
   WalkEntry,
   WalkOptions,
@@ -126,8 +128,8 @@ export class RemoteDrive implements Drive {
     return this.#plain('statVolume', volume);
   }
 
-  listVolumes(): Promise<VolumeInfo[]> {
-    return this.#plain('listVolumes');
+  listVolumes(options: ListVolumesOptions = {}): Promise<ListedVolume[]> {
+    return this.#plain('listVolumes', options);
   }
 
   deleteVolume(volume: string, options: { readonly force: boolean }): Promise<void> {

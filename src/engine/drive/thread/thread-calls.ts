@@ -235,7 +235,7 @@ export class ThreadCalls {
       case 'statVolume':
         return this.#volumes.stat(...args);
       case 'listVolumes':
-        return this.#volumes.list();
+        return this.#volumes.list(...args);
       case 'deleteVolume':
         return this.#volumes.delete(...args);
       case 'attach':

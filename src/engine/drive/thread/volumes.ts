@@ -16,7 +16,13 @@ import { basename, dirname } from 'node:path';
 import { StorageError, shortageOf } from '../../../shared/base/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import { admitsOthers, DRIVE_DIRECTORY_MODE, bytesOfFileSystem, renameSync } from '../../../shared/platform/index.js';
-import { LIVENESS_PROBE_PATH, type DriveInfo, type VolumeInfo } from '../drive.js';
+import {
+  LIVENESS_PROBE_PATH,
+  type DriveInfo,
+  type ListedVolume,
+  type ListVolumesOptions,
+  type VolumeInfo,
+} from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import type { PackedFiles } from '../messages.js';
 import { entriesIn, hasEntry } from './files/entries.js';
@@ -116,14 +122,14 @@ export class Volumes {
     });
   }
 
-  list(): VolumeInfo[] {
+  list({ namesOnly = false }: ListVolumesOptions): ListedVolume[] {
     const { root } = this;
     root.check();
     const found = root.inVolume(SYSTEM_VOLUME, 'list volumes', () => [...entriesIn(root.path)]);
     const names = found
       .filter((entry) => entry.isDirectory() && entry.name !== SYSTEM_VOLUME && BUCKET_LIKE.test(entry.name))
       .map((entry) => entry.name);
-    return names.sort().map((name) => this.#infoOf(name));
+    return names.sort().map((name) => (namesOnly ? { name } : this.#infoOf(name)));
   }
 
   async delete(volume: string, force: boolean): Promise<void> {

@@ -6,7 +6,7 @@
 import { checkNewBucketName, isBucketName, type BucketSettings } from '../../../shared/bucket/index.js';
 import { getOrInsert, isStorageError, mapParallel, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { unshared, allSets, halfOf, majorityOf, type ErasureSet, type Held } from '../../cluster/index.js';
-import type { Drive, VolumeInfo } from '../../drive/index.js';
+import type { Drive, ListedVolume, ListVolumesOptions, VolumeInfo } from '../../drive/index.js';
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
 import {
   withLock,
@@ -138,20 +138,36 @@ export class Buckets {
   }
 
   /**
-   * The buckets, sorted by name. A directory that only a few drives have is a leftover and is not listed. If a bucket's
-   * settings have no read quorum, the bucket is still listed, with the creation time of its directory. Throws
-   * read-quorum.
+   * The buckets, sorted by name. If a bucket's settings have no read quorum, the bucket is still listed, with the
+   * creation time of its directory. Throws read-quorum.
    */
-  async list({ skipsSettings = false } = {}): Promise<BucketInfo[]> {
+  async list(): Promise<BucketInfo[]> {
     const { settings } = this.options;
-    const found = new Map<string, VolumeInfo>();
-    const uncertain = new Map<string, VolumeInfo>();
+    let directories: Promise<Map<string, ListedVolume>> | undefined;
+    return mapParallel(await this.names(), SETTINGS_AT_ONCE, async ({ name }) => {
+      const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
+      if (recordedMs > 0) return { name, createdMs: recordedMs };
+      // A bucket that was created with mkdir has no recorded time.
+      return { name, createdMs: (await (directories ??= this.#directories({}))).get(name)?.createdMs ?? 0 };
+    });
+  }
+
+  /** Like `list`, without the creation times. Throws read-quorum. */
+  async names(): Promise<Pick<BucketInfo, 'name'>[]> {
+    return [...(await this.#directories({ namesOnly: true })).keys()].sort().map((name) => ({ name }));
+  }
+
+  /** The directories of the buckets, by name. One that only a few drives have is a leftover, and is left out. */
+  async #directories(wanted: ListVolumesOptions): Promise<Map<string, ListedVolume>> {
+    const { settings } = this.options;
+    const found = new Map<string, ListedVolume>();
+    const uncertain = new Map<string, ListedVolume>();
     for (const set of await this.#sets()) {
-      const outcomes = await onMostDrives(set, (drive) => drive.listVolumes());
+      const outcomes = await onMostDrives(set, (drive) => drive.listVolumes(wanted));
       const responded = outcomes.flatMap(({ drive, value }) => (drive && value ? [drive] : []));
       if (responded.length < halfOf(set.size))
         throw quorumError('read-quorum', 'Listing buckets', undefined, set, outcomes);
-      const holders = new Map<string, { readonly volume: VolumeInfo; readonly drives: Drive[] }>();
+      const holders = new Map<string, { readonly volume: ListedVolume; readonly drives: Drive[] }>();
       for (const { value = [], drive } of outcomes) {
         for (const volume of value)
           if (drive !== undefined && isBucketName(volume.name))
@@ -167,15 +183,7 @@ export class Buckets {
     for (const [name, volume] of uncertain)
       if (!found.has(name) && (await orUndefined(settings.exists(name), 'read-quorum')) !== false)
         found.set(name, volume);
-    const all = [...found.values()]
-      .map(({ name, createdMs }): BucketInfo => ({ name, createdMs }))
-      .sort((a, b) => (a.name < b.name ? -1 : 1));
-    if (skipsSettings) return all;
-    return mapParallel(all, SETTINGS_AT_ONCE, async ({ name, createdMs }) => {
-      // A bucket that was created with mkdir has no recorded time.
-      const recordedMs = (await orUndefined(settings.read(name), 'read-quorum'))?.createdMs ?? 0;
-      return { name, createdMs: recordedMs > 0 ? recordedMs : createdMs };
-    });
+    return found;
   }
 
   /** Throws bucket-not-found if half of each set's drives report it missing, read-quorum if too few respond. */

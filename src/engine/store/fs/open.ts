@@ -50,6 +50,7 @@ export function openFsStore(root: string, reason: string): Store {
     readHistory: () => Promise.resolve(fs),
     configuredTiers: () => Promise.resolve(new Map()),
     listBuckets: () => fs.listBuckets(),
+    bucketNames: async () => (await fs.listBuckets()).map(({ name }) => name),
     // No space is available, because the store is read-only. The used bytes are those of the whole file system, because
     // no scanner counts the objects.
     async capacity() {

@@ -67,6 +67,6 @@ export async function missingDirectories(
 
 /** By slot; undefined for a drive that does not respond. */
 async function volumesOf(set: ErasureSet): Promise<(Set<string> | undefined)[]> {
-  const lists = await onEachDrive(set, (drive) => drive.listVolumes());
+  const lists = await onEachDrive(set, (drive) => drive.listVolumes({ namesOnly: true }));
   return lists.map(({ value }) => value && new Set(value.map(({ name }) => name)));
 }

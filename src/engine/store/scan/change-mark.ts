@@ -20,7 +20,7 @@ export async function changeMark(deployment: Deployment, changes: () => number):
   const states = drives.map((drive) => drive.endpoint).join();
   const volumes = await Promise.all(drives.map((drive) => outcomeOf(drive.listVolumes())));
   const directories = volumes
-    .map((list) => (list.ok ? Math.max(0, ...list.value.map(({ modifiedMs = 0 }) => modifiedMs)) : ''))
+    .map((list) => (list.ok ? list.value.reduce((newest, { modifiedMs = 0 }) => Math.max(newest, modifiedMs), 0) : ''))
     .join();
   if (isSingleNode(deployment)) return `${changes()} ${states} ${directories}`;
   const infos = await Promise.all(drives.map((drive) => outcomeOf(drive.info())));

@@ -35,7 +35,7 @@ export async function describeCluster(
   const [reports, buckets, kmsStatus, warnings = [], replication, { first, ...losses }, moves, primarySite] =
     await Promise.all([
       nodes,
-      ifReadable(context.store.listBuckets({ skipsSettings: true })),
+      ifReadable(context.store.bucketNames()),
       kmsServers(context),
       ifReadable(context.sites.warnings()),
       context.replication.status().then(({ targets }) => replicationLags(targets)),
@@ -48,7 +48,7 @@ export async function describeCluster(
   // Usage is unknown, not zero, if the last scan cycle ended before any of the current buckets existed.
   const isCounted =
     counted.lastUpdateMs !== undefined &&
-    (buckets === undefined || buckets.length === 0 || buckets.some(({ name }) => counted.buckets.has(name)));
+    (buckets === undefined || buckets.length === 0 || buckets.some((name) => counted.buckets.has(name)));
   const uncounted = !isCounted && { error: 'object usage has not been calculated yet' };
   const drives = reports.flatMap((report) => report.drives);
   const inUse = context.pools.inUse?.() ?? context.deployment;

@@ -62,9 +62,9 @@ function scrapeOf(context: AdminContext, isLocal: boolean, bucket?: string): Scr
     ),
     // Ignore a failed listing. Without a quorum, the scrape must still report the state of the drives.
     buckets: once(async () =>
-      (await context.store.listBuckets({ skipsSettings: true }).catch(() => undefined))
-        ?.map(({ name }) => name)
-        .filter((name) => bucket === undefined || name === bucket),
+      (await context.store.bucketNames().catch(() => undefined))?.filter(
+        (name) => bucket === undefined || name === bucket,
+      ),
     ),
   };
 }
