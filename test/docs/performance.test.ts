@@ -41,7 +41,9 @@ it('the chart shows the ratios of the table', async () => {
   await expect(chart.join('\n')).toMatchFileSnapshot(join(root, 'docs/images/performance.svg'));
 });
 
-it('the README quotes the worst ratio of the performance tables, for the server and for the CLI', () => {
+it('the README quotes the worst ratio of the performance tables, for the server, bulk jobs and the CLI', () => {
+  const bulkRatios = [...read('docs/performance.md').matchAll(/ = ([\d.]+) \|/g)].map(([, ratio]) => Number(ratio));
+  expect(read('README.md')).toContain(`at worst ${Math.min(...bulkRatios)},`);
   expect(read('README.md')).toContain(Math.min(...server.map(({ ratio }) => ratio)).toFixed(2));
   expect(read('README.md')).toContain(
     `${Math.max(...ratiosOf('How fast is the CLI?').map(({ ratio }) => ratio)).toFixed(1)} times`,

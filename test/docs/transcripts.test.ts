@@ -39,7 +39,12 @@ it('the cluster of the tutorial keeps serving while a node is down, and rebuilds
 it('the README has a current transcript', async () => {
   await using shell = new Shell();
   await shell.run(startNamedCluster(3, 2));
-  await shell.follow('README.md', { before: ['kill ${pid[3]}; wait ${pid[3]}'] });
+  const corruptOneDisk = `mkdir photos; for n in {1..8}; do head -c 1M /dev/urandom > photos/$n.jpg; done
+    mts mb prod/photos; mts mirror photos prod/photos
+    for part in /mnt/store3/disk2/photos/*/*/part.1; do echo rot | dd of=$part bs=1 seek=99 conv=notrunc; done
+    mts heal -r --scan deep prod
+    until mts cluster events --kind problem prod | grep '8 corrupt'; do sleep 1; done`;
+  await shell.follow('README.md', { before: [corruptOneDisk] });
 });
 
 it('the cluster of the tutorial recovers from the loss of a node', async () => {
