@@ -1,6 +1,6 @@
 # Three nodes with two drives each behind nginx. See docs/guides/deployment.md.
 x-node: &node
-  image: mts:latest
+  # Each node gets an image name of its own, because concurrent builds of one name can fail. They share all layers.
   build:
     context: ..
     dockerfile: deploy/Dockerfile

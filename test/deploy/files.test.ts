@@ -5,6 +5,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { parse } from 'yaml';
 
 import { findServiceFile } from '../../src/shared/service/index.js';
 import { splitWords } from '../../src/server/main/settings/index.js';
@@ -49,6 +50,10 @@ describe('the systemd unit', () => {
     expect(seconds).toBeGreaterThanOrEqual(30);
   });
 
+  it("leaves other users' processes visible, so that the server can refuse the drives of a running MinIO", () => {
+    expect(readFileSync(unit, 'utf8')).not.toMatch(/^(?:ProtectProc|PrivatePIDs)=/m);
+  });
+
   it('has settings that the server and format rebuild read', async () => {
     const settings = readFileSync(deploy('mts.default'), 'utf8');
     const volumes = ['http://node{1...3}:9000/mnt/drive{1...2}'];
@@ -62,6 +67,14 @@ describe('the systemd unit', () => {
 describe('the container files', () => {
   it('the Dockerfile has nothing that hadolint warns of', () => {
     expectNoComplaint(join(root, 'node_modules/.cache/test-python/bin/hadolint'), deploy('Dockerfile'));
+  });
+
+  it('no two services of the compose file build an image of the same name', () => {
+    const { services } = parse(readFileSync(deploy('compose.yaml'), 'utf8'), { merge: true }) as {
+      readonly services: Record<string, { readonly image?: string; readonly build?: object }>;
+    };
+    const built = Object.entries(services).flatMap(([name, { image = name, build }]) => (build ? image : []));
+    expect(new Set(built).size).toBe(3);
   });
 
   it('the compose file conforms to the schema and rules of the Compose specification', () => {

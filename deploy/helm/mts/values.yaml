@@ -65,7 +65,8 @@ podDisruptionBudget:
 
 # How long a pod that is replaced or evicted keeps running while the other nodes cannot serve without it. 0: no wait.
 maintenanceWaitSeconds: 86400
-# The least time between a node's return and the replacement of the next one.
+# An additional pause between a node's return and the replacement of the next one. Some Kubernetes versions ignore it for
+# pods that start in parallel, as these do (kubernetes/kubernetes#119234).
 minReadySeconds: 60
 
 # Needs the Prometheus Operator.
