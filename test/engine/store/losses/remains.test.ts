@@ -105,23 +105,36 @@ it('the list of lost versions keeps the losses of a bucket whose directories are
   expect([await listedWithout('data'), await listedWithout('.minio.sys/buckets/data')]).toEqual([1, 0]);
 });
 
+const NO_TIER_TARGETS: Omit<Tiers, 'read'> = {
+  configured: () => Promise.resolve(new Map()),
+  target: () => Promise.reject(new StorageError('tier-away', 'the tier is offline')),
+};
+
+/** Stores the object `key`, and marks it as transitioned to the tier COLD. `more` is further internal metadata. */
+async function putOnTier(
+  scene: Awaited<ReturnType<typeof lossScene>>,
+  bytes: Uint8Array,
+  more: Record<string, string> = {},
+): Promise<void> {
+  await scene.put('key', bytes);
+  const tier = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': 'key', ...more };
+  const metaSys = new Map(
+    Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]),
+  );
+  const onTier = { ...(await scene.store.stat('data', 'key', {})), metaSys };
+  await scene.store.importVersion(exportVersion(scene.store, 'data', onTier), { inPlace: () => onTier });
+}
+
 it('the store lists data that is missing from a tier until it is back, and nothing while the tier is offline', async () => {
   let failure: StorageError | undefined = new StorageError('tier-away', 'the tier is offline');
   const tiers: Tiers = {
     async *read() {
       yield await (failure === undefined ? Promise.resolve(new Uint8Array(1)) : Promise.reject(failure));
     },
-    configured: () => Promise.resolve(new Map()),
-    target: () => Promise.reject(new StorageError('tier-away', 'the tier is offline')),
+    ...NO_TIER_TARGETS,
   };
   await using scene = await lossScene('unversioned', tiers);
-  await scene.put('key', content(10));
-  const tier = { 'transition-status': 'complete', 'transition-tier': 'COLD', 'transitioned-object': 'key' };
-  const metaSys = new Map(
-    Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)]),
-  );
-  const onTier = { ...(await scene.store.stat('data', 'key', {})), metaSys };
-  await scene.store.importVersion(exportVersion(scene.store, 'data', onTier), { inPlace: () => onTier });
+  await putOnTier(scene, content(10));
   const deepHeal = async (): Promise<unknown> => [
     (await scene.heal({ scan: 'deep', remove: true })).at(-1)?.outcome,
     (await scene.listed()).length,
@@ -141,6 +154,25 @@ it('the store lists data that is missing from a tier until it is back, and nothi
   expect(await scene.listed()).toEqual([]);
 });
 
+it('a deep heal lists a tiered version without a checksum as lost if its remote data lacks the last byte', async () => {
+  const intact = content(10);
+  let remote = intact;
+  const tiers: Tiers = {
+    async *read(_, { start, length }) {
+      if (start + length > remote.length) throw new StorageError('tier-data-lost', 'the data is truncated');
+      yield await Promise.resolve(remote.subarray(start, start + length));
+    },
+    ...NO_TIER_TARGETS,
+  };
+  await using scene = await lossScene('unversioned', tiers);
+  await putOnTier(scene, intact);
+  await scene.heal({ scan: 'deep' });
+  expect(await scene.listed()).toEqual([]);
+  remote = intact.subarray(0, -1);
+  await scene.heal({ scan: 'deep' });
+  expect(await scene.listed()).toMatchObject([{ key: 'key', reason: 'the data is truncated' }]);
+});
+
 it.each([
   ['a deep heal', 10],
   ['a read', 2 * 1024 ** 2],
@@ -152,24 +184,12 @@ it.each([
       downloaded += length;
       yield await Promise.resolve(remote.subarray(start, start + length));
     },
-    configured: () => Promise.resolve(new Map()),
-    target: () => Promise.reject(new StorageError('tier-away', 'the tier is offline')),
+    ...NO_TIER_TARGETS,
   };
   await using scene = await lossScene('unversioned', tiers);
-  await scene.put('key', intact);
   const crc = createCrc('crc32');
   crc.update(intact);
-  const tier = {
-    'transition-status': 'complete',
-    'transition-tier': 'COLD',
-    'transitioned-object': 'key',
-  };
-  const metaSys = new Map([
-    ...Object.entries(tier).map(([name, value]) => [`x-minio-internal-${name}`, Buffer.from(value)] as const),
-    ['x-minio-internal-transition-crc32', Buffer.from(`${Buffer.from(crc.finish()).toString('hex')} key`)],
-  ]);
-  const onTier = { ...(await scene.store.stat('data', 'key', {})), metaSys };
-  await scene.store.importVersion(exportVersion(scene.store, 'data', onTier), { inPlace: () => onTier });
+  await putOnTier(scene, intact, { 'transition-crc32': `${Buffer.from(crc.finish()).toString('hex')} key` });
   if (finder === 'a read') {
     await scene.heal({ scan: 'deep' });
     expect(downloaded).toBe(1);
