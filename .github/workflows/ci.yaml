@@ -51,6 +51,8 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
+          # The upgrade test builds the preceding release from the history.
+          fetch-depth: 0
       - if: matrix.tools
         uses: actions/setup-go@v5
         with:

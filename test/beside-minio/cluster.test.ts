@@ -116,7 +116,7 @@ it(
 
     const versions = await versionsOf(m1);
     await Promise.all(cluster.nodes.map((node) => node.stop()));
-    for (const node of cluster.nodes) node.launch({ minio: MINIO });
+    for (const node of cluster.nodes) node.launch({ program: MINIO });
     for (const node of cluster.nodes) await node.seesOthers(120_000);
     // For some seconds, MinIO's heal reports drives as offline that it already reads and writes.
     const items = await until(() => {

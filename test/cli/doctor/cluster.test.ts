@@ -57,7 +57,7 @@ it(
 
     await last.kill();
     const jump = join(cluster.root, 'jump');
-    last.launch({ minio: otherRelease(join(cluster.root, 'release')), env: clockJumpingWith(jump) });
+    last.launch({ program: otherRelease(join(cluster.root, 'release')), env: clockJumpingWith(jump) });
     await last.ready(START_MS);
     await expect
       .poll(findings, WAIT)

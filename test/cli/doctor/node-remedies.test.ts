@@ -98,7 +98,7 @@ it('the remedy of the versions check names each node of a rolling upgrade in tur
   const release = otherRelease(folder);
   const upgrade = async (node: TestNode): Promise<void> => {
     await node.stop();
-    node.launch({ minio: release });
+    node.launch({ program: release });
     await node.ready(START_MS);
   };
   await upgrade(last);

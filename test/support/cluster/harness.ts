@@ -179,14 +179,15 @@ export class TestNode {
       readonly args?: readonly string[];
       readonly env?: Readonly<Record<string, string>>;
       readonly before?: readonly string[];
-      readonly minio?: string;
+      /** The path of another server to run, such as MinIO or an earlier release of mts. */
+      readonly program?: string;
       /** With TLS: a certificate directory for this node alone. */
       readonly certificates?: string;
     } = {},
   ): void {
     const { isTls } = this.cluster.options;
-    const minio = more.minio ?? this.cluster.options.minio;
-    const program = minio === undefined ? MTS_COMMAND : [minio];
+    const other = more.program ?? this.cluster.options.minio;
+    const program = other === undefined ? MTS_COMMAND : [other];
     const words = [
       ...this.cluster.hosts.on(this.machine),
       ...(more.before ?? []),
@@ -205,7 +206,7 @@ export class TestNode {
         MINIO_CI_CD: '1',
         // Every machine with four cores has request workers, and they change the path of each request.
         MTS_REQUEST_WORKERS: '2',
-        ...(minio !== undefined && NO_MINIO_CONSOLE),
+        ...(other !== undefined && NO_MINIO_CONSOLE),
         ...(this.cluster.options.setsClocks === true && { NODE_OPTIONS: clockOption(this.#clockFile) }),
         ...this.cluster.options.env,
         ...more.env,
