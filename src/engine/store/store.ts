@@ -167,7 +167,7 @@ export function createStore(options: StoreOptions): Store {
   const listings = listingsOf(context, settings, poolStates);
   const buckets = new Buckets({ context, settings });
   const checked = new RecentlyChecked((bucket) => buckets.check(bucket), clock);
-  const listBuckets: Store['listBuckets'] = () => checked.checkAll(() => buckets.list());
+  const bucketLists = bucketListsOf(buckets, checked);
   const { cluster, onJob, isBusy = () => activity.isBusy, speeds = () => DEFAULT_SPEEDS } = options;
   const node = cluster?.node ?? '';
   const activeThrottles = new Set<Throttle>();
@@ -185,7 +185,7 @@ export function createStore(options: StoreOptions): Store {
     context,
     notices,
     replacedCopies: options.isIsolated === true ? undefined : new ReplacedCopies(context, endReads, schedule),
-    listBuckets,
+    listBuckets: bucketLists.listBuckets,
     schedule,
     objects,
     activity,
@@ -209,8 +209,7 @@ export function createStore(options: StoreOptions): Store {
         followers,
       );
     },
-    listBuckets,
-    bucketNames: async () => (await checked.checkAll(() => buckets.names())).map(({ name }) => name),
+    ...bucketLists,
     capacity: async (bucket) =>
       bucketCapacity({ deployment: inUse(context), objects }, bucket, await settings.read(bucket)),
     async bucketSettings(bucket) {
@@ -243,7 +242,7 @@ export function createStore(options: StoreOptions): Store {
     rememberPools: () => rememberPools(context),
     healing,
     jobs,
-    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, healing, listBuckets }),
+    pools: openPools(poolStates, { ...options, ...context, jobs, schedule, healing, ...bucketLists }),
     records: versionRecords(context),
     quotas,
     addScanHook: (hook) => void hooks.push(hook),
@@ -361,4 +360,12 @@ function contextOf(options: StoreOptions, notices: HealNotices, poolStates: Pool
  */
 function mayHideKeys({ versioning, documents }: BucketSettings): boolean {
   return versioning !== 'unversioned' || Buffer.from(documents.get('LifecycleConfigXML') ?? []).includes('Transition>');
+}
+
+/** Each listing also counts as a recent check that its buckets exist. */
+function bucketListsOf(buckets: Buckets, checked: RecentlyChecked) {
+  return {
+    listBuckets: () => checked.checkAll(() => buckets.list()),
+    bucketNames: async () => (await checked.checkAll(() => buckets.names())).map(({ name }) => name),
+  } satisfies Pick<Store, 'listBuckets' | 'bucketNames'>;
 }
