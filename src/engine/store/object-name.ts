@@ -32,6 +32,7 @@ export function checkObjectName(bucket: string, key: string): void {
   }
   const problem = fileNameProblem(key);
   if (problem !== undefined) invalid(problem);
-  // Windows reports a path below a file as missing, so the drives would not notice the conflict.
+  // The key `a/xl.meta/b` conflicts with the metadata file of the object `a`. Windows reports a path below a file as
+  // missing, so the drives would not notice that.
   if (IS_WINDOWS && /\/xl\.meta(?:\/|$)/i.test(path)) invalid('on Windows, the path segment "xl.meta" is reserved');
 }

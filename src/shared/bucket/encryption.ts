@@ -31,7 +31,7 @@ const SCHEMA: XmlSchema = {
   },
 };
 
-/** Throws document-malformed for a document that MinIO would reject, and document-unserved if it blocks SSE-C. */
+/** Throws document-malformed for an invalid document, and document-unserved for a new one that blocks SSE-C. */
 export function parseEncryption(bytes: Uint8Array, source: DocumentSource = 'new'): DefaultEncryption {
   const rules = parseDocument(bytes, SCHEMA, source).children.filter(({ name }) => name === 'Rule');
   const [rule] = rules;

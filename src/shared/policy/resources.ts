@@ -15,7 +15,7 @@ export function parseResource(text: string): Resource {
   const resource: Resource | undefined = text.startsWith('*')
     ? // MinIO stores `*` as `**`.
       { kind: 'any', pattern: text === '*' ? text : text.slice(1) }
-    : // An ARN without a name matches nothing.
+    : // An ARN without a name becomes a literal pattern, which no bucket or key can equal.
       text === S3
       ? { kind: 'any', pattern: text }
       : text.startsWith(S3)

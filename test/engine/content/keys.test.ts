@@ -79,7 +79,7 @@ describe('the key of an object that a MinIO server encrypted', () => {
 });
 
 describe('the KMS key', () => {
-  it('seals keys in a format that releases before May 2024 read', async () => {
+  it('seals keys in a format that MinIO releases before May 2024 read', async () => {
     const { plain, sealed } = await kms.newDataKey({ b: 'b/k' });
     expect(JSON.parse(Buffer.from(sealed).toString())).toMatchObject({ aead: 'AES-256-GCM-HMAC-SHA-256' });
     expect(Buffer.from(await kms.openDataKey('fixture-key', sealed, { b: 'b/k' }))).toEqual(Buffer.from(plain));

@@ -96,7 +96,7 @@ it('a process fails a change that cannot be written to the change log', async ()
 });
 
 it.each(['{"version":2}', 'not JSON'])(
-  'caches converge without overwriting a change log with the invalid content %s',
+  'caches converge and leave alone a change log that has the invalid content %s',
   async (text) => {
     const drives = new Drives();
     drives.files.set(LOG, Buffer.from(text));

@@ -149,8 +149,9 @@ async function refuseUnlessEmpty({ path, failure }: FormatObservation): Promise<
 }
 
 /**
- * Throws a UsageError if an empty directory may be a mount point whose disk is not mounted. That is suspected if it is
- * not a mount point, although the node's other drives are or the peers' drives have their own file systems.
+ * Throws a UsageError if an empty directory may be a mount point whose disk is not mounted. That is suspected if the
+ * node's other drives are mount points, or if the peers' drives have file systems of their own. If nothing is known
+ * about the peers, it is suspected for a directory on the root file system.
  */
 async function refuseUnmounted(
   lost: readonly OwnDrive[],

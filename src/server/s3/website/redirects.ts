@@ -1,4 +1,7 @@
-/** The redirects of a website. Text from the request is always encoded, so it cannot change the host of a location. */
+/**
+ * The redirects of a website. A location has the host that its rule names, or else the request's own host. The request's
+ * key and query are encoded, so a key such as `/evil.example` cannot redirect to another host.
+ */
 import type { RoutingRule } from '../../../shared/bucket/index.js';
 import { clientOf } from '../../../shared/net/index.js';
 import type { S3Response } from '../handler.js';
