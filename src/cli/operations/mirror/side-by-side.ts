@@ -60,8 +60,9 @@ export async function* sideBySide(
   for await (const [name, from, to, nextName] of mergeByName(source, target)) {
     if (name.endsWith('/') && from?.obstacle !== undefined) sourceObstacle = from;
     if (name.endsWith('/') && to?.obstacle !== undefined) targetObstacle = to;
-    // A local directory needs no counterpart if the other side has an entry below it.
-    if (nextName?.startsWith(name) === true && isDirectory(from ?? to)) continue;
+    // A local directory needs no counterpart if the other side has an entry below it. An empty one of the source is
+    // still paired, because the target's entries below it may be about to be removed.
+    if (nextName?.startsWith(name) === true && isDirectory(from ?? to) && from?.isImplied !== false) continue;
     yield {
       source: from ?? ifAbove(sourceObstacle, name),
       target: to ?? ifAbove(targetObstacle, name),

@@ -499,3 +499,9 @@ it('mirror keeps the copy of a file that reappears in the source after its direc
   beforeEntering('z/', () => scene.add('s/a/f=returned'));
   expect(await mirror(scene, 's t', BOTH)).toBe('-t/z/gone');
 });
+
+it('a mirror that removes the last object of a directory stores the emptied directory in the same run', async () => {
+  const scene = new Scene('s/a s/emptied/ x/b/a x/b/emptied/file');
+  expect(await mirror(scene, 's x/b', BOTH)).toBe('+x/b/emptied/ -x/b/emptied/file');
+  expect(await mirror(scene, 's x/b', BOTH)).toBe('');
+});
