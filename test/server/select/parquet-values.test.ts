@@ -24,21 +24,27 @@ function thrift(value: Thrift): Buffer {
   return Buffer.concat([...fields, Buffer.of(0)]);
 }
 
-/** One row with the field `a`, whose leaves are required byte arrays. */
+const [BYTE_ARRAY, FIXED_LEN_BYTE_ARRAY] = [6, 7];
+
+/** One row with the field `a`, whose leaves are required byte arrays, all of fixed or all of variable length. */
 function parquet(elements: Struct[], leaves: Record<string, Buffer>, footerFields: Struct = {}): Buffer {
+  const type = elements.at(-1)![1]!;
   let body = Buffer.from('PAR1');
   const columns = Object.entries(leaves).map(([path, value]) => {
-    const header = thrift({ 1: 0, 2: value.length + 4, 3: value.length + 4, 5: { 1: 1, 2: 0, 3: 3, 4: 3 } });
-    const [start, size] = [BigInt(body.length), BigInt(header.length + 4 + value.length)];
-    body = Buffer.concat([body, header, uint32(value.length), value]);
-    return { 2: start, 3: { 1: 6, 2: [0], 3: path.split('.'), 4: 0, 5: 1n, 6: size, 7: size, 9: start } };
+    const page = type === BYTE_ARRAY ? Buffer.concat([uint32(value.length), value]) : value;
+    const header = thrift({ 1: 0, 2: page.length, 3: page.length, 5: { 1: 1, 2: 0, 3: 3, 4: 3 } });
+    const [start, size] = [BigInt(body.length), BigInt(header.length + page.length)];
+    body = Buffer.concat([body, header, page]);
+    return { 2: start, 3: { 1: type, 2: [0], 3: path.split('.'), 4: 0, 5: 1n, 6: size, 7: size, 9: start } };
   });
   const schema = [{ 4: 'root', 5: 1 }, ...elements];
   const footer = thrift({ 1: 1, 2: schema, 3: 1n, 4: [{ 1: columns, 2: 1n, 3: 1n }], ...footerFields });
   return Buffer.concat([body, footer, uint32(footer.length), Buffer.from('PAR1')]);
 }
 
-const leaf = (name: string): Struct => ({ 1: 6, 3: 0, 4: name });
+const leaf = (name: string): Struct => ({ 1: BYTE_ARRAY, 3: 0, 4: name });
+const uuid = (value: Buffer): Buffer =>
+  parquet([{ ...leaf('a'), 1: FIXED_LEN_BYTE_ARRAY, 2: value.length, 10: { 14: {} } }], { a: value });
 const json = (text: string): Buffer => parquet([{ ...leaf('a'), 6: 19 }], { a: Buffer.from(text) });
 const variant = (metadata: string, value: string): Buffer =>
   parquet([{ 3: 0, 4: 'a', 5: 2, 10: { 16: {} } }, leaf('metadata'), leaf('value')], {
@@ -62,7 +68,7 @@ it.each([
 
 it.each([
   ['nested more than 1000 levels', () => json(nested(1_000_000))],
-  ['UUID is not 16 bytes', () => parquet([{ ...leaf('a'), 10: { 14: {} } }], { a: Buffer.alloc(1000) })],
+  ['UUID is not 16 bytes', () => uuid(Buffer.alloc(1000))],
   ['VARIANT has more than', () => variant('010000', '130000f001')],
   ['VARIANT has more than', () => variant('c10000f001', '00')],
   // 40 nested arrays, in which both items point to the next array, so the decoded size doubles at each level.
