@@ -134,7 +134,7 @@ describe('MD5 in SIMD lanes', () => {
     );
   });
 
-  it('gives every body a turn when there are more bodies than lanes', () => {
+  it('gives every body a turn when there are more bodies than MD5 lanes', () => {
     const lanes = new Md5Lanes(kernel);
     const served = new Set<number>();
     for (let body = 0; body < 2 * MD5_LANES_MAX; body++) {

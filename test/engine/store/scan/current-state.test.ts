@@ -130,7 +130,7 @@ describe.each([
     expect(await bucket.history()).toBe(after);
   });
 
-  it('takes place in a bucket with replication rules if no version awaits replication', async () => {
+  it('happens in a bucket with replication rules if no version awaits replication', async () => {
     const bucket = await Bucket.open({ ...documents, ReplicationConfigXML: REPLICATION });
     await bucket.write(before);
     await bucket.scan();

@@ -122,7 +122,7 @@ it('an upload releases its buffers (slabs) if the drives fail while its client p
   await expect.poll(() => slabs.held).toBe(0);
 });
 
-it('an interrupted upload tells the hashing thread to discard its unfinished hash', async () => {
+it('an interrupted upload makes the hashing thread discard its unfinished hash', async () => {
   await using testSet = await TestSet.begin(4);
   using post = vi.spyOn(Worker.prototype, 'postMessage');
   const uploaded = upload(testSet.context, { id: 0, size: 3 * MIB }, (chunk) =>

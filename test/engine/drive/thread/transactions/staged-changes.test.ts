@@ -228,7 +228,7 @@ describe('after a crash', () => {
     expect(await keysOf(drive, 'bucket')).toEqual(['key']);
   });
 
-  it('the drive immediately reports a staged change as abandoned if its commit failed because another drive was temporarily in its place', async () => {
+  it('the drive immediately reports a staged change as abandoned if its commit failed because another drive was temporarily at its path', async () => {
     const format = join(root, SYSTEM_VOLUME, 'format.json');
     const carry = (id: string): void =>
       writeFileSync(
