@@ -41,8 +41,6 @@ export interface PoolSpace {
   readonly drives: readonly (DriveInfo | undefined)[];
   /** Parity shards of the STANDARD storage class. */
   readonly parity: number;
-  /** True if the pool accepts no new objects. */
-  readonly isSuspended: boolean;
   /** Reject the pool if any of its drives is full, so that moving a version there does not reduce its redundancy. */
   readonly needsEveryDrive?: boolean;
 }
@@ -61,7 +59,7 @@ export function choosePool(
   size: number | undefined,
   fraction: number,
 ): number | undefined {
-  const roomy = pools.filter((pool) => !pool.isSuspended && hasSpace(pool, size ?? 0));
+  const roomy = pools.filter((pool) => hasSpace(pool, size ?? 0));
   // Each test narrows the choice only if some pool passes it, because a drive that did not respond may only be slow.
   const candidates = [
     // First prefer pools that have a write quorum even with the highest parity, half of the set: offline drives raise

@@ -20,7 +20,7 @@ export async function poolSpace(
     outcomeOf(drive === undefined ? Promise.reject(offlineError(drive)) : (infoOf?.(drive) ?? drive.info())),
   );
   const isWaitedFor = (slot: number): boolean => set.drives[slot] !== undefined && !queues.isOverdue(set.drives[slot]);
-  const common = { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity, isSuspended: false };
+  const common = { index: pool.index, setCount: pool.sets.length, parity: set.defaultParity };
   for (let quorum = halfOf(set.size); ; quorum++) {
     const outcomes = await gather(infos, quorum, { ...SHORT_GRACE, isWaitedFor });
     const drives = outcomes.map((outcome) => (outcome?.ok === true ? outcome.value : undefined));

@@ -64,7 +64,6 @@ describe('the pool of a new object', () => {
     setCount: 1,
     parity: 2,
     drives,
-    isSuspended: false,
     ...more,
   });
   const four = (info: DriveInfo) => [info, info, info, info];
@@ -73,10 +72,7 @@ describe('the pool of a new object', () => {
     const pools = [pool(0, four(drive(50 * GiB))), pool(1, four(drive(50 * GiB)), { setCount: 3 })];
     expect([0, 0.24, 0.26, 0.99].map((fraction) => choosePool(pools, 1, fraction))).toEqual([0, 0, 1, 1]);
   });
-  it('is not being decommissioned, and has no nearly full drive while another pool has space', () => {
-    expect(
-      choosePool([pool(0, four(drive(50 * GiB)), { isSuspended: true }), pool(1, four(drive(20 * GiB)))], 1, 0),
-    ).toBe(1);
+  it('has no nearly full drive while another pool has space', () => {
     expect(
       choosePool([pool(0, [drive(10 * GiB), ...four(drive(90 * GiB))]), pool(1, four(drive(20 * GiB)))], 1, 0),
     ).toBe(1);
