@@ -25,7 +25,7 @@ export interface SeenByServer {
    */
   readonly layout?: readonly (readonly string[])[] | undefined;
   /**
-   * True if a node has several drives on one file system. Undefined if that cannot be told, because no node reports
+   * True if a node has several drives on one file system. Undefined if that is unknown, because no node reports
    * device numbers for at least two of its drives.
    */
   readonly sharesFileSystem?: boolean | undefined;

@@ -16,7 +16,7 @@ import { putUser } from './users.js';
 const MAPPINGS = ['user_mappings', 'group_mappings', 'stsuser_mappings'] as const;
 const isMapping = (kind: ArchiveKind): kind is (typeof MAPPINGS)[number] => kind.endsWith('_mappings');
 /**
- * After this many imported entries, the other server processes are told to load them. A batch must be small enough for
+ * After this many imported entries, the other server processes are asked to load them. A batch must be small enough for
  * them to load within one second.
  */
 const PUBLISHED_AT_ONCE = 256;

@@ -1,4 +1,4 @@
-/** A pause for the retry loops of startup, which ends early if the server is told to stop. */
+/** A pause for the retry loops of startup, which ends early if the server receives a request to stop. */
 
 /** Thrown if the server is stopped while it waits for other nodes. */
 export class StoppedError extends Error {}
