@@ -154,10 +154,14 @@ it('the remedies of the file-system and drives checks work when a drive on merge
   sh(`umount -l drive4 && mount --bind ${disk.path} drive4`);
   await expectRebuilt();
 
+  // A drive is slow in comparison with the others, which a busy machine slows too, so each freeze lasts longer.
+  // Each round writes new keys: a key of an earlier round may be locked by a heal that waits for the frozen disk.
+  let round = 0;
   const slow = await until(async () => {
+    round++;
     disk.freeze();
-    const writes = Array.from({ length: 40 }, (_, index) => s3.put('files', `slow${index}`, Buffer.from('text')));
-    await Promise.all([...writes, sleep(1500)]).finally(() => disk.thaw());
+    const writes = Array.from({ length: 40 }, (_, index) => s3.put('files', `${round}/${index}`, Buffer.from('text')));
+    await Promise.all([...writes, sleep(round * 3000)]).finally(() => disk.thaw());
     return findingWith('the drive is slow');
   });
   expect(slow).toMatchObject({
