@@ -1,10 +1,8 @@
 #!/usr/bin/env node
 'use strict';
 // CommonJS on purpose: an ES module would use the thread pool before its size is set.
-if (process.argv[2] === 'server') {
-  refuseFewFiles();
-  process.env.UV_THREADPOOL_SIZE ||= require('./thread-pool.js').threadPoolSize(process.argv.slice(3), process.env);
-}
+if (process.argv[2] === 'server') refuseFewFiles();
+require('./thread-pool.js').sizeThreadPool(process.argv.slice(2), process.env);
 
 // Otherwise libraries run development checks: React does three times the work, and with `test`, which test suites that
 // start a server set, a TypeScript compiler is loaded first.

@@ -4,3 +4,9 @@ export declare function threadPoolSize(
   environment: Readonly<Record<string, string | undefined>>,
   tasksMax?: number,
 ): number;
+
+export declare function sizeThreadPool(
+  argv: readonly string[],
+  environment: Record<string, unknown>,
+  tasksMax?: number,
+): void;

@@ -1,6 +1,6 @@
 'use strict';
-// Sizes libuv's pool for a server. libuv starts all threads at the pool's first use, which is before the arguments are
-// parsed, so the number of drives is estimated. The server divides whatever size results among its actual drives.
+// Sizes libuv's thread pool, which runs the syncs of files. libuv starts all threads at the pool's first use, which is
+// before the arguments are parsed. The arguments are therefore read only roughly, and a mistake affects only speed.
 const { readFileSync } = require('node:fs');
 
 /** For DNS, zlib, crypto and other files. */
@@ -10,6 +10,25 @@ const THREADS_MIN = 32;
 const THREADS_MAX = 1024;
 const VARIABLES = ['MINIO_ARGS', 'MINIO_VOLUMES', 'MINIO_ENDPOINTS', 'MINIO_OPTS'];
 
+/** Sets UV_THREADPOOL_SIZE for a server, and for a command that syncs many files, unless the user has set it. */
+function sizeThreadPool(argv, environment, tasksMax) {
+  if (argv[0] === 'server') environment.UV_THREADPOOL_SIZE ||= threadPoolSize(argv.slice(1), environment, tasksMax);
+  else if (syncsManyFiles(argv)) environment.UV_THREADPOOL_SIZE ||= commandPoolSize(tasksMax);
+}
+
+/** Other commands keep libuv's four threads, because a script may run hundreds of them at once. */
+function syncsManyFiles(argv) {
+  const name = argv.find((word) => !word.startsWith('-'));
+  if (name === 'cp' || name === 'mv') return argv.some((word) => /^--?recursive|^-[a-z]*r[a-z]*$/.test(word));
+  return name === 'mirror' || name === 'convert' || name === 'rescue';
+}
+
+/** With libuv's four threads, disks that take 8 ms for a sync would store only 500 files per second in total. */
+function commandPoolSize(tasksMax = taskLimit()) {
+  return Math.max(4, Math.min(THREADS_MIN, Math.floor(tasksMax / 4)));
+}
+
+/** The size for a server, which divides it among its actual drives. */
 function threadPoolSize(args, environment, tasksMax = taskLimit()) {
   const file = environment.MINIO_CONFIG_ENV_FILE;
   const config = file ? read(`/run/secrets/${file}`) || read(file) : '';
@@ -52,4 +71,4 @@ function read(file) {
   }
 }
 
-module.exports = { threadPoolSize };
+module.exports = { sizeThreadPool, threadPoolSize };

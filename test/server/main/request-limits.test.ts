@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 
-import { threadPoolSize } from '../../../bin/thread-pool.js';
+import { sizeThreadPool, threadPoolSize } from '../../../bin/thread-pool.js';
 import { fileLimits, requestLimits } from '../../../src/server/main/endpoints/request-limits.js';
 import { RequestQueue } from '../../../src/server/s3/index.js';
 import { Settings } from '../../../src/shared/config/index.js';
@@ -73,5 +73,23 @@ it.each([
   (size, line, tasksMax) => {
     expect(threadPoolSize(line.split(' '), {}, tasksMax)).toBe(size);
     expect(threadPoolSize([], { MINIO_VOLUMES: line }, tasksMax)).toBe(size);
+  },
+);
+
+it.each([
+  ['mirror s3/photos photos', 4096, 32],
+  ['--json convert /old{1...4} /new{1...4}', 4096, 32],
+  ['rescue cp /disk1 /disk2 photos out', 4096, 32],
+  ['cp -qr s3/photos photos', 4096, 32],
+  ['mv --recursive s3/photos photos', 4096, 32],
+  ['mirror s3/photos photos', 40, 10],
+  ['cp --preserve s3/photos/one.jpg .', 4096, undefined],
+  ['ls -r s3/photos', 4096, undefined],
+])(
+  'only commands that sync many files get a larger thread pool: %s, with a limit of %i tasks',
+  (line, tasksMax, size) => {
+    const environment: Record<string, unknown> = {};
+    sizeThreadPool(line.split(' '), environment, tasksMax);
+    expect(environment['UV_THREADPOOL_SIZE']).toBe(size);
   },
 );
