@@ -86,6 +86,7 @@ export class ObjectQueues<E extends QueueRecord> {
       await this.discard(queued);
       return undefined;
     }
+    queued.event = event;
     const busy = this.#byPath.get(event.path);
     if (busy !== undefined) {
       if (busy.events.push(queued) > CACHED_MAX || busy.failedAt !== undefined) this.queue.evict(queued);

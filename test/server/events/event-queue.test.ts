@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { expect, it, onTestFinished, vi } from 'vitest';
 
 import { EventQueue, type QueueRecord } from '../../../src/server/events/event-queue.js';
+import { ObjectQueues } from '../../../src/server/events/object-queues.js';
 import { temporaryFolder } from '../../support/folders.js';
 
 const event = (record: string): QueueRecord => ({ path: 'bucket/key', record });
@@ -69,4 +70,14 @@ it('an event queue creates nothing in the mount point of a drive that is not mou
   await queue.add(event('a'), 1);
   expect(onFailure).toHaveBeenCalled();
   expect([readdirSync(String(folder)), await allOf(queue)]).toEqual([[], ['a']]);
+});
+
+it('an event from the backlog on disk is read once to find its object and to send it', async () => {
+  using folder = temporaryFolder('queue');
+  await (await open(folder.toString())).add(event('put'), 1_800_000_000_000);
+  const parse = vi.fn(event);
+  const queue = await EventQueue.open(folder.toString(), 100, parse, (error) => expect.fail(String(error)));
+  const next = await new ObjectQueues(queue, () => expect.fail('discarded')).next(false);
+  expect(next && (await queue.read(next.events[0]))).toEqual(event('put'));
+  expect(parse).toHaveBeenCalledOnce();
 });
