@@ -1,16 +1,26 @@
 /** A key with many versions on real drives: what its reads and heals cost, and the limit of its history. */
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { randomUUID } from 'node:crypto';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, vi } from 'vitest';
 
 import { checkHistoryLimit } from '../../../src/engine/drive/thread/transactions/history-limit.js';
+import { DriveQuarantine } from '../../../src/engine/store/heal/quarantine.js';
 import { removeStale } from '../../../src/engine/store/heal/remove-stale.js';
 import { listObjects, listObjectVersions } from '../../../src/engine/store/list/list.js';
 import { healObject } from '../../../src/engine/store/repair/heal-object.js';
 import { deleteObject } from '../../../src/engine/store/write/delete.js';
 import { toS3Error } from '../../../src/server/s3/errors.js';
 import { StorageError } from '../../../src/shared/base/index.js';
-import { parseXlMeta, serializeXlMeta, versionCountOf } from '../../../src/shared/format/index.js';
+import {
+  decodeVersion,
+  encodeVersion,
+  entryDataDir,
+  entryShardIndex,
+  parseXlMeta,
+  serializeXlMeta,
+  versionCountOf,
+} from '../../../src/shared/format/index.js';
 import { markerEntry, objectEntry, xlMetaOf } from '../../support/doubles/scripted-drive.js';
 import { BUCKET, content, leftovers, TestSet } from '../../support/drives/test-set.js';
 
@@ -48,9 +58,9 @@ function addOlderVersions(testSet: TestSet, count: number): void {
   }
 }
 
-async function heal({ context }: TestSet): Promise<string[]> {
+async function heal({ context }: TestSet, onDangling = removeStale): Promise<string[]> {
   const subject = { context, set: context.deployment.pools[0]!.sets[0]!, volume: BUCKET, path: 'key' };
-  const items = await healObject(subject, { isDryRun: false, scan: 'normal', onDangling: removeStale });
+  const items = await healObject(subject, { isDryRun: false, scan: 'normal', onDangling });
   return items.map(({ outcome }) => outcome);
 }
 
@@ -102,6 +112,49 @@ it('a version that cannot be rebuilt leaves no files, and the others of its tran
   expect(await heal(testSet)).toEqual(['healed', 'failed', ...Array<string>(7).fill('healed')]);
   expect(await testSet.drives[1]!.listDir(BUCKET, 'key')).not.toContain(`${opened[0]}/`);
   expect([versionCountOf(metaOn(testSet, 1)), leftovers(testSet)]).toEqual([8, []]);
+});
+
+/** A key with 10 versions that only the drive in slot 3 still has, and a heal that quarantines them. */
+async function strandedHistory(testSet: TestSet): Promise<{ quarantine: DriveQuarantine; run(): Promise<string[]> }> {
+  await writeHistory(testSet, 10);
+  for (const slot of [0, 1, 2]) rmSync(folderOn(testSet, slot), { recursive: true });
+  const quarantine = new DriveQuarantine(testSet.context);
+  return { quarantine, run: () => heal(testSet, (dangling) => quarantine.put(dangling)) };
+}
+
+it('the dangling versions of a key move to the quarantine in one transaction, and each can be restored', async () => {
+  await using testSet = await TestSet.begin(4);
+  const { quarantine, run } = await strandedHistory(testSet);
+  const [before, files] = [parseXlMeta(metaOn(testSet, 3)), readdirSync(folderOn(testSet, 3), { recursive: true })];
+  const [stage, read] = [vi.spyOn(testSet.drives[3]!, 'stage'), vi.spyOn(testSet.drives[3]!, 'readXlMeta')];
+  expect(await run()).toEqual(Array(10).fill('quarantined'));
+  expect(stage).toHaveBeenCalledOnce();
+  expect(read.mock.calls.length).toBeLessThan(10);
+  for (const { id } of await quarantine.list()) await quarantine.restore(id);
+  expect(parseXlMeta(metaOn(testSet, 3))).toEqual(before);
+  expect(readdirSync(folderOn(testSet, 3), { recursive: true }).sort()).toEqual(files.sort());
+});
+
+it('a dangling version whose quarantine entry cannot be written stays in its bucket, while the others of its key move', async () => {
+  await using testSet = await TestSet.begin(4);
+  const { run } = await strandedHistory(testSet);
+  const [newest] = parseXlMeta(metaOn(testSet, 3)).versions;
+  vi.spyOn(testSet.drives[3]!, 'writeFile').mockRejectedValueOnce(new StorageError('drive-faulty', 'I/O error'));
+  expect(await run()).toEqual(['failed', ...Array<string>(9).fill('quarantined')]);
+  expect(parseXlMeta(metaOn(testSet, 3)).versions).toEqual([newest]);
+});
+
+it('part files that two dangling versions share move to the quarantine with them', async () => {
+  await using testSet = await TestSet.begin(4);
+  const { run } = await strandedHistory(testSet);
+  const { versions, inline } = parseXlMeta(metaOn(testSet, 3));
+  const model = versions.find(({ header }) => !inline.has(header.versionId))!;
+  const copy = { ...decodeVersion(model), versionId: randomUUID(), modTimeNs: 10n ** 18n };
+  const sharing = encodeVersion(copy, { shardIndex: entryShardIndex(model) });
+  writeFileSync(join(folderOn(testSet, 3), 'xl.meta'), serializeXlMeta({ versions: [...versions, sharing], inline }));
+  expect(await run()).toEqual(Array(11).fill('quarantined'));
+  const kept = readdirSync(join(testSet.paths[3]!, '.minio.sys/mts/quarantine'), { recursive: true, encoding: 'utf8' });
+  expect(kept.filter((path) => path.endsWith(`${entryDataDir(model)}/part.1`))).toHaveLength(1);
 });
 
 it('the deletions that a drive missed are applied in one transaction', async () => {

@@ -32,9 +32,9 @@ import {
 } from '../../../shared/format/index.js';
 import { isClosedPool, locate, lockName, objectRef, withLock, type StoreContext } from '../context.js';
 import { outcomeOf } from '../outcomes.js';
-import { readVersions } from '../read/drive-versions.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
-import type { Remnant, DanglingVersion } from '../repair/heal-options.js';
+import { moveVersions, type Move } from './quarantine-move.js';
+import type { DanglingAction, DanglingVersion, QuarantineVersions, Remnant } from '../repair/heal-options.js';
 import {
   contentOf,
   DIRECTORY,
@@ -44,7 +44,6 @@ import {
   hasData,
   hashOf,
   idOf,
-  writeEntry,
   type EntryInfo,
 } from '../repair/quarantine-entry.js';
 import { restoreOrphan } from '../repair/quarantine-orphans.js';
@@ -78,7 +77,7 @@ export class DriveQuarantine implements Quarantine {
   ) {}
 
   /** Handles a dangling version found by a background heal: quarantines it once it has dangled long enough. */
-  async handleDangling(dangling: DanglingVersion): Promise<DanglingResult> {
+  async handleDangling(dangling: DanglingVersion): Promise<DanglingAction> {
     const { clock } = this.context;
     if (!isCertainlyDangling(dangling)) return dangling.result;
     const id = idOf(dangling);
@@ -93,22 +92,36 @@ export class DriveQuarantine implements Quarantine {
     return nowMs - firstMs < RECHECK_MS || ageMs < AGE_MIN_MS ? dangling.result : this.put(dangling);
   }
 
-  /** Quarantines a version if it is certain to be dangling. The caller holds the object's lock. */
-  async put(dangling: DanglingVersion): Promise<DanglingResult> {
-    if (!isCertainlyDangling(dangling)) return dangling.result;
-    const { subject, entry } = dangling;
-    const id = idOf(dangling);
-    const info: EntryInfo = {
-      bucket: subject.volume,
-      object: decodeObjectPath(subject.path),
-      versionId: entry.header.versionId,
-      size: sizeOf(entry),
-      quarantinedMs: this.context.clock.now(),
-      reason: dangling.result.reason,
-    };
-    this.#seen.delete(id);
-    return this.#moveAll(dangling, id, info, (drive) => this.#move(dangling, drive, entry.header.versionId, id, info));
+  /** Tells the heal to quarantine a version, if it is certain to be dangling. */
+  put(dangling: DanglingVersion): Promise<DanglingAction> {
+    const { result } = dangling;
+    return Promise.resolve(isCertainlyDangling(dangling) ? { ...result, quarantineWith: this.#putAll } : result);
   }
+
+  readonly #putAll: QuarantineVersions = async (locked, versions) => {
+    const results = new Map<string, DanglingResult>();
+    const moves: Move[] = [];
+    for (const dangling of versions) {
+      const { subject, entry, holders } = dangling;
+      const id = idOf(dangling);
+      const info: EntryInfo = {
+        bucket: subject.volume,
+        object: decodeObjectPath(subject.path),
+        versionId: entry.header.versionId,
+        size: sizeOf(entry),
+        quarantinedMs: this.context.clock.now(),
+        reason: dangling.result.reason,
+      };
+      this.#seen.delete(id);
+      const refusal = await refusalOfEntry(dangling, id);
+      if (refusal === undefined) moves.push({ id, info, holders });
+      else results.set(info.versionId, refusal);
+    }
+    const failures = await moveVersions(locked, moves);
+    for (const move of moves)
+      results.set(move.info.versionId, failures.has(move) ? notMoved(failures.get(move)) : this.#moved(move));
+    return results;
+  };
 
   /**
    * Quarantines a remnant: an xl.meta that cannot be decoded, of an object that does not exist on any other drive. The
@@ -129,29 +142,16 @@ export class DriveQuarantine implements Quarantine {
       reason: result.reason,
     };
     const id = hashOf(`${volume}/${path}\0\0${quarantinedMs}`);
-    return this.#moveAll(remnant, id, info, (drive) => this.#moveUnreadable(remnant, drive, id, info));
+    const refusal = await refusalOfEntry(remnant, id);
+    if (refusal !== undefined) return refusal;
+    for (const drive of drivesOf(remnant)) {
+      const moved = await outcomeOf(this.#moveUnreadable(remnant, drive, id, info));
+      if (!moved.ok) return notMoved(moved.error);
+    }
+    return this.#moved({ id, info });
   }
 
-  async #moveAll(
-    { subject, holders }: Pick<DanglingVersion, 'subject' | 'holders'>,
-    id: string,
-    info: EntryInfo,
-    move: (drive: Drive) => Promise<void>,
-  ): Promise<DanglingResult> {
-    // An interrupted attempt may have created this entry, which is then continued. If its about.json cannot be decoded,
-    // fail instead of overwriting it.
-    const earlier = await readEntryInfo(
-      holders.flatMap((slot) => subject.set.drives[slot] ?? []),
-      id,
-    );
-    if (isStorageError(earlier, 'state-unreadable'))
-      return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${earlier.message}` };
-    for (const slot of holders) {
-      const drive = subject.set.drives[slot];
-      const moved = drive && (await outcomeOf(move(drive)));
-      if (moved?.ok === false)
-        return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${errorMessage(moved.error)}` };
-    }
+  #moved({ id, info }: Pick<Move, 'id' | 'info'>): DanglingResult {
     this.context.log.warn('an unreadable object was moved to quarantine', { ...info, id });
     return { outcome: 'quarantined', reason: `${info.reason}; quarantined as ${id}` };
   }
@@ -239,27 +239,6 @@ export class DriveQuarantine implements Quarantine {
       }
     }
     return count;
-  }
-
-  /** Copies the metadata, moves the data, then removes the version: a crash loses nothing and can be retried. */
-  async #move(locked: LockedObject, drive: Drive, versionId: string, id: string, info: EntryInfo): Promise<void> {
-    const { volume, path } = locked.subject;
-    const meta = await readVersions(drive, volume, path, true, { versionIds: [versionId], allRecords: true });
-    const entry = meta.versions.find(({ header }) => header.versionId === versionId);
-    if (entry === undefined) return;
-    // If the lock was lost, the metadata that was just read may belong to a newer object.
-    await locked.lock.check();
-    const inline = meta.inline.get(versionId);
-    await writeEntry(drive, id, { entry, inline }, info);
-    const dataDir = entryDataDir(entry);
-    const isShared = meta.versions.some((other) => other !== entry && entryDataDir(other) === dataDir);
-    if (dataDir !== undefined && !isShared && inline === undefined) {
-      const moved = await outcomeOf(
-        locked.lock.on(drive).moveData(volume, path, dataDir, `${DIRECTORY}/${id}/${dataDir}`),
-      );
-      if (!moved.ok && !isStorageError(moved.error, 'file-not-found')) throw moved.error;
-    }
-    await changeDrive(drive, this.context.random.uuid(), locked, { kind: 'remove', versionId });
   }
 
   async #moveUnreadable({ subject, lock }: LockedObject, drive: Drive, id: string, info: EntryInfo): Promise<void> {
@@ -390,6 +369,23 @@ async function holdersOf({ drives }: ErasureSet, id: string): Promise<Drive[]> {
       ? [drive]
       : [];
   return (await Promise.all(drives.map(holds))).flat();
+}
+
+type Holders = Pick<DanglingVersion, 'subject' | 'holders'>;
+
+const drivesOf = ({ subject, holders }: Holders): Drive[] => holders.flatMap((slot) => subject.set.drives[slot] ?? []);
+
+function notMoved(error: unknown): DanglingResult {
+  return { outcome: 'failed', reason: `it cannot be moved to quarantine: ${errorMessage(error)}` };
+}
+
+/**
+ * An interrupted attempt may have created the entry, which is then continued. If its about.json cannot be decoded, the
+ * move fails instead of overwriting it.
+ */
+async function refusalOfEntry(holders: Holders, id: string): Promise<DanglingResult | undefined> {
+  const earlier = await readEntryInfo(drivesOf(holders), id);
+  return isStorageError(earlier, 'state-unreadable') ? notMoved(earlier) : undefined;
 }
 
 /** True if all drives of the set are online, none is being healed, and each gave a conclusive response. */

@@ -6,7 +6,7 @@
  *
  * A version that no heal can restore is a loss. `options.assess` identifies losses and stores them in a list.
  */
-import { inSlices, orUndefined } from '../../../shared/base/index.js';
+import { getOrInsert, inSlices, orUndefined } from '../../../shared/base/index.js';
 import { withCurrentDrives, type Held } from '../../cluster/index.js';
 import { isHidden } from '../../../shared/format/index.js';
 import { withLock } from '../context.js';
@@ -20,7 +20,14 @@ import { entryOf } from './object-state.js';
 import { survey, type HealSubject, type Survey, type SurveyedVersion } from './survey.js';
 import type { HealItem } from './types.js';
 import { isCertain, isHealthy, classifyVersion } from './classify.js';
-import type { Assessment, DanglingAction, LockedHealOptions, ObjectHealOptions } from './heal-options.js';
+import type {
+  Assessment,
+  DanglingAction,
+  DanglingVersion,
+  LockedHealOptions,
+  ObjectHealOptions,
+  QuarantineVersions,
+} from './heal-options.js';
 
 /**
  * Returns an item for each version on any drive, or none if no drive has the object. Never rejects for drive errors;
@@ -152,42 +159,50 @@ async function healVersions(
   // in the drive's xl.meta uses it, and a version that is still to be healed may need that directory.
   const results = await healVersionsOnDrives(subject, options, healable);
   const stale: StaleVersion[] = [];
+  const toQuarantine = new Map<QuarantineVersions, DanglingVersion[]>();
+  const locked = { subject, lock: options.lock };
   for await (const { version, result } of inSlices(found)) {
     const { versionId } = version.state;
     if (result.outcome === 'healable') continue;
     const holders = look.responses.flatMap((response, slot) => (entryOf(response, versionId) ? [slot] : []));
-    const action = await handleIfDangling(subject, options, { version, result, holders }, assessment);
-    if (action.isStale === true) stale.push({ versionId, holders, reason: action.reason });
-    else results.set(versionId, action);
+    const dangling = asDangling(version, { ...locked, holders, result }, assessment);
+    const action = dangling && (await decide(dangling, options, assessment));
+    if (dangling === undefined || action === undefined) results.set(versionId, result);
+    else if (action.isStale === true) stale.push({ versionId, holders, reason: action.reason });
+    else if (action.quarantineWith === undefined) results.set(versionId, action);
+    else getOrInsert(toQuarantine, action.quarantineWith, () => []).push(dangling);
   }
+  for (const [quarantine, versions] of toQuarantine)
+    for (const [versionId, result] of await quarantine(locked, versions)) results.set(versionId, result);
   for (const [versionId, result] of await removeVersions(subject, stale, options.lock)) results.set(versionId, result);
   return look.versions.map(({ state }) => results.get(state.versionId) ?? { outcome: 'skipped', reason: '' });
 }
 
-/** Passes a dangling or lost version to `onDangling` and returns its action. Returns `result` for any other version. */
-async function handleIfDangling(
-  subject: HealSubject,
-  options: LockedHealOptions,
-  { version, result, holders }: { version: SurveyedVersion; result: VersionResult; holders: readonly number[] },
+/** Undefined unless the version is dangling or lost. */
+function asDangling(
+  version: SurveyedVersion,
+  known: Pick<DanglingVersion, 'subject' | 'lock' | 'holders' | 'result'>,
   assessment: Assessment | undefined,
-): Promise<VersionResult & DanglingAction> {
+): DanglingVersion | undefined {
   const { state } = version;
-  const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
   const loss = assessment?.lost.get(state.versionId);
   const isSplit = loss !== undefined && state.kind === 'undecided';
-  if ((result.outcome !== 'dangling' && state.kind !== 'dangling' && !isSplit) || options.onDangling === undefined)
-    return result;
+  if (known.result.outcome !== 'dangling' && state.kind !== 'dangling' && !isSplit) return undefined;
+  const entry = state.kind === 'agreed' ? state.agreed.entry : state.entry;
+  return { ...known, entry, loss, isCertain: isCertain(version) || (isSplit && loss.state !== 'open') };
+}
+
+/** Asks `onDangling` what to do with the version. Undefined if the heal has no such callback. */
+async function decide(
+  dangling: DanglingVersion,
+  { onDangling }: LockedHealOptions,
+  assessment: Assessment | undefined,
+): Promise<(VersionResult & DanglingAction) | undefined> {
+  if (onDangling === undefined) return undefined;
+  const { entry, loss, result } = dangling;
   // Keep the remains while it is unknown whether the version is lost, and until a loss has been stored in the list.
   // Once they are gone, nothing else would show that the version existed.
-  const isUndecided = loss === undefined && assessment?.harmless.has(state.versionId) === false && !isHidden(entry);
-  if (isUndecided || loss?.state === 'unsaved') return { ...result, isUndecided };
-  return options.onDangling({
-    subject,
-    lock: options.lock,
-    entry,
-    holders,
-    isCertain: isCertain(version) || (isSplit && loss.state !== 'open'),
-    result,
-    loss,
-  });
+  const isUndecided =
+    loss === undefined && assessment?.harmless.has(entry.header.versionId) === false && !isHidden(entry);
+  return isUndecided || loss?.state === 'unsaved' ? { ...result, isUndecided } : onDangling(dangling);
 }

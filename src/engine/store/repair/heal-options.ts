@@ -35,7 +35,15 @@ export interface ObjectHealOptions {
 export interface DanglingAction extends Pick<VersionResult, 'outcome' | 'reason' | 'failures'> {
   /** The drives that hold the version have missed its deletion, so the heal is to remove it from them. */
   readonly isStale?: true;
+  /** The heal is to quarantine the version. It passes all such versions of the key to this function in one call. */
+  readonly quarantineWith?: QuarantineVersions;
 }
+
+/** Moves versions of one key to the quarantine. Returns the results by version ID. */
+export type QuarantineVersions = (
+  locked: Pick<DanglingVersion, 'subject' | 'lock'>,
+  versions: readonly DanglingVersion[],
+) => Promise<ReadonlyMap<string, Pick<VersionResult, 'outcome' | 'reason'>>>;
 
 export interface Loss {
   readonly reason: string;
