@@ -5,7 +5,7 @@
  * stored record, which is `open`, `deleted` (the remains are probably from a deletion) or `closed` (acknowledged by an
  * operator, or replaced). The remains of a deletion or of a failed write are harmless, and no loss.
  */
-import { mapInOrder, withLimit } from '../../../shared/base/index.js';
+import { forEachParallel, groupBy, mapParallel, withLimit } from '../../../shared/base/index.js';
 import {
   decodeObjectPath,
   encodeObjectPath,
@@ -24,7 +24,7 @@ import { lossMarkOf } from '../read/missed-by.js';
 import { lossId, LossRecords, type LossRecord } from './records.js';
 import { markLost, removeMarks } from './deletion-marks.js';
 import { LostDocuments } from './lost-documents.js';
-import { contentOf, isMisfiledDeletion, standingOf } from './standing.js';
+import { contentOf, isMisfiledDeletion, keyStateOf, standingOf } from './standing.js';
 import { checkTiers, type TierCheckOptions, type TierExtent } from './tier-check.js';
 import { diagnose, PROBABLY_DELETED } from '../repair/diagnosis.js';
 import { documentsOf, type Documents } from '../documents.js';
@@ -51,6 +51,14 @@ const DERIVED =
 type ListedState = 'open' | 'deleted';
 
 const listOf = ({ isProbablyDeleted }: LossRecord): ListedState => (isProbablyDeleted === true ? 'deleted' : 'open');
+
+type RecordsOfKey = readonly [LossRecord, ...LossRecord[]];
+
+/** Work on a key reads all of its versions, so it is done once for all of the key's records. */
+function forEachKey(records: readonly LossRecord[], work: (ofKey: RecordsOfKey) => Promise<void>): Promise<void> {
+  const groups = groupBy(records, ({ bucket, key }) => `${bucket}/${key}`).values();
+  return forEachParallel(groups, CONCURRENCY, async ([first, ...others]) => first && work([first, ...others]));
+}
 
 /**
  * True if an unreadable version need not be kept: its loss was acknowledged, a later write has replaced the version, or
@@ -82,7 +90,7 @@ export class LossList implements Losses {
     objects: Documents,
   ) {
     this.#records = new LossRecords(context, objects);
-    this.documents = new LostDocuments(context, objects, this.#records, (state, id) => this.#review(state, id));
+    this.documents = new LostDocuments(context, objects, this.#records, (state, id) => this.#review(state, [id]));
   }
 
   /**
@@ -224,9 +232,7 @@ export class LossList implements Losses {
     const ids: string[] = [];
     for await (const id of this.#records.ids(state, after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
     if (state === 'open' && ids.length > 0 && this.#summary.count === 0) this.#summary = UNKNOWN;
-    const versions: LostVersion[] = [];
-    for await (const version of mapInOrder(ids, CONCURRENCY, (id) => this.#review(state, id)))
-      if (version) versions.push(version);
+    const versions = await this.#review(state, ids);
     const next = ids[LOSS_PAGE_SIZE - 1];
     return { versions, ...(next !== undefined && { next }) };
   }
@@ -249,19 +255,17 @@ export class LossList implements Losses {
   }
 
   async acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number> {
-    const closeOne = async (id: string): Promise<number> => {
-      const record =
-        this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? (await this.#records.read('deleted', id));
-      if (record === undefined) return 0;
-      await this.#close(record);
-      onClosed?.(shown(record));
-      this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
-      return 1;
-    };
-    let count = 0;
-    for await (const closed of mapInOrder(new Set(ids), CONCURRENCY, closeOne)) count += closed;
+    const recordOf = async (id: string): Promise<LossRecord | undefined> =>
+      this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? this.#records.read('deleted', id);
+    const records = (await mapParallel([...new Set(ids)], CONCURRENCY, recordOf)).flatMap((record) => record ?? []);
+    await forEachKey(records, (ofKey) =>
+      this.#close(ofKey, (record) => {
+        onClosed?.(shown(record));
+        this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
+      }),
+    );
     this.#restsUntilMs = 0;
-    return count;
+    return records.length;
   }
 
   /** Tries again to store the records that only this process has. */
@@ -279,11 +283,14 @@ export class LossList implements Losses {
    * the remains from being listed as a loss again. Throws read-quorum.
    */
   async prune(signal: AbortSignal): Promise<void> {
+    const page: LossRecord[] = [];
+    const prunePage = (): Promise<void> => forEachKey(page.splice(0), (ofKey) => this.#pruneKey(ofKey));
     for await (const id of this.#records.ids('closed')) {
       if (signal.aborted) return;
       const record = await this.#records.read('closed', id);
-      if (record !== undefined) await this.#pruneOne(record);
+      if (record !== undefined && page.push(record) === LOSS_PAGE_SIZE) await prunePage();
     }
+    await prunePage();
   }
 
   async close(): Promise<void> {
@@ -291,9 +298,12 @@ export class LossList implements Losses {
     await withLimit(Promise.resolve(this.#counting), SUMMARY_WAIT_MS);
   }
 
-  async #pruneOne(record: LossRecord): Promise<void> {
-    const { standing, hasRemains } = await standingOf(this.context, record);
-    if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
+  async #pruneKey(records: RecordsOfKey): Promise<void> {
+    const keyState = await keyStateOf(this.context, records[0]);
+    await forEachParallel(records, CONCURRENCY, async (record) => {
+      const { standing, hasRemains } = await standingOf(this.context, record, keyState);
+      if (!hasRemains || standing === 'repaired') await this.#records.remove('closed', record.id);
+    });
   }
 
   async #add(record: LossRecord, isDryRun: boolean): Promise<'open' | 'unsaved'> {
@@ -310,31 +320,49 @@ export class LossList implements Losses {
   }
 
   /**
-   * Checks one record against the drives. Undefined if the version is no longer lost. The record is then taken off its
-   * list; if that fails, the next check tries again.
+   * Checks records against the drives, and returns the versions that are still lost, in the order of `ids`. The other
+   * records are taken off their list; if that fails, the next check tries again.
    */
-  async #review(state: ListedState, id: string): Promise<LostVersion | undefined> {
+  async #review(state: ListedState, ids: readonly string[]): Promise<LostVersion[]> {
+    const records = (await mapParallel(ids, CONCURRENCY, (id) => this.#read(state, id))).flatMap((one) => one ?? []);
+    const lost = new Map<LossRecord, LostVersion>();
+    await forEachKey(records, async (ofKey) => {
+      const keyState = await keyStateOf(this.context, ofKey[0]);
+      const [toClose, toRemove]: [LossRecord[], LossRecord[]] = [[], []];
+      let needsHeal = false;
+      await forEachParallel(ofKey, CONCURRENCY, async (record) => {
+        const { standing, hasRemains } = await standingOf(this.context, record, keyState);
+        needsHeal ||= standing === 'repaired';
+        if (standing !== 'repaired' && standing !== 'replaced')
+          lost.set(record, shown(record, standing === 'unknown' ? undefined : standing === 'current'));
+        else (standing === 'replaced' && hasRemains ? toClose : toRemove).push(record);
+      });
+      if (needsHeal) await this.#heal(ofKey[0]);
+      for (const record of toRemove) await outcomeOf(this.#remove(state, record));
+      const [first, ...others] = toClose;
+      if (first !== undefined) await outcomeOf(this.#close([first, ...others]));
+    });
+    return records.flatMap((record) => lost.get(record) ?? []);
+  }
+
+  /** Undefined if the record is gone, or belongs on the list of probable deletions, to which it is then moved. */
+  async #read(state: ListedState, id: string): Promise<LossRecord | undefined> {
     const record = await this.#records.read(state, id);
-    if (record === undefined) return undefined;
-    if (await isMisfiledDeletion(this.context, record)) {
-      const moved = { ...record, reason: PROBABLY_DELETED, isProbablyDeleted: true };
-      await outcomeOf(this.#records.write('deleted', moved).then(() => this.#records.remove('open', id)));
-      return undefined;
-    }
-    const { standing, hasRemains } = await standingOf(this.context, record);
-    if (standing !== 'repaired' && standing !== 'replaced')
-      return shown(record, standing === 'unknown' ? undefined : standing === 'current');
-    if (standing === 'repaired') await this.#heal(record);
-    await outcomeOf(standing === 'replaced' && hasRemains ? this.#close(record) : this.#remove(state, record));
+    if (record === undefined || !(await isMisfiledDeletion(this.context, record))) return record;
+    const moved = { ...record, reason: PROBABLY_DELETED, isProbablyDeleted: true };
+    await outcomeOf(this.#records.write('deleted', moved).then(() => this.#records.remove('open', id)));
     return undefined;
   }
 
-  async #close(record: LossRecord): Promise<void> {
-    await this.#records.write('closed', record);
-    await this.#remove(listOf(record), record);
-    this.#unsaved.delete(record.id);
-    await this.#heal(record);
-    await this.#pruneOne(record);
+  async #close(records: RecordsOfKey, onClosed?: (record: LossRecord) => void): Promise<void> {
+    await forEachParallel(records, CONCURRENCY, async (record) => {
+      await this.#records.write('closed', record);
+      await this.#remove(listOf(record), record);
+      this.#unsaved.delete(record.id);
+      onClosed?.(record);
+    });
+    await this.#heal(records[0]);
+    await this.#pruneKey(records);
   }
 
   async #remove(state: ListedState, record: LossRecord): Promise<void> {

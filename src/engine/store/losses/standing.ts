@@ -15,7 +15,7 @@ import {
 } from '../../../shared/format/index.js';
 import { halfOf, majorityOf } from '../../cluster/index.js';
 import { setsOf, type StoreContext } from '../context.js';
-import { survey, type HealSubject, type SurveyedVersion } from '../repair/survey.js';
+import { survey, type HealSubject, type Survey, type SurveyedVersion } from '../repair/survey.js';
 import { isMarkedDeleted } from './deletion-marks.js';
 import type { LossRecord } from './records.js';
 import { DOUBT, isDeletableByMinio, isSilent, lacksBucket, mayHaveSettings } from '../repair/diagnosis.js';
@@ -44,17 +44,33 @@ export function contentOf(entry: XlVersionEntry | undefined): Pick<LossRecord, '
   return { size, etag: /^[0-9a-f]{32}$/.exec(version.metaUser.get('etag') ?? '')?.[0] ?? '', isDeleteMarker: false };
 }
 
+/** What the drives hold of one key, in every pool. */
+export interface KeyState {
+  readonly subjects: readonly HealSubject[];
+  readonly looks: readonly Survey[];
+  /** Without hidden versions. */
+  readonly versions: readonly SurveyedVersion[];
+}
+
+export async function keyStateOf(context: StoreContext, { bucket: volume, key }: LossRecord): Promise<KeyState> {
+  const path = encodeObjectPath(key);
+  const subjects = setsOf(context, { bucket: volume, key, path }).map((set) => ({ context, set, volume, path }));
+  const looks = await Promise.all(subjects.map((subject) => survey(subject, 'normal')));
+  return { subjects, looks, versions: looks.flatMap((look) => look.versions).filter((one) => !isHidden(entryIn(one))) };
+}
+
+/**
+ * The key's state must have been read after the record. An earlier state may show the version before its loss, and the
+ * version would then count as repaired.
+ */
 export async function standingOf(
   context: StoreContext,
   record: LossRecord,
+  { subjects, looks, versions }: KeyState,
 ): Promise<{ readonly standing: Standing; readonly hasRemains: boolean }> {
-  const { bucket: volume, key, versionId, isBitrot, size } = record;
-  const path = encodeObjectPath(key);
+  const { bucket: volume, versionId, isBitrot, size } = record;
   const lostNs = BigInt(record.modTimeNs);
-  const subjects = setsOf(context, { bucket: volume, key, path }).map((set) => ({ context, set, volume, path }));
-  const looks = await Promise.all(subjects.map((subject) => survey(subject, 'normal')));
   const isUnknown = looks.some(({ responses }) => responses.filter(isSilent).length >= halfOf(responses.length));
-  const versions = looks.flatMap((look) => look.versions).filter((one) => !isHidden(entryIn(one)));
   const later = versions.filter((one) => entryIn(one).header.modTimeNs > lostNs);
   const same = versions.filter((one) => one.state.versionId === versionId && entryIn(one).header.modTimeNs <= lostNs);
   const hasRemains =
@@ -115,7 +131,8 @@ const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
  */
 function replaces(entry: XlVersionEntry, lost: LossRecord): boolean {
   if (entry.header.versionId === (lost.versionId || NULL_VERSION_ID)) return true;
+  if (nsToMs(entry.header.modTimeNs) < lost.foundMs) return false;
   const { size, etag, isDeleteMarker } = contentOf(entry);
   if (isDeleteMarker !== lost.isDeleteMarker || size !== lost.size) return false;
-  return nsToMs(entry.header.modTimeNs) >= lost.foundMs && (etag === lost.etag || etag === '' || lost.etag === '');
+  return etag === lost.etag || etag === '' || lost.etag === '';
 }

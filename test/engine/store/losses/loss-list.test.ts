@@ -1,6 +1,6 @@
 import { cpSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 
 import { healWholeDrive } from '../../../../src/engine/store/heal/tracker-file.js';
 import { documentsOf } from '../../../../src/engine/store/documents.js';
@@ -171,3 +171,22 @@ it.each([
     await expect(store.stat(SYSTEM_VOLUME, path, {})).rejects.toMatchObject({ code });
   },
 );
+
+it('listing and acknowledging 30 lost versions of one key does not read its xl.meta once for each version', async () => {
+  await using setup = await begin();
+  const { store, testSet } = setup;
+  await store.makeBucket('history', { versioning: 'enabled' });
+  for (let count = 0; count < 30; count++)
+    await store.put('history', 'key', body(content(100)), { metaUser: new Map(), finalize: () => ({ etag: 'e' }) });
+  await store.idle();
+  setup.remove('history/key');
+  const options = { recursive: true, isDryRun: false, scan: 'normal', remove: false } as const;
+  for await (const item of store.healing.heal({ bucket: 'history' }, options)) expect(item.outcome).not.toBe('healed');
+  const read = vi.spyOn(testSet.drives[0]!, 'readXlMeta');
+  const readCount = (): number => read.mock.calls.filter(([volume]) => volume === 'history').length;
+  const { versions } = await store.healing.losses.list('');
+  expect([versions.length, readCount()]).toEqual([30, 1]);
+  expect(await store.healing.losses.acknowledge(versions.map(({ id }) => id))).toBe(30);
+  expect(readCount()).toBeLessThan(15);
+  expect([await listed(store), (await store.healing.quarantine.list()).length]).toEqual([[], 30]);
+});
