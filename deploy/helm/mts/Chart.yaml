@@ -2,6 +2,6 @@ apiVersion: v2
 name: mts
 description: An S3 server on MinIO's drive format, as one node or a cluster
 type: application
-version: 0.6.0
-appVersion: 0.6.0
+version: 0.7.0
+appVersion: 0.7.0
 kubeVersion: '>=1.25.0-0'

@@ -22,7 +22,7 @@ export interface ResponderOptions {
   readonly isBesideConsole?: boolean | undefined;
   /** Allowed CORS origins, with `*` wildcards: MINIO_API_CORS_ALLOW_ORIGIN. Default: all. */
   readonly origins?: (() => readonly string[]) | undefined;
-  /** The Server header, e.g. `mts/0.6.0`. */
+  /** The Server header, e.g. `mts/0.7.0`. */
   readonly serverName: string;
   readonly clock: Clock;
   readonly random: Random;
