@@ -1,6 +1,6 @@
 # Build from the repository root: docker build -f deploy/Dockerfile -t mts .
 # A test compares this version with .node-version.
-FROM node:24.24.0-bookworm-slim AS build
+FROM node:24.24.1-bookworm-slim AS build
 WORKDIR /build
 COPY package.json package-lock.json .npmrc ./
 # Dependencies get their own layer. Scripts are skipped because the build needs the sources.
