@@ -115,7 +115,9 @@ it('a version that cannot be rebuilt leaves no files, and the others of its tran
 });
 
 /** A key with 10 versions that only the drive in slot 3 still has, and a heal that quarantines them. */
-async function strandedHistory(testSet: TestSet): Promise<{ quarantine: DriveQuarantine; run(): Promise<string[]> }> {
+async function strandedHistory(
+  testSet: TestSet,
+): Promise<{ quarantine: DriveQuarantine; run: () => Promise<string[]> }> {
   await writeHistory(testSet, 10);
   for (const slot of [0, 1, 2]) rmSync(folderOn(testSet, slot), { recursive: true });
   const quarantine = new DriveQuarantine(testSet.context);
