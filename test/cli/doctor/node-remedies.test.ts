@@ -103,7 +103,8 @@ it('the remedy of the versions check names each node of a rolling upgrade in tur
   };
   await upgrade(last);
   for (const node of [first, second]) {
-    const status = new RegExp(`^0 WARNING .* Upgrade ${nameOf(node)} next: install 99.0.0 there`);
+    const steps = `run .mts node cordon srv ${nameOf(node)}., install 99.0.0 there`;
+    const status = new RegExp(`^0 WARNING .* Upgrade ${nameOf(node)} next: ${steps}`);
     expect(await expectProblem(last, 'warning versions', status)).toMatchObject({ command: 'systemctl restart mts' });
     await upgrade(node);
   }
