@@ -2,7 +2,7 @@
  * Compares the stored record of a lost version, one that no heal could restore, with what its key holds now. The result
  * is the version's `Standing`. The remains of a lost version are the files that some drives still have.
  */
-import { sum, unlessStorageError } from '../../../shared/base/index.js';
+import { groupBy, sum, unlessStorageError } from '../../../shared/base/index.js';
 import {
   decodeVersion,
   encodeObjectPath,
@@ -48,15 +48,21 @@ export function contentOf(entry: XlVersionEntry | undefined): Pick<LossRecord, '
 export interface KeyState {
   readonly subjects: readonly HealSubject[];
   readonly looks: readonly Survey[];
-  /** Without hidden versions. */
+  /** Newest first, and without hidden versions. */
   readonly versions: readonly SurveyedVersion[];
+  /** The same versions by ID. Several pools can have one. */
+  readonly byId: ReadonlyMap<string, readonly SurveyedVersion[]>;
 }
 
 export async function keyStateOf(context: StoreContext, { bucket: volume, key }: LossRecord): Promise<KeyState> {
   const path = encodeObjectPath(key);
   const subjects = setsOf(context, { bucket: volume, key, path }).map((set) => ({ context, set, volume, path }));
   const looks = await Promise.all(subjects.map((subject) => survey(subject, 'normal')));
-  return { subjects, looks, versions: looks.flatMap((look) => look.versions).filter((one) => !isHidden(entryIn(one))) };
+  const versions = looks
+    .flatMap((look) => look.versions)
+    .filter((one) => !isHidden(entryIn(one)))
+    .sort((a, b) => Number(timeOf(b) - timeOf(a)));
+  return { subjects, looks, versions, byId: groupBy(versions, ({ state }) => state.versionId) };
 }
 
 /**
@@ -66,13 +72,12 @@ export async function keyStateOf(context: StoreContext, { bucket: volume, key }:
 export async function standingOf(
   context: StoreContext,
   record: LossRecord,
-  { subjects, looks, versions }: KeyState,
+  { subjects, looks, versions, byId }: KeyState,
 ): Promise<{ readonly standing: Standing; readonly hasRemains: boolean }> {
   const { bucket: volume, versionId, isBitrot, size } = record;
   const lostNs = BigInt(record.modTimeNs);
   const isUnknown = looks.some(({ responses }) => responses.filter(isSilent).length >= halfOf(responses.length));
-  const later = versions.filter((one) => entryIn(one).header.modTimeNs > lostNs);
-  const same = versions.filter((one) => one.state.versionId === versionId && entryIn(one).header.modTimeNs <= lostNs);
+  const same = (byId.get(versionId) ?? []).filter((one) => timeOf(one) <= lostNs);
   const hasRemains =
     same.length > 0 ||
     looks.some(({ responses }) => responses.some(({ kind }) => kind !== 'meta' && kind !== 'absent'));
@@ -90,15 +95,25 @@ export async function standingOf(
   // Only the data on the tier was lost, and the version's metadata on the drives was intact. If that metadata is gone
   // now, the version was deleted.
   if (record.isOnTier === true && !hasRemains) return { standing: 'replaced', hasRemains };
-  if (later.some((one) => isIntact(one) && replaces(entryIn(one), record))) return { standing: 'replaced', hasRemains };
+  // A later version makes up for the lost one if it has the same ID, or the same content written since the loss. A new
+  // version with other content does not, because a versioned bucket would have kept both.
+  const isLater = (one: SurveyedVersion): boolean => timeOf(one) > lostNs;
+  const newCount = versions.findIndex((one) => nsToMs(timeOf(one)) < record.foundMs);
+  const writtenSince = newCount < 0 ? versions : versions.slice(0, newCount);
+  const successors = [
+    ...(byId.get(versionId || NULL_VERSION_ID) ?? []),
+    ...writtenSince.filter((one) => hasContentOf(entryIn(one), record)),
+  ];
+  if (successors.some((one) => isLater(one) && isIntact(one))) return { standing: 'replaced', hasRemains };
   const needsTier = record.isOnTier === true && same.some((one) => tierLocationOf(one) !== undefined);
-  if (!needsTier && same.some((one) => isIntact(one) && entryIn(one).header.modTimeNs === lostNs)) {
+  if (!needsTier && same.some((one) => isIntact(one) && timeOf(one) === lostNs)) {
     const verify = async (subject: HealSubject): Promise<boolean> =>
       (await survey(subject, 'deep', versionId)).versions.some(isIntact);
     if (!isBitrot || (size <= VERIFIED_BYTES_MAX && (await Promise.all(subjects.map(verify))).includes(true)))
       return { standing: 'repaired', hasRemains };
   }
-  return { standing: later.length > 0 ? 'noncurrent' : isUnknown ? 'unknown' : 'current', hasRemains };
+  const hasLater = versions[0] !== undefined && isLater(versions[0]);
+  return { standing: hasLater ? 'noncurrent' : isUnknown ? 'unknown' : 'current', hasRemains };
 }
 
 /**
@@ -122,16 +137,12 @@ export async function isMisfiledDeletion(context: StoreContext, record: LossReco
 const entryIn = ({ state }: SurveyedVersion): XlVersionEntry =>
   state.kind === 'agreed' ? state.agreed.entry : state.entry;
 
+const timeOf = (version: SurveyedVersion): bigint => entryIn(version).header.modTimeNs;
+
 const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
   state.kind === 'agreed' && intactCount === undefined;
 
-/**
- * True if `entry` makes up for the lost version: it has the same ID, or the same content written since the loss. A new
- * version with other content does not, because a versioned bucket would have kept both.
- */
-function replaces(entry: XlVersionEntry, lost: LossRecord): boolean {
-  if (entry.header.versionId === (lost.versionId || NULL_VERSION_ID)) return true;
-  if (nsToMs(entry.header.modTimeNs) < lost.foundMs) return false;
+function hasContentOf(entry: XlVersionEntry, lost: LossRecord): boolean {
   const { size, etag, isDeleteMarker } = contentOf(entry);
   if (isDeleteMarker !== lost.isDeleteMarker || size !== lost.size) return false;
   return etag === lost.etag || etag === '' || lost.etag === '';

@@ -69,12 +69,11 @@ export async function diagnose(subject: HealSubject, look: Survey): Promise<Diag
   const evidence = await evidenceOf(subject, look);
   if (evidence === undefined) return [];
   const found = await diagnoseWith(subject, look, evidence);
-  return Promise.all(
-    found.map(async (one) =>
-      one.isProbablyDeleted === true && !(await showsDamage(subject, look, one.entry))
-        ? { ...one, reason: PROBABLY_DELETED }
-        : { ...one, isProbablyDeleted: false },
-    ),
+  const showsDamage = found.some((one) => one.isProbablyDeleted) ? await damageTestOf(subject, look) : undefined;
+  return found.map((one) =>
+    one.isProbablyDeleted === true && showsDamage?.(one.entry) === false
+      ? { ...one, reason: PROBABLY_DELETED }
+      : { ...one, isProbablyDeleted: false },
   );
 }
 
@@ -89,21 +88,24 @@ export function isDeletableByMinio(volume: string, path: string, entry: XlVersio
 }
 
 /**
- * True if a majority of the drives still has the version's data directory, or if half of them lack the directory of a
- * bucket that may still exist. Deleting the version causes neither, so its metadata must then be missing through
- * damage.
+ * Returns a test for a version: true if a majority of the drives still has its data directory, or if half of them lack
+ * the directory of a bucket that may still exist. Deleting the version causes neither, so its metadata must then be
+ * missing through damage.
  */
-async function showsDamage(
+async function damageTestOf(
   subject: HealSubject,
   { responses }: Survey,
-  entry: XlVersionEntry | undefined,
-): Promise<boolean> {
+): Promise<(entry: XlVersionEntry | undefined) => boolean> {
   const { set, volume, path } = subject;
-  if (responses.filter(lacksBucket).length >= halfOf(set.size)) return mayHaveSettings(subject);
-  const dataDir = entry && unlessStorageError(() => entryDataDir(entry), 'metadata-corrupt');
-  if (dataDir === undefined) return false;
-  const lists = await onEachDrive(set, (drive) => drive.listDir(volume, path));
-  return lists.filter(({ value }) => value?.includes(`${dataDir}/`)).length >= majorityOf(set.size);
+  if (responses.filter(lacksBucket).length >= halfOf(set.size)) {
+    const mayExist = await mayHaveSettings(subject);
+    return () => mayExist;
+  }
+  const lists = (await onEachDrive(set, (drive) => drive.listDir(volume, path))).map(({ value }) => new Set(value));
+  return (entry) => {
+    const dataDir = entry && unlessStorageError(() => entryDataDir(entry), 'metadata-corrupt');
+    return dataDir !== undefined && lists.filter((names) => names.has(`${dataDir}/`)).length >= majorityOf(set.size);
+  };
 }
 
 export const lacksBucket = (response: MetaResponse): boolean =>
