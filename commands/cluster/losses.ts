@@ -138,7 +138,7 @@ function adviceOn(lost: readonly LostVersion[], alias: string, target: string): 
     return shell`  mts cluster losses --keys ${path} | mts cp -r --preserve --files-from - ${`BACKUP/${bucket}/`} ${path}`;
   });
   return [
-    `\n${plural(lost.length, 'version')} lost. Pause backups that mirror deletions, or they remove their copies too.`,
+    `\n${plural(lost.length, 'version')} lost. Pause backups by other tools that mirror deletions, or they remove their copies too.`,
     'If you have replaced a disk and kept the old one, mount the old one again, and heal from it:',
     shell`  mts admin heal -r --scan deep ${target}`,
     ...(restores.length === 0 ? [] : ['Restore the current versions from a backup:', ...restores]),

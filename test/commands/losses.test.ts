@@ -1,8 +1,10 @@
 /** @module-tag long */
 import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
+import { S3 } from '../../src/shared/client/s3.js';
 import { Programs, sdkOf } from '../support/backups/programs.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
@@ -98,3 +100,133 @@ it('heal fails for a path with versions that are known to be lost to bitrot, and
   expect((await mts('heal -r --scan deep a')).code).toBe(0);
   expect((await mts('cluster losses a')).code).toBe(0);
 });
+
+it.each([
+  ['that no heal has found yet', []],
+  ['that the server lists as lost', ['heal -r a/data']],
+  ['whose remains are in the quarantine', ['heal -r --remove --force a/data']],
+])('mirror --remove keeps the copy of a lost key %s, until the loss is acknowledged', async (_, steps) => {
+  await using scene = await backedUp(false);
+  const { mts, lose, copies, s3 } = scene;
+  await s3.deleteObject({ Bucket: 'data', Key: 'docs/deleted' });
+  await lose('docs/a b+c');
+  for (const step of steps) await mts(step);
+
+  for (const line of [
+    'mirror --remove reader/data/docs ./copy/docs',
+    'mirror --remove --json reader/data/docs/ ./copy/docs',
+  ]) {
+    const { code, stdout, stderr } = await mts(line);
+    expect([code, stdout + stderr]).toEqual([1, expect.stringMatching(/a b\+c.*mts cluster losses/)]);
+    expect(copies()).toMatchObject({ 'a b+c': 'new', deleted: 'new' });
+  }
+  expect((await mts('mirror --remove --ignore-errors reader/data/docs ./copy/docs')).code).toBe(1);
+  expect(copies()).toEqual({ 'a b+c': 'new', intact: 'new' });
+
+  await mts('heal -r a/data');
+  await mts('cluster losses --acknowledge --yes a');
+  expect((await mts('mirror --remove reader/data/docs ./copy/docs')).code).toBe(0);
+  expect(copies()).toEqual({ intact: 'new' });
+});
+
+it('mirror --overwrite does not replace the copy of a lost version with the version before it', async () => {
+  await using scene = await backedUp(true);
+  const { mts, root, copies, s3 } = scene;
+  const files = [1, 2, 3].map((number) => join(root, `d${number}/data/docs/a b+c/xl.meta`));
+  const earlier = files.map((path) => readFileSync(path));
+  await s3.putObject({ Bucket: 'data', Key: 'docs/a b+c', Body: 'newest' });
+  await expect.poll(() => files.every((path, index) => !readFileSync(path).equals(earlier[index]!))).toBe(true);
+  expect((await mts('mirror --overwrite a/data ./copy')).code).toBe(0);
+  files.forEach((path, index) => writeFileSync(path, earlier[index]!));
+  await mts('heal -r a/data');
+
+  await s3.putObject({ Bucket: 'data', Key: 'docs/intact', Body: 'changed' });
+  expect(await mts('mirror --overwrite a/data ./copy')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('mts cluster losses') as string,
+  });
+  expect(copies()).toMatchObject({ 'a b+c': 'newest', intact: 'changed' });
+});
+
+it('mirror --remove ignores the losses outside its source and those that its filter excludes', async () => {
+  await using scene = await backedUp(false);
+  const { mts, lose, copies, s3 } = scene;
+  await s3.deleteObject({ Bucket: 'data', Key: 'docs/deleted' });
+  for (const key of ['private/secret', 'docs/intact']) await lose(key);
+  await mts('heal -r a/data');
+
+  expect(await mts('mirror --remove --exclude intact reader/data/docs ./copy/docs')).toMatchObject({
+    code: 0,
+    stderr: '',
+  });
+  expect(copies()).toEqual({ 'a b+c': 'new', intact: 'new' });
+});
+
+it('names lost keys only to a user who may list them', async () => {
+  await using scene = await backedUp(false);
+  for (const key of ['private/secret', 'docs/intact']) await scene.lose(key);
+  await scene.mts('heal -r a/data');
+  const s3 = new S3({ name: 'reader', ...scene.reader, api: 's3v4', path: 'on', source: '' });
+  const list = (query: Record<string, string>) =>
+    s3.request({ method: 'GET', bucket: 'data', query: { 'list-type': '2', 'mts-lost': 'true', ...query } });
+  try {
+    expect(await s3.identify()).toBe('mts');
+    expect(await s3.lostKeys('data', 'docs/')).toEqual(['docs/intact']);
+    await expect(s3.lostKeys('data', 'private/')).rejects.toMatchObject({ code: 'AccessDenied' });
+    // The policy allows this listing, which shows only the top level.
+    await expect(list({ prefix: '', delimiter: '/' })).rejects.toMatchObject({ code: 'InvalidArgument' });
+  } finally {
+    s3.transport.close();
+  }
+});
+
+/**
+ * Starts a server whose folder `data/docs` has been mirrored to the directory `copy/docs`. The alias `a` is root, and
+ * `reader` is a user who may only read that folder.
+ */
+async function backedUp(isVersioned: boolean) {
+  const folder = temporaryFolder('losses');
+  const root = String(folder);
+  const server = await ServerProcess.start([join(root, 'd{1...4}')], { MINIO_CI_CD: '1' });
+  const address = { url: server.url, accessKey: ACCESS_KEY, secretKey: SECRET_KEY };
+  const reader = { url: server.url, accessKey: 'reader', secretKey: 'reader-secret' };
+  const programs = new Programs({ a: address, reader });
+  const s3 = sdkOf(address);
+  const mts = (line: string) => programs.run('mts', ...line.split(' '));
+  await s3.createBucket({ Bucket: 'data' });
+  if (isVersioned) await s3.putBucketVersioning({ Bucket: 'data', VersioningConfiguration: { Status: 'Enabled' } });
+  const keys = ['docs/a b+c', 'docs/deleted', 'docs/intact', 'private/secret'];
+  for (const Key of keys) await s3.putObject({ Bucket: 'data', Key, Body: 'new' });
+  const directoriesOf = (key: string): string[] => [1, 2, 3, 4].map((number) => join(root, `d${number}/data`, key));
+  await expect.poll(() => keys.flatMap(directoriesOf).every((path) => existsSync(join(path, 'xl.meta')))).toBe(true);
+  const listing = { Effect: 'Allow', Action: 's3:ListBucket', Resource: 'arn:aws:s3:::data' };
+  const Statement = [
+    { Effect: 'Allow', Action: 's3:GetObject', Resource: 'arn:aws:s3:::data/docs/*' },
+    { ...listing, Condition: { StringLike: { 's3:prefix': 'docs/*' } } },
+    { ...listing, Condition: { StringEquals: { 's3:delimiter': '/' } } },
+  ];
+  writeFileSync(join(programs.root, 'policy.json'), JSON.stringify({ Version: '2012-10-17', Statement }));
+  await programs.ok('mts admin user add a reader reader-secret');
+  await programs.ok('mts admin policy create a reading policy.json');
+  await programs.ok('mts admin policy attach a reading --user reader');
+  await programs.ok('mts mirror reader/data/docs ./copy/docs');
+  const copy = join(programs.root, 'copy/docs');
+  return {
+    root,
+    s3,
+    mts,
+    reader,
+    lose: (key: string) =>
+      Promise.all(
+        directoriesOf(key)
+          .slice(0, 3)
+          .map((path) => rm(path, { recursive: true })),
+      ),
+    copies: () => Object.fromEntries(readdirSync(copy).map((name) => [name, readFileSync(join(copy, name), 'utf8')])),
+    async [Symbol.asyncDispose]() {
+      programs[Symbol.dispose]();
+      await server[Symbol.asyncDispose]();
+      folder[Symbol.dispose]();
+    },
+  };
+}

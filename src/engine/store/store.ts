@@ -232,6 +232,8 @@ export function createStore(options: StoreOptions): Store {
 
     list: reportingUnreadable(context, listings.list),
     listVersions: reading(listings.listVersions),
+    lostKeys: (bucket, prefix, after) => healing.losses.keys(bucket, prefix, after),
+    mayBeLost: (bucket, key) => healing.mayBeLost(bucket, key),
 
     createUpload: admission.createUpload,
     putPart: activity.changing(admission.putPart),

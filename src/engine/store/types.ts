@@ -333,6 +333,11 @@ export interface BucketCapacity {
   readonly availableBytes: number;
 }
 
+export interface LostKeys {
+  readonly keys: readonly string[];
+  readonly next?: string | undefined;
+}
+
 export interface ObjectStore {
   makeBucket(
     bucket: string,
@@ -393,6 +398,16 @@ export interface ObjectStore {
 
   list(bucket: string, options: ListOptions & ObjectSinks): Promise<ObjectListing>;
   listVersions(bucket: string, options: ListOptions & { readonly afterVersionId?: string }): Promise<VersionListing>;
+  /**
+   * One page of the keys with this prefix whose current version is on the list of lost versions. `after` is empty, or
+   * `next` of the previous page. A page that has a `next` may be empty. Throws read-quorum.
+   */
+  lostKeys(bucket: string, prefix: string, after: string): Promise<LostKeys>;
+  /**
+   * For a key that reads as missing: true if some drives still have a newer version that is not known to be deleted or
+   * acknowledged. This also finds a loss that is not on the list yet.
+   */
+  mayBeLost(bucket: string, key: string): Promise<boolean>;
 
   createUpload(
     bucket: string,

@@ -243,6 +243,11 @@ export const S3_ERRORS = {
   'kms:KeyAlreadyExists': { status: 409, message: 'key with given key ID already exists' },
   'kms:NotAuthorized': { status: 403, message: 'insufficient permissions to perform KMS operation' },
   'kms:NotSupported': { status: 501, message: 'requested functionality is not supported' },
+  XMtsObjectLost: {
+    status: 409,
+    message:
+      'Too few drives have the newest version of this key, and the server cannot confirm that it was deleted. See `mts cluster losses`.',
+  },
   XMinioStorageFull: {
     status: 507,
     message: 'The drives have no space left for this write. Free some space and try again.',

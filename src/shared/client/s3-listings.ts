@@ -69,6 +69,27 @@ export class S3Listings extends S3Connection {
     return this.#firstFilled(options, (each) => this.#uploads(bucket, each));
   }
 
+  /**
+   * The keys with this prefix whose current version is lost, in byte order. Only mts keeps such a list, so this sends no
+   * request unless an earlier response has shown that the server is mts.
+   */
+  async lostKeys(bucket: string, prefix: string, signal?: AbortSignal): Promise<string[]> {
+    if (this.product !== 'mts') return [];
+    const keys = new Set<string>();
+    const request = { method: 'GET', bucket, query: { 'list-type': '2', 'mts-lost': 'true' } } as const;
+    let marker: Marker | undefined;
+    do {
+      const root = await this.#list(request, { prefix, marker, signal }, 'ListLostKeysResult', 'ListBucketResult');
+      // mts 0.6 ignores the parameter, and lists the objects.
+      if (root.name !== 'ListLostKeysResult') return [];
+      const decode = keyDecoder(root);
+      for (const row of childrenOf(root, 'Lost')) keys.add(decode(textOf(row, 'Key')));
+      const serverMarker = { 'continuation-token': textOf(root, 'NextContinuationToken') };
+      marker = this.#next(root, marker, { rows: 0, serverMarker, afterLast: () => undefined });
+    } while (marker !== undefined);
+    return [...keys].sort(compareKeys);
+  }
+
   /** S3 allows a truncated page to be empty. Skipping those lets every caller take an empty page for the end. */
   async #firstFilled<T>(options: KeyListOptions, list: (each: KeyListOptions) => Promise<Page<T>>): Promise<Page<T>> {
     let page = await list(options);

@@ -287,6 +287,8 @@ export class MemoryStore implements store.ObjectStore {
   }
 
   readonly configuredTiers: store.ObjectStore['configuredTiers'] = () => Promise.resolve(new Map());
+  readonly lostKeys: store.ObjectStore['lostKeys'] = () => Promise.resolve({ keys: [] });
+  readonly mayBeLost: store.ObjectStore['mayBeLost'] = () => Promise.resolve(false);
 
   /** Nothing here is on a tier. */
   async requestRestore(bucket: string, key: string, { versionId }: store.RestoreOptions): Promise<store.RestoreResult> {

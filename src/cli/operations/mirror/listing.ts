@@ -10,6 +10,7 @@ import { childLocation, isAbsence, remoteAt, type Location, type RemoteLocation 
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
 import { requireVersioning, versionAt } from '../objects/rewind.js';
+import { LostKey, lostKeysBelow } from './lost-keys.js';
 
 const LOOKUP_PARALLEL = 8;
 
@@ -40,6 +41,8 @@ export interface MirrorEntry {
 export interface ListingFilter extends DirectoryFilter {
   /** List the objects as they were at this time. */
   readonly rewindMs?: number | undefined;
+  /** List each key whose current version the server has lost, as an obstacle. Has no effect with `rewindMs`. */
+  readonly reportsLostKeys?: boolean;
 }
 
 export const isFolder = (entry: MirrorEntry | undefined): boolean => entry?.sizeBytes === 0 && entry.name.endsWith('/');
@@ -173,9 +176,24 @@ async function* listPrefix(
     }
     return;
   }
-  for await (const entry of objectsInOrder(listing, (key) => filter?.skipsDirectory(nameOf(key)) === true)) {
-    const name = nameOf(entry.key);
-    if (name !== '') yield objectEntry(name, entry);
+  const objects = objectsInOrder(listing, (key) => filter?.skipsDirectory(nameOf(key)) === true);
+  // The first page must arrive first, because it shows whether the server is mts.
+  let next = await objects.next();
+  try {
+    const lostKeys = filter?.reportsLostKeys === true ? await lostKeysBelow(folder, signal) : [];
+    for (const lost of [...lostKeys, undefined]) {
+      for (
+        ;
+        !next.done && (lost === undefined || compareKeys(next.value.key, lost) <= 0);
+        next = await objects.next()
+      ) {
+        const name = nameOf(next.value.key);
+        if (name !== '' && next.value.key !== lost) yield objectEntry(name, next.value);
+      }
+      if (lost !== undefined) yield { ...BARE, name: nameOf(lost), obstacle: new LostKey() };
+    }
+  } finally {
+    await objects.return(undefined);
   }
 }
 

@@ -63,7 +63,7 @@ export async function* planMirror(
   const names = scope?.names?.flatMap((name) => (ofSource.keepsLinks === true ? [name, name + LINK_SUFFIX] : [name]));
   const list = (side: Location, own: ListingFilter): AsyncGenerator<MirrorEntry> =>
     names === undefined
-      ? listFolder(side, options.signal, own)
+      ? listFolder(side, options.signal, { ...own, reportsLostKeys: side === source })
       : listNames(side, names, options.signal, { ...own, onTemporary: undefined });
   const temporaries: string[] = [];
   const pairs = sideBySide(

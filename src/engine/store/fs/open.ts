@@ -62,6 +62,8 @@ export function openFsStore(root: string, reason: string): Store {
     open: (bucket, key, options) => fs.open(bucket, key, options),
     list: (bucket, options) => fs.list(bucket, options),
     listVersions: (bucket, options) => fs.listVersions(bucket, options),
+    lostKeys: () => Promise.resolve({ keys: [] }),
+    mayBeLost: () => Promise.resolve(false),
     uploadInfo: (bucket, key, uploadId) => fs.uploadInfo(bucket, key, uploadId),
     listParts: (bucket, key, uploadId) => fs.listParts(bucket, key, uploadId),
     listUploads: (bucket, options) => fs.listUploads(bucket, options),

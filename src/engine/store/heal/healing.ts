@@ -2,7 +2,7 @@
 import { errorStack, StorageError, type Schedule } from '../../../shared/base/index.js';
 import { encodeObjectPath } from '../../../shared/format/index.js';
 import type { StoredParity } from '../../../shared/health/index.js';
-import { allSets, type Deployment, type ErasureSet } from '../../cluster/index.js';
+import { allSets, setFor, type Deployment, type ErasureSet } from '../../cluster/index.js';
 import type { Activity } from '../activity.js';
 import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
@@ -229,6 +229,17 @@ export class StoreHealing implements Healing {
 
   heal(target: HealTarget, options: HealOptions): AsyncGenerator<HealItem, void> {
     return this.#requested.heal(target, options);
+  }
+
+  /** See `ObjectStore.mayBeLost`. */
+  async mayBeLost(bucket: string, key: string): Promise<boolean> {
+    const options = { isDryRun: true, scan: 'normal', remove: false, recursive: false } as const;
+    for (const pool of inUse(this.options.context).pools) {
+      const items = await this.#healer.onRequest(setFor(pool, encodeObjectPath(key)), bucket, key, options);
+      const newest = items.find(({ isRemains, isAccepted }) => isRemains !== true && isAccepted !== true);
+      if (newest?.isDeleteMarker === false && ['dangling', 'failed'].includes(newest.outcome)) return true;
+    }
+    return false;
   }
 
   problems(): DriveProblem[] {

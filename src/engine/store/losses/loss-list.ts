@@ -5,7 +5,7 @@
  * stored record, which is `open`, `deleted` (the remains are probably from a deletion) or `closed` (acknowledged by an
  * operator, or replaced). The remains of a deletion or of a failed write are harmless, and no loss.
  */
-import { forEachParallel, groupBy, mapParallel, withLimit } from '../../../shared/base/index.js';
+import { forEachParallel, groupBy, mapParallel, StorageError, withLimit } from '../../../shared/base/index.js';
 import {
   decodeObjectPath,
   encodeObjectPath,
@@ -20,6 +20,7 @@ import type { HealItem } from '../repair/types.js';
 import type { HealSubject, Survey } from '../repair/survey.js';
 import { onEachDrive, outcomeOf } from '../outcomes.js';
 import type { Outcome } from '../quorum.js';
+import type { LostKeys } from '../types.js';
 import { lossMarkOf } from '../read/missed-by.js';
 import { lossId, LossRecords, type LossRecord } from './records.js';
 import { markLost, removeMarks } from './deletion-marks.js';
@@ -30,6 +31,11 @@ import { diagnose, PROBABLY_DELETED } from '../repair/diagnosis.js';
 import { documentsOf, type Documents } from '../documents.js';
 
 const CONCURRENCY = 8;
+/**
+ * The records are in no order of keys, and each page reads all versions of the keys that it has. With pages of this
+ * size, a key that has lost as many versions as a key can have is read ten times.
+ */
+const LONG_PAGE_SIZE = 10_000;
 /** The most losses that `#unsaved` keeps in memory. Further ones are dropped until a heal finds them again. */
 const UNSAVED_MAX = 1000;
 const UNKNOWN: LossSummary = { count: 0, first: [] };
@@ -229,12 +235,25 @@ export class LossList implements Losses {
   async list(after: string, kind: 'lost' | 'deleted' = 'lost'): Promise<LossPage> {
     const state = kind === 'lost' ? 'open' : kind;
     if (after === '') await this.#saveRemaining();
-    const ids: string[] = [];
-    for await (const id of this.#records.ids(state, after)) if (ids.push(id) === LOSS_PAGE_SIZE) break;
+    const { ids, next } = await this.#page(state, after);
     if (state === 'open' && ids.length > 0 && this.#summary.count === 0) this.#summary = UNKNOWN;
-    const versions = await this.#review(state, ids);
-    const next = ids[LOSS_PAGE_SIZE - 1];
-    return { versions, ...(next !== undefined && { next }) };
+    return { versions: await this.#review(state, ids), ...(next !== undefined && { next }) };
+  }
+
+  /** See `ObjectStore.lostKeys`. */
+  async keys(bucket: string, prefix: string, after: string): Promise<LostKeys> {
+    const { ids, next } = await this.#page('open', after);
+    const lost = await this.#review('open', ids, (one) => one.bucket === bucket && one.key.startsWith(prefix));
+    const current = lost.filter(({ isCurrent, isDeleteMarker }) => isCurrent !== false && !isDeleteMarker);
+    return { keys: [...new Set(current.map(({ key }) => key))], next };
+  }
+
+  /** The first page is short, so that a status can show the first losses at once. */
+  async #page(state: ListedState, after: string): Promise<{ ids: string[]; next: string | undefined }> {
+    const size = after === '' ? LOSS_PAGE_SIZE : LONG_PAGE_SIZE;
+    const ids: string[] = [];
+    for await (const id of this.#records.ids(state, after)) if (ids.push(id) === size) break;
+    return { ids, next: ids[size - 1] };
   }
 
   async summary(): Promise<LossSummary> {
@@ -254,16 +273,17 @@ export class LossList implements Losses {
     if (count === 0 && this.context.clock.now() - countedMs > EMPTY_AGE_MAX_MS / 2) await this.summary();
   }
 
-  async acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number> {
+  async acknowledge(ids: readonly string[], { continues, onClosed }: AcknowledgeOptions = {}): Promise<number> {
     const recordOf = async (id: string): Promise<LossRecord | undefined> =>
       this.#unsaved.get(id) ?? (await this.#records.read('open', id)) ?? this.#records.read('deleted', id);
     const records = (await mapParallel([...new Set(ids)], CONCURRENCY, recordOf)).flatMap((record) => record ?? []);
-    await forEachKey(records, (ofKey) =>
-      this.#close(ofKey, (record) => {
+    await forEachKey(records, async (ofKey) => {
+      await this.#close(ofKey, (record) => {
         onClosed?.(shown(record));
         this.context.log.warn('the loss of a version was acknowledged', { ...shown(record) });
-      }),
-    );
+      });
+      if (continues !== true || !ofKey.some(({ id }) => id === ids.at(-1))) await this.#clearKey(ofKey);
+    });
     this.#restsUntilMs = 0;
     return records.length;
   }
@@ -288,7 +308,7 @@ export class LossList implements Losses {
     for await (const id of this.#records.ids('closed')) {
       if (signal.aborted) return;
       const record = await this.#records.read('closed', id);
-      if (record !== undefined && page.push(record) === LOSS_PAGE_SIZE) await prunePage();
+      if (record !== undefined && page.push(record) === LONG_PAGE_SIZE) await prunePage();
     }
     await prunePage();
   }
@@ -323,10 +343,16 @@ export class LossList implements Losses {
    * Checks records against the drives, and returns the versions that are still lost, in the order of `ids`. The other
    * records are taken off their list; if that fails, the next check tries again.
    */
-  async #review(state: ListedState, ids: readonly string[]): Promise<LostVersion[]> {
-    const records = (await mapParallel(ids, CONCURRENCY, (id) => this.#read(state, id))).flatMap((one) => one ?? []);
+  async #review(
+    state: ListedState,
+    ids: readonly string[],
+    isWanted: (record: LossRecord) => boolean = () => true,
+  ): Promise<LostVersion[]> {
+    const read = await mapParallel(ids, CONCURRENCY, (id) => this.#read(state, id));
+    const records = read.flatMap((record) => (record !== undefined && isWanted(record) ? record : []));
     const lost = new Map<LossRecord, LostVersion>();
     await forEachKey(records, async (ofKey) => {
+      if (this.#closing.signal.aborted) throw new StorageError('aborted', 'The server is stopping');
       const keyState = await keyStateOf(this.context, ofKey[0]);
       const [toClose, toRemove]: [LossRecord[], LossRecord[]] = [[], []];
       let needsHeal = false;
@@ -340,7 +366,7 @@ export class LossList implements Losses {
       if (needsHeal) await this.#heal(ofKey[0]);
       for (const record of toRemove) await outcomeOf(this.#remove(state, record));
       const [first, ...others] = toClose;
-      if (first !== undefined) await outcomeOf(this.#close([first, ...others]));
+      if (first !== undefined) await outcomeOf(this.#close(toClose).then(() => this.#clearKey([first, ...others])));
     });
     return records.flatMap((record) => lost.get(record) ?? []);
   }
@@ -354,13 +380,17 @@ export class LossList implements Losses {
     return undefined;
   }
 
-  async #close(records: RecordsOfKey, onClosed?: (record: LossRecord) => void): Promise<void> {
+  async #close(records: readonly LossRecord[], onClosed?: (record: LossRecord) => void): Promise<void> {
     await forEachParallel(records, CONCURRENCY, async (record) => {
       await this.#records.write('closed', record);
       await this.#remove(listOf(record), record);
       this.#unsaved.delete(record.id);
       onClosed?.(record);
     });
+  }
+
+  /** Moves the remains of closed losses to the quarantine, and removes the records that are then no longer needed. */
+  async #clearKey(records: RecordsOfKey): Promise<void> {
     await this.#heal(records[0]);
     await this.#pruneKey(records);
   }
@@ -419,6 +449,15 @@ function shown(
   };
 }
 
+interface AcknowledgeOptions {
+  /**
+   * True if the next call has more versions of the last ID's key. The heal of that key, which reads all its versions,
+   * is then left to that call.
+   */
+  readonly continues?: boolean;
+  readonly onClosed?: (version: LostVersion) => void;
+}
+
 export interface Losses {
   /** Absent in a store that keeps no list. */
   readonly documents?: LostDocuments;
@@ -429,5 +468,5 @@ export interface Losses {
   /** The losses that this node has found but could not add to the stored list yet. */
   unsaved(): LostVersion[];
   /** Takes versions off the list, and returns how many of them were on it. */
-  acknowledge(ids: readonly string[], onClosed?: (version: LostVersion) => void): Promise<number>;
+  acknowledge(ids: readonly string[], options?: AcknowledgeOptions): Promise<number>;
 }

@@ -28,8 +28,11 @@ async function acknowledgeLosses({ healing, changes }: AdminContext, { query }: 
   if (ids.length > LOSS_PAGE_SIZE || !ids.every((id) => ID.test(id)))
     throw invalidArgument(`ids must be 1 to ${LOSS_PAGE_SIZE} IDs of lost versions, separated by commas.`);
   const identities: string[] = [];
-  const acknowledging = healing.losses.acknowledge(ids, ({ bucket, key }) => {
-    if (bucket === SYSTEM_VOLUME && key.startsWith(IDENTITIES)) identities.push(key.slice(IDENTITIES.length));
+  const acknowledging = healing.losses.acknowledge(ids, {
+    continues: query.get('continues') === 'true',
+    onClosed({ bucket, key }) {
+      if (bucket === SYSTEM_VOLUME && key.startsWith(IDENTITIES)) identities.push(key.slice(IDENTITIES.length));
+    },
   });
   return { json: { acknowledged: await acknowledging.finally(() => changes.found(identities)) } };
 }

@@ -1,6 +1,7 @@
 /** GetObject and HeadObject: the same response, with and without the body. */
 import { clientSize } from '../../../engine/content/index.js';
 import type { ByteRange, ObjectInfo } from '../../../engine/store/index.js';
+import { isStorageError } from '../../../shared/base/index.js';
 import { expirationHeader } from '../response/expiration.js';
 import { checksumHeaders, storedChecksum } from '../response/object-checksum.js';
 import { hideLock } from '../access/seen-lock.js';
@@ -63,7 +64,10 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
   }
   const { bucket, permission } = request;
   const { customer, versionId } = parameters;
-  const info = await statVersion(context, request, versionId).catch((error: unknown) => {
+  const info = await statVersion(context, request, versionId).catch(async (error: unknown) => {
+    const isMissing = isStorageError(error, 'object-not-found', 'delete-marker', 'bucket-not-found');
+    if (parameters.checksLoss && isMissing && (await context.store.mayBeLost(bucket, request.key)))
+      throw new S3Error('XMtsObjectLost');
     if (!parameters.checksReadiness) throw error;
     return withReadiness(context, request, error);
   });

@@ -49,6 +49,7 @@ export const listObjects: Handler<ObjectsParameters> = async (context, request, 
 };
 
 export const listObjectsV2: Handler<ObjectsV2Parameters> = async (context, request, page) => {
+  if (page.wantsLostKeys) return listLostKeys(context, request, page);
   const { startAfter, token } = page;
   const listing = page.isInArchive
     ? await listArchive(context, request, page)
@@ -62,6 +63,21 @@ export const listObjectsV2: Handler<ObjectsV2Parameters> = async (context, reque
     element('KeyCount', listing.count);
   return answer(body, listing, page);
 };
+
+/** The keys are in no order, and one key can be on several pages. */
+async function listLostKeys(
+  { store }: S3Context,
+  { bucket }: S3Request,
+  page: ObjectsV2Parameters,
+): Promise<S3Response> {
+  const { keys, next } = await store.lostKeys(bucket, page.prefix, page.token === undefined ? '' : page.after);
+  const body =
+    (page.entries.isUrlEncoded ? element('EncodingType', 'url') : '') +
+    element('IsTruncated', next !== undefined) +
+    element('NextContinuationToken', next && encodeToken(next)) +
+    keys.map((key) => `<Lost>${element('Key', shownKey(key, page.entries))}</Lost>`).join('');
+  return xmlResponse(xmlDocument('ListLostKeysResult', body));
+}
 
 /**
  * Serializes each object as it arrives: objects held until the page ends would be copied by every garbage collection.

@@ -74,6 +74,8 @@ export interface ObjectsV2Parameters extends PageParameters {
   readonly after: string;
   /** The prefix is inside a zip archive. */
   readonly isInArchive: boolean;
+  /** The extension `mts-lost=true`: list the keys whose current version is lost, instead of the objects. */
+  readonly wantsLostKeys: boolean;
 }
 
 /** @throws S3Error InvalidArgument, and the errors of `checkKey` for the key in the continuation token */
@@ -82,12 +84,17 @@ export function objectsV2Parameters(request: RawRequest): ObjectsV2Parameters {
   const page = pageParameters(query, query.get('fetch-owner') === 'true');
   const startAfter = query.get('start-after');
   const token = query.get('continuation-token');
+  const wantsLostKeys = query.get('mts-lost') === 'true';
+  // A policy may allow listings only with a delimiter, to hide the keys below the top level.
+  if (wantsLostKeys && page.delimiter !== '')
+    throw new S3Error('InvalidArgument', 'mts-lost cannot be combined with a delimiter.');
   return {
     ...page,
     startAfter,
     token,
     after: token === undefined ? (startAfter ?? '') : decodeToken(token),
     isInArchive: wantsExtraction(request, page.prefix),
+    wantsLostKeys,
   };
 }
 

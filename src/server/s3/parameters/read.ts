@@ -1,4 +1,5 @@
 /** Request parameters for reading an object. */
+import { CHECK_LOSS_HEADER } from '../../../shared/health/index.js';
 import { S3Error } from '../errors.js';
 import { encodeHeaderText } from '../request/headers.js';
 import type { Query } from '../request/query.js';
@@ -22,6 +23,8 @@ export interface ReadParameters {
   readonly wantsTags: boolean;
   /** A replication source asks whether it may send a delete marker for this key. */
   readonly checksReadiness: boolean;
+  /** A HEAD of a missing key must tell a lost key from a deleted one. */
+  readonly checksLoss: boolean;
   /** Response headers that the client overrides. */
   readonly overrides: Readonly<Record<string, string>> | undefined;
   /** The key is inside a zip archive. */
@@ -41,6 +44,7 @@ export function readParameters(request: RawRequest): ReadParameters {
     wantsChecksum: header(request, 'x-amz-checksum-mode')?.toUpperCase() === 'ENABLED',
     wantsTags: header(request, 'x-amz-tagging-directive') === 'ACCESS',
     checksReadiness: header(request, 'x-minio-check-replication-ready') === 'true',
+    checksLoss: header(request, CHECK_LOSS_HEADER) === 'true',
     overrides: query.pairs.length === 0 ? undefined : overrides(query),
     isInArchive: wantsExtraction(request, request.target.key),
   };

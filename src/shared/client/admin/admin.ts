@@ -6,7 +6,7 @@
  */
 import { addAbortSignal } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import { monotonicMs, type Confirmed } from '../../base/index.js';
+import { groupBy, monotonicMs, type Confirmed } from '../../base/index.js';
 import { signJwt } from '../../encoding/index.js';
 import { isS3Error } from '../errors.js';
 import type { S3 } from '../s3.js';
@@ -96,6 +96,8 @@ interface CallOptions {
   readonly body?: unknown;
   readonly signal?: AbortSignal | undefined;
   readonly attempts?: number;
+  /** The server may work for minutes before it responds. */
+  readonly isSlow?: boolean;
 }
 
 /** Bit in the admin API's metrics `types` that selects the scanner. */
@@ -368,7 +370,10 @@ export class Admin {
   }
 
   listLosses(after: string, kind: 'lost' | 'deleted' = 'lost'): Promise<LossPage> {
-    return this.#json('GET', 'mts/losses', { query: { after, ...(kind === 'deleted' && { kind }) } });
+    return this.#json('GET', 'mts/losses', {
+      query: { after, ...(kind === 'deleted' && { kind }) },
+      isSlow: after !== '',
+    });
   }
 
   /**
@@ -377,14 +382,15 @@ export class Admin {
    */
   async acknowledgeLosses(lost: Confirmed<readonly LostVersion[]>): Promise<number> {
     let count = 0;
-    for (let start = 0; start < lost.length; start += LOSS_PAGE_SIZE) {
-      const query = {
-        ids: lost
-          .slice(start, start + LOSS_PAGE_SIZE)
-          .map(({ id }) => id)
-          .join(),
-      };
-      count += (await this.#json<{ acknowledged: number }>('POST', 'mts/losses/acknowledge', { query })).acknowledged;
+    // The server heals a key after its last versions, so they must be sent one after the other.
+    const nameOf = (version: LostVersion | undefined): string => `${version?.bucket}/${version?.key}`;
+    const sorted = [...groupBy(lost, nameOf).values()].flat();
+    for (let start = 0; start < sorted.length; start += LOSS_PAGE_SIZE) {
+      const page = sorted.slice(start, start + LOSS_PAGE_SIZE);
+      const continues = nameOf(page.at(-1)) === nameOf(sorted[start + LOSS_PAGE_SIZE]);
+      const query = { ids: page.map(({ id }) => id).join(), continues: String(continues) };
+      count += (await this.#json<{ acknowledged: number }>('POST', 'mts/losses/acknowledge', { query, isSlow: true }))
+        .acknowledged;
     }
     return count;
   }
@@ -504,8 +510,9 @@ export class Admin {
   }
 
   async #send(method: Method, plainPath: string, options: CallOptions, headers: Readonly<Record<string, string>>) {
-    const { query, body, signal, attempts } = options;
+    const { query, body, signal, attempts, isSlow = false } = options;
     const response = await this.s3.request({
+      isSlow,
       method,
       plainPath,
       query,

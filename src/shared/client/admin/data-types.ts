@@ -41,8 +41,11 @@ export interface LossSummary {
   readonly first: readonly LostVersion[];
 }
 
-/** The most lost versions in one page of the listing, and in one request that acknowledges losses. */
+/** The most lost versions in the first page of the listing, and in one request that acknowledges losses. */
 export const LOSS_PAGE_SIZE = 100;
+
+/** With this header, a HEAD of a key that is missing because it is lost fails with `XMtsObjectLost` instead of 404. */
+export const CHECK_LOSS_HEADER = 'x-mts-check-loss';
 
 export interface ParityUsage {
   readonly parity: number;

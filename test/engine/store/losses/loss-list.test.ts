@@ -186,7 +186,10 @@ it('listing and acknowledging 30 lost versions of one key does not read its xl.m
   const readCount = (): number => read.mock.calls.filter(([volume]) => volume === 'history').length;
   const { versions } = await store.healing.losses.list('');
   expect([versions.length, readCount()]).toEqual([30, 1]);
-  expect(await store.healing.losses.acknowledge(versions.map(({ id }) => id))).toBe(30);
+  const ids = versions.map(({ id }) => id);
+  expect(await store.healing.losses.acknowledge(ids.slice(0, 20), { continues: true })).toBe(20);
+  expect(readCount()).toBe(1);
+  expect(await store.healing.losses.acknowledge(ids.slice(20))).toBe(10);
   expect(readCount()).toBeLessThan(15);
   expect([await listed(store), (await store.healing.quarantine.list()).length]).toEqual([[], 30]);
 });
