@@ -174,7 +174,11 @@ export const S3_ERRORS = {
       'The request signature we calculated does not match the signature you provided. Check your key and signing method.',
   },
   SlowDown: { status: 503, message: 'Please reduce your request rate.' },
-  SlowDownRead: { status: 503, message: 'Too few drives are available to read this resource. Try again.' },
+  SlowDownRead: {
+    status: 503,
+    message:
+      'Too few drives are available to read this resource. Try again; if all are online, see `mts cluster losses`.',
+  },
   SlowDownWrite: { status: 503, message: 'Too few drives are available to write this resource. Try again.' },
   UnresolvableGrantByEmailAddress: {
     status: 400,
