@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
 import { S3 } from '../../src/shared/client/s3.js';
+import { parseXlMeta } from '../../src/shared/format/index.js';
 import { Programs, sdkOf } from '../support/backups/programs.js';
 import { temporaryFolder } from '../support/folders.js';
 import { ACCESS_KEY, SECRET_KEY, ServerProcess } from '../support/servers/server-process.js';
@@ -129,23 +130,48 @@ it.each([
   expect(copies()).toEqual({ intact: 'new' });
 });
 
-it('mirror --overwrite does not replace the copy of a lost version with the version before it', async () => {
+it.each([
+  ['that no heal has found yet', []],
+  ['whose remains are in the quarantine', ['heal -r --remove --force a/data']],
+])('mirror does not replace the copy of a lost version %s with the state before that version', async (_, steps) => {
   await using scene = await backedUp(true);
   const { mts, root, copies, s3 } = scene;
-  const files = [1, 2, 3].map((number) => join(root, `d${number}/data/docs/a b+c/xl.meta`));
+  const filesOf = (name: string) => [1, 2, 3, 4].map((number) => join(root, `d${number}/data/docs`, name, 'xl.meta'));
+  const files = [...filesOf('a b+c').slice(0, 3), ...filesOf('deleted').slice(0, 3)];
+  const hasSettled = (name: string) =>
+    new Set(filesOf(name).map((path) => parseXlMeta(readFileSync(path)).versions.length)).size === 1;
+  await s3.deleteObject({ Bucket: 'data', Key: 'docs/deleted' });
+  await expect.poll(() => hasSettled('deleted')).toBe(true);
   const earlier = files.map((path) => readFileSync(path));
-  await s3.putObject({ Bucket: 'data', Key: 'docs/a b+c', Body: 'newest' });
-  await expect.poll(() => files.every((path, index) => !readFileSync(path).equals(earlier[index]!))).toBe(true);
+  for (const Key of ['docs/a b+c', 'docs/deleted']) await s3.putObject({ Bucket: 'data', Key, Body: 'newest' });
+  await expect.poll(() => hasSettled('a b+c') && hasSettled('deleted')).toBe(true);
   expect((await mts('mirror --overwrite a/data ./copy')).code).toBe(0);
-  files.forEach((path, index) => writeFileSync(path, earlier[index]!));
-  await mts('heal -r a/data');
-
   await s3.putObject({ Bucket: 'data', Key: 'docs/intact', Body: 'changed' });
-  expect(await mts('mirror --overwrite a/data ./copy')).toMatchObject({
-    code: 1,
-    stderr: expect.stringContaining('mts cluster losses') as string,
-  });
-  expect(copies()).toMatchObject({ 'a b+c': 'newest', intact: 'changed' });
+
+  files.forEach((path, index) => writeFileSync(path, earlier[index]!));
+  for (const step of steps) await mts(step);
+  for (const flags of [`--rewind ${new Date().toISOString()} --overwrite`, '--overwrite', '--skip-errors']) {
+    const { code, stderr } = await mts(`mirror ${flags} --remove --ignore-errors a/data ./copy`);
+    expect([code, stderr]).toEqual([1, expect.stringContaining('mts cluster losses')]);
+    expect(stderr).not.toContain('Use `--overwrite`');
+    expect(copies()).toEqual({ 'a b+c': 'newest', deleted: 'newest', intact: 'changed' });
+  }
+});
+
+it('a mirror of a whole server keeps the copy of a lost bucket, and empties that of a deleted one', async () => {
+  await using scene = await backedUp(false);
+  const { mts, lose, s3, here } = scene;
+  for (const Bucket of ['other', 'gone']) {
+    await s3.createBucket({ Bucket });
+    await s3.putObject({ Bucket, Key: 'key', Body: Bucket });
+  }
+  expect((await mts('mirror a ./all')).code).toBe(0);
+  expect((await mts('rb --force a/gone')).code).toBe(0);
+  await lose('');
+
+  expect((await mts('mirror --remove --ignore-errors a ./all')).code).toBe(1);
+  const exist = ['data/docs/intact', 'gone/key'].map((name) => existsSync(join(here, 'all', name)));
+  expect(exist).toEqual([true, false]);
 });
 
 it('mirror --remove ignores the losses outside its source and those that its filter excludes', async () => {
@@ -213,6 +239,7 @@ async function backedUp(isVersioned: boolean) {
   const copy = join(programs.root, 'copy/docs');
   return {
     root,
+    here: programs.root,
     s3,
     mts,
     reader,

@@ -1,4 +1,5 @@
 /** The manual's upgrades without an outage, from the real build of the preceding release to this checkout. */
+import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
 import { runMts } from '../support/clients/mts.js';
@@ -76,4 +77,24 @@ it('sites of the preceding release upgrade one at a time, and replicate objects 
   expect(await canList('stayer')).toEqual([true, true, true]);
   for (const { name } of sites) expect(await canList(`leaver-${name}`)).toEqual([false, false, false]);
   expect([await b.versions(), await c.versions()]).toEqual([await a.versions(), await a.versions()]);
+});
+
+it('mirror --remove mirrors the deletion of a key and of a bucket from a server of the preceding release', async () => {
+  await using site = await TestSite.start('a', { program: preceding });
+  using target = temporaryFolder('mirror');
+  const mts = async (...words: string[]): Promise<void> =>
+    expect(await runMts(words, site.alias)).toMatchObject({ code: 0 });
+  await site.s3.createBucket(BUCKET);
+  for (const key of ['deleted', 'kept']) await site.put(key);
+  await mts('mb', 'a/gone');
+  await mts('cp', `a/${BUCKET}/kept`, 'a/gone/key');
+  await mts('mirror', 'a', String(target));
+
+  await mts('rm', `a/${BUCKET}/deleted`);
+  await mts('rb', '--force', 'a/gone');
+  await mts('mirror', '--remove', 'a', String(target));
+  const exist = [`${BUCKET}/kept`, `${BUCKET}/deleted`, 'gone/key'].map((name) =>
+    existsSync(`${String(target)}/${name}`),
+  );
+  expect(exist).toEqual([true, false, false]);
 });

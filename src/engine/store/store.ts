@@ -233,7 +233,7 @@ export function createStore(options: StoreOptions): Store {
     list: reportingUnreadable(context, listings.list),
     listVersions: reading(listings.listVersions),
     lostKeys: (bucket, prefix, after) => healing.losses.keys(bucket, prefix, after),
-    mayBeLost: (bucket, key) => healing.mayBeLost(bucket, key),
+    mayBeLost: (bucket, key, readVersionId) => healing.mayBeLost(bucket, key, readVersionId),
 
     createUpload: admission.createUpload,
     putPart: activity.changing(admission.putPart),

@@ -404,10 +404,10 @@ export interface ObjectStore {
    */
   lostKeys(bucket: string, prefix: string, after: string): Promise<LostKeys>;
   /**
-   * For a key that reads as missing: true if some drives still have a newer version that is not known to be deleted or
-   * acknowledged. This also finds a loss that is not on the list yet.
+   * True if too few drives have the key's newest version, and it is not known to be deleted or acknowledged. This also
+   * finds a loss that is not on the list yet. `readVersionId` is the version that a read of the key has returned, if any.
    */
-  mayBeLost(bucket: string, key: string): Promise<boolean>;
+  mayBeLost(bucket: string, key: string, readVersionId?: string): Promise<boolean>;
 
   createUpload(
     bucket: string,

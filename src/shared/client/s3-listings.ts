@@ -79,9 +79,16 @@ export class S3Listings extends S3Connection {
     const request = { method: 'GET', bucket, query: { 'list-type': '2', 'mts-lost': 'true' } } as const;
     let marker: Marker | undefined;
     do {
-      const root = await this.#list(request, { prefix, marker, signal }, 'ListLostKeysResult', 'ListBucketResult');
-      // mts 0.6 ignores the parameter, and lists the objects.
-      if (root.name !== 'ListLostKeysResult') return [];
+      // mts 0.6 ignores the parameter. It lists the objects, or reports that the bucket does not exist.
+      const root = await this.#list(
+        request,
+        { prefix, marker, signal },
+        'ListLostKeysResult',
+        'ListBucketResult',
+      ).catch((error: unknown) => {
+        if (!isS3Error(error, 'NoSuchBucket')) throw error;
+      });
+      if (root?.name !== 'ListLostKeysResult') return [];
       const decode = keyDecoder(root);
       for (const row of childrenOf(root, 'Lost')) keys.add(decode(textOf(row, 'Key')));
       const serverMarker = { 'continuation-token': textOf(root, 'NextContinuationToken') };

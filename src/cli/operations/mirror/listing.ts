@@ -10,7 +10,7 @@ import { childLocation, isAbsence, remoteAt, type Location, type RemoteLocation 
 import { ObjectSource } from '../transfer/source/object-source.js';
 import { walkPath, walkTree, type DirectoryFilter, type WalkEntry } from '../transfer/walk.js';
 import { requireVersioning, versionAt } from '../objects/rewind.js';
-import { LostKey, lostKeysBelow } from './lost-keys.js';
+import { LostKey, type LostKeys } from './lost-keys.js';
 
 const LOOKUP_PARALLEL = 8;
 
@@ -42,7 +42,7 @@ export interface ListingFilter extends DirectoryFilter {
   /** List the objects as they were at this time. */
   readonly rewindMs?: number | undefined;
   /** List each key whose current version the server has lost, as an obstacle. Has no effect with `rewindMs`. */
-  readonly reportsLostKeys?: boolean;
+  readonly lostKeys?: LostKeys | undefined;
 }
 
 export const isFolder = (entry: MirrorEntry | undefined): boolean => entry?.sizeBytes === 0 && entry.name.endsWith('/');
@@ -180,7 +180,7 @@ async function* listPrefix(
   // The first page must arrive first, because it shows whether the server is mts.
   let next = await objects.next();
   try {
-    const lostKeys = filter?.reportsLostKeys === true ? await lostKeysBelow(folder, signal) : [];
+    const lostKeys = (await filter?.lostKeys?.listed(folder.bucket)) ?? [];
     for (const lost of [...lostKeys, undefined]) {
       for (
         ;

@@ -8,6 +8,7 @@ import { ageOfTarget } from '../transfer/newer-target.js';
 import { LOST_AND_FOUND, NoFile, walkSettings } from '../transfer/walk.js';
 import { decideWith, type CostlyFacts, type Facts, type Decision } from './decide.js';
 import { copyItemFor, isFolder, listFolder, listNames, type ListingFilter, type MirrorEntry } from './listing.js';
+import type { LostKeys } from './lost-keys.js';
 import { Obstructions, type Obstruction } from './obstructions.js';
 import { MirrorFilter, type Mirror, type WatchScope } from './options.js';
 import type { ContentComparison } from './same-content.js';
@@ -46,6 +47,7 @@ export type { CompleteListing };
 interface Comparison {
   readonly content: Pick<ContentComparison, 'areEqual' | 'isPrefix'>;
   readonly properties?: PropertyComparison;
+  readonly lostKeys?: LostKeys | undefined;
 }
 
 /** Yields a step for each name in key order, and then the listing. The caller closes `extras`. */
@@ -63,7 +65,7 @@ export async function* planMirror(
   const names = scope?.names?.flatMap((name) => (ofSource.keepsLinks === true ? [name, name + LINK_SUFFIX] : [name]));
   const list = (side: Location, own: ListingFilter): AsyncGenerator<MirrorEntry> =>
     names === undefined
-      ? listFolder(side, options.signal, { ...own, reportsLostKeys: side === source })
+      ? listFolder(side, options.signal, { ...own, lostKeys: side === source ? comparison.lostKeys : undefined })
       : listNames(side, names, options.signal, { ...own, onTemporary: undefined });
   const temporaries: string[] = [];
   const pairs = sideBySide(
@@ -90,9 +92,10 @@ export async function* planMirror(
 async function examine(
   listed: Pair,
   { source, target, options }: Mirror,
-  { content, properties, filter, obstructions }: Comparison & { filter: MirrorFilter; obstructions: Obstructions },
+  tools: Comparison & { filter: MirrorFilter; obstructions: Obstructions },
   scope: WatchScope | undefined,
 ): Promise<Step> {
+  const { content, properties, lostKeys, filter, obstructions } = tools;
   const [name, obstacle] = [nameOf(listed), listed.target?.obstacle];
   // Report an unreadable directory of the target even if nothing is copied into it: it may hold entries to remove.
   const isUnreadable = obstacle !== undefined && !(obstacle instanceof NoFile) && listed.target?.name === name;
@@ -142,7 +145,10 @@ async function examine(
     else update = isDirectory ? undefined : await properties?.updateFor(from, to);
     return update === undefined;
   };
-  return { source: from, target: to, name, facts, decision: await decideWith(facts, find), update };
+  const decision = await decideWith(facts, find);
+  const step = { source: from, target: to, name, facts, decision, update };
+  const loss = decision === 'replace' || decision === 'conflict' ? await lostKeys?.check(name) : undefined;
+  return loss instanceof Error ? { ...step, decision: 'refused', update: loss } : step;
 }
 
 /** Estimates the copies after the name `last` without reading any content. */

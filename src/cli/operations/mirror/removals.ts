@@ -7,7 +7,6 @@ import { lstat, stat, unlink } from 'node:fs/promises';
 import { ExactNames, join } from '../../../shared/platform/index.js';
 import { forEachParallel, getOrInsert, isErrno, LIST_KEYS_MAX, UsageError } from '../../../shared/base/index.js';
 import { ConnectionError, isS3Error } from '../../../shared/client/index.js';
-import { CHECK_LOSS_HEADER } from '../../../shared/health/index.js';
 import { NameFilter } from '../filter/name-filter.js';
 import { NameList } from '../filter/name-list.js';
 import { historyOf } from '../objects/key-order.js';
@@ -18,7 +17,7 @@ import type { TreeCopy } from '../transfer/tree-copy.js';
 import { NoFile, walkSettings } from '../transfer/walk.js';
 import type { Backup } from './backup.js';
 import { isFolder, listAt, listFolder } from './listing.js';
-import { lostAmong, LostKey } from './lost-keys.js';
+import type { LostKeys } from './lost-keys.js';
 import { MirrorFilter, type Mirror, type MirrorOptions, type WatchScope } from './options.js';
 import type { Outcomes } from './outcomes.js';
 import type { CompleteListing } from './plan.js';
@@ -33,6 +32,7 @@ export interface Parts {
   readonly content: ContentComparison;
   readonly tree: TreeCopy;
   readonly backup: Backup | undefined;
+  readonly lostKeys: LostKeys | undefined;
 }
 
 /** A refusal or a failure of the whole removal is recorded as one failure of the target, and nothing more is removed. */
@@ -119,7 +119,7 @@ export class Removals {
    * The names that the source still lacks. A name that has appeared there since the listing is left to the next run.
    */
   async #confirmed(names: readonly string[]): Promise<string[]> {
-    const [{ source, target, options }, { outcomes }] = [this.mirror, this.parts];
+    const [{ source, target, options }, { outcomes, lostKeys }] = [this.mirror, this.parts];
     const kept = new Set<string>();
     const isGone = async (name: string): Promise<boolean> => {
       options.signal.throwIfAborted();
@@ -129,7 +129,9 @@ export class Removals {
         this.#record(name, ambiguity);
         return false;
       }
-      const found = await isThere(source, name, options);
+      const checked = await lostKeys?.check(name);
+      if (checked === 'absent' && options.rewindMs === undefined) return true;
+      const found = checked instanceof Error ? checked : await isThere(source, name, options);
       // On a file system that ignores letter case, the lookup also finds the new name of a renamed file.
       if (!found || (source.kind === 'local' && new ExactNames(source.text).conflictIn(name))) return true;
       outcomes.record(
@@ -140,13 +142,6 @@ export class Removals {
     await forEachParallel(names, ASK_PARALLEL, async (name) => {
       if (!(await isGone(name))) kept.add(name);
     });
-    // The lookups recognize a lost key by the files that some drives still have. The server lists a loss before it moves
-    // those files away, so only this order finds every loss, including one that the server found during the run.
-    const gone = names.filter((name) => !kept.has(name));
-    for (const name of source.kind === 'remote' ? await lostAmong(source, gone, options.signal) : []) {
-      outcomes.record({ kind: 'unreadable', location: childLocation(source, name), reason: new LostKey(), name });
-      kept.add(name);
-    }
     await this.scope?.confirmSource();
     return names.filter((name) => {
       if (!kept.has(name)) return !(name.endsWith('/') && this.#keptName.startsWith(name));
@@ -274,24 +269,20 @@ async function isThere(folder: Location, name: string, options: MirrorOptions): 
   }
   const location = childLocation(folder, name);
   if (location.key === '') return false;
-  const headers = location.s3.product === 'mts' && !name.endsWith('/') ? { [CHECK_LOSS_HEADER]: 'true' } : {};
-  const hasObject = (): Promise<boolean | Error> =>
-    location.s3.head(location.bucket, location.key, { signal, headers }).then(
+  const hasObject = (): Promise<boolean> =>
+    location.s3.head(location.bucket, location.key, { signal }).then(
       () => true,
       (error: unknown) => {
-        if (isS3Error(error) && error.code === 'XMtsObjectLost') return error;
         if (!isS3Error(error) || !isAbsence(error)) throw error;
         return rewindMs !== undefined && error.isDeleteMarker;
       },
     );
-  const versions = rewindMs === undefined ? [] : await historyOf(location, signal);
-  const exists = versions.length > 0 || (await hasObject());
-  if (exists instanceof Error) return exists;
   if (rewindMs !== undefined) {
+    const versions = await historyOf(location, signal);
     const found = await versionAt(location, versions, rewindMs);
-    if (versions.length > 0 || !exists) return found instanceof Error ? found : found !== undefined;
-  } else if (!exists) return false;
+    if (versions.length > 0 || !(await hasObject())) return found instanceof Error ? found : found !== undefined;
+  } else if (!(await hasObject())) return false;
   // List once more, in case the object was deleted between the first listing and the HEAD.
-  else if ((await isObject(location, signal)) || (await hasObject()) !== true) return true;
+  else if ((await isObject(location, signal)) || !(await hasObject())) return true;
   return new Error('It exists, but the server does not list it, as MinIO does below a key that has versions.');
 }

@@ -8,6 +8,7 @@ import { Backup } from './backup.js';
 import { copySteps } from './copies.js';
 import { KnownPairs } from './known-pairs.js';
 import type { MirrorEntry } from './listing.js';
+import { LostKeys } from './lost-keys.js';
 import type { Mirror, WatchScope } from './options.js';
 import { Outcomes, type MirrorListener } from './outcomes.js';
 import { planMirror } from './plan.js';
@@ -37,11 +38,13 @@ export async function runMirror(
   const backup =
     backupDir && new Backup(target, backupDir, context, dryRun, () => (totals.backedUpCount += 1), isPreserving);
   const extras = new Spool<MirrorEntry>();
-  const parts = { outcomes, content, tree, backup };
+  // A rollback only adds versions, and is a way to restore a lost key.
+  const lostKeys = isRollback === true ? undefined : new LostKeys(source, options.signal);
+  const parts = { outcomes, content, tree, backup, lostKeys };
   const removals = new Removals(mirror, parts, watch);
   let isWhole = false;
   try {
-    const steps = planMirror(mirror, { content, properties }, extras, watch);
+    const steps = planMirror(mirror, { content, properties, lostKeys }, extras, watch);
     const { listing, displacing, copyDisplacing } = await copySteps(steps, mirror, parts, reporter);
     isWhole = listing !== undefined;
     if (listing && dryRun === undefined && !outcomes.hasFailedCopy) await removeTemporaries(listing.temporaries);

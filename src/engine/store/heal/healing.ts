@@ -8,6 +8,7 @@ import { inUse, isComplete, type StoreContext } from '../context.js';
 import { keysOfSet } from '../list/set-keys.js';
 import { LossList } from '../losses/loss-list.js';
 import { outcomeOf } from '../outcomes.js';
+import { agreeOnNewest } from '../read/drive-versions.js';
 import { Inventory } from '../scan/inventory.js';
 import { ParityHistory } from '../scan/parity-history.js';
 import { Scanner, totalOf, type ScannerOptions } from '../scan/scanner.js';
@@ -81,6 +82,7 @@ const PRUNE_PAUSE_MS = 3_600_000;
 const GENERATION_INTERVAL_MS = 60_000;
 /** The scanner pauses at most once for this many keys. */
 const SCAN_SLICE_KEYS = 200;
+const DRY_RUN: HealOptions = { isDryRun: true, scan: 'normal', remove: false, recursive: false };
 
 export class StoreHealing implements Healing {
   readonly space: Healing['space'];
@@ -232,12 +234,17 @@ export class StoreHealing implements Healing {
   }
 
   /** See `ObjectStore.mayBeLost`. */
-  async mayBeLost(bucket: string, key: string): Promise<boolean> {
-    const options = { isDryRun: true, scan: 'normal', remove: false, recursive: false } as const;
-    for (const pool of inUse(this.options.context).pools) {
-      const items = await this.#healer.onRequest(setFor(pool, encodeObjectPath(key)), bucket, key, options);
+  async mayBeLost(bucket: string, key: string, readVersionId?: string): Promise<boolean> {
+    const [{ context }, path] = [this.options, encodeObjectPath(key)];
+    for (const set of inUse(context).pools.map((pool) => setFor(pool, path))) {
+      // A heal reads all versions of the key, so check first whether there is a reason for one.
+      if (await agreeOnNewest(set, bucket, path)) continue;
+      const items = await this.#healer.onRequest(set, bucket, key, DRY_RUN);
       const newest = items.find(({ isRemains, isAccepted }) => isRemains !== true && isAccepted !== true);
-      if (newest?.isDeleteMarker === false && ['dangling', 'failed'].includes(newest.outcome)) return true;
+      if (newest === undefined || newest.isDeleteMarker || newest.versionId === readVersionId) continue;
+      if (newest.outcome !== 'dangling' && newest.outcome !== 'failed') continue;
+      context.notices.damaged(set, bucket, path, 'normal');
+      return true;
     }
     return false;
   }

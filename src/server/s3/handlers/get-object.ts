@@ -64,14 +64,17 @@ export const headObject: Handler<ReadParameters> = async (context, request, para
   }
   const { bucket, permission } = request;
   const { customer, versionId } = parameters;
-  const info = await statVersion(context, request, versionId).catch(async (error: unknown) => {
-    const isMissing = isStorageError(error, 'object-not-found', 'delete-marker', 'bucket-not-found');
-    if (parameters.checksLoss && isMissing && (await context.store.mayBeLost(bucket, request.key)))
+  const refuseLost = async (found?: ObjectInfo): Promise<void> => {
+    if (parameters.checksLoss && (await context.store.mayBeLost(bucket, request.key, found?.versionId)))
       throw new S3Error('XMtsObjectLost');
+  };
+  const info = await statVersion(context, request, versionId).catch(async (error: unknown) => {
+    if (isStorageError(error, 'object-not-found', 'delete-marker', 'bucket-not-found')) await refuseLost();
     if (!parameters.checksReadiness) throw error;
     return withReadiness(context, request, error);
   });
   await permission.confirm(bucket, info);
+  await refuseLost(info);
   const { status, headers } = describe(parameters, await visible(context, bucket, info, customer?.key));
   if (status !== 304) Object.assign(headers, await expirationHeader(context, bucket, info));
   if (parameters.wantsTags) Object.assign(headers, await tagsHeader(request, info));

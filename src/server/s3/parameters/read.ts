@@ -23,7 +23,7 @@ export interface ReadParameters {
   readonly wantsTags: boolean;
   /** A replication source asks whether it may send a delete marker for this key. */
   readonly checksReadiness: boolean;
-  /** A HEAD of a missing key must tell a lost key from a deleted one. */
+  /** A HEAD must fail if the key's current version is lost, instead of reporting an earlier version or none. */
   readonly checksLoss: boolean;
   /** Response headers that the client overrides. */
   readonly overrides: Readonly<Record<string, string>> | undefined;

@@ -44,7 +44,7 @@ export interface LossSummary {
 /** The most lost versions in the first page of the listing, and in one request that acknowledges losses. */
 export const LOSS_PAGE_SIZE = 100;
 
-/** With this header, a HEAD of a key that is missing because it is lost fails with `XMtsObjectLost` instead of 404. */
+/** With this header, a HEAD fails with `XMtsObjectLost` if the drives show that the key's current version is lost. */
 export const CHECK_LOSS_HEADER = 'x-mts-check-loss';
 
 export interface ParityUsage {
