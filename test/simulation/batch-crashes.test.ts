@@ -8,7 +8,7 @@ import { installGlobals } from '../support/simulation/globals.js';
 import { History } from '../support/simulation/history.js';
 import { inspect } from '../support/simulation/inspection.js';
 import { World } from '../support/simulation/world.js';
-import { sampled, scaled } from '../support/soak.js';
+import { IS_SOAK, sampled, scaled } from '../support/soak.js';
 
 const BUCKET = { name: 'versioned', keepsOlder: true };
 const VERSIONS = 4;
@@ -64,9 +64,12 @@ const CASES = sampled<ClusterShape & { readonly deleted: number; readonly losesP
   ],
 );
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
-const RUNS = CASES.flatMap((one) =>
-  Array.from({ length: scaled(1, 10) }, (_, i) => ({ ...one, seed: FIRST_SEED + i })),
-);
+/** The node restarts and heals the key before the other nodes have recovered the deletion that its drive missed. */
+const ONCE_FAILED = { nodes: 4, drivesPerNode: 1, deleted: 3, losesPower: true, seed: 5 };
+const RUNS = [
+  ...CASES.flatMap((one) => Array.from({ length: scaled(1, 10) }, (_, i) => ({ ...one, seed: FIRST_SEED + i }))),
+  ...(IS_SOAK ? [] : [ONCE_FAILED]),
+];
 
 it.each(RUNS)(
   'a crash while $deleted versions are deleted on $nodes nodes leaves each version readable or gone (power: $losesPower, seed $seed)',

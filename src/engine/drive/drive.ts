@@ -174,6 +174,8 @@ export interface ListStagedOptions {
   readonly abandonedMs?: number;
   /** The ID of the one transaction that the caller needs. */
   readonly only?: string;
+  /** Also lists this object's transactions that are committed but not settled, even if their writer may still run. */
+  readonly committedOf?: ChangedName;
 }
 
 /** A transaction found by `listStaged`: what a crash left between stage and settle. */

@@ -25,6 +25,14 @@ import type {
 } from './drive.js';
 import type { Measured, Orphan, OrphanAction, OrphanState, SweepOptions, SweepStep } from './space.js';
 
+/** Which transactions `listStaged` reports. */
+export interface StagedSelection {
+  /** The ID of the one transaction that the caller needs. */
+  readonly only?: string | undefined;
+  /** IDs that are reported although the transactions belong to this process. */
+  readonly running?: readonly string[] | undefined;
+}
+
 /** Place of a byte string in the buffers of its batch, or in the arena. */
 export type BytesRef = readonly [buffer: number, offset: number, length: number];
 /**
@@ -105,7 +113,10 @@ export interface Calls {
   /** The result is true if nothing is left to settle. */
   commit: { args: readonly [transaction: string, leavesTrace: boolean]; result: boolean };
   settle: { args: readonly [transaction: string]; result: void };
-  listStaged: { args: readonly [abandoned: readonly string[], only?: string | undefined]; result: StagedTransaction[] };
+  listStaged: {
+    args: readonly [abandoned: readonly string[], selection: StagedSelection];
+    result: StagedTransaction[];
+  };
   commitPart: {
     args: readonly [transaction: string, uploadPath: string, dataDir: string, partNumber: number, partMeta: BytesRef];
     result: void;

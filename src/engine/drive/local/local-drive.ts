@@ -333,9 +333,10 @@ export class LocalDrive implements Drive {
     this.#order.leave(transaction);
   }
 
-  async listStaged({ abandonedMs, only }: ListStagedOptions = {}): Promise<StagedTransaction[]> {
+  async listStaged({ abandonedMs, only, committedOf }: ListStagedOptions = {}): Promise<StagedTransaction[]> {
     const abandoned = this.#order.abandoned(abandonedMs);
-    const staged = await this.#link.call('listStaged', [abandoned, only]);
+    const running = committedOf && this.#order.committed(committedOf.volume, committedOf.path);
+    const staged = await this.#link.call('listStaged', [abandoned, { only, running }]);
     this.#order.acknowledge(abandoned);
     return staged;
   }

@@ -99,6 +99,12 @@ export class StagedOrder {
     return true;
   }
 
+  /** The object's transactions that have been told to commit, and are not settled. */
+  committed(volume: string, path: string): string[] {
+    const name = `${volume}/${path}`;
+    return [...this.#staged].flatMap(([id, { object, isCommitted }]) => (isCommitted && object === name ? id : []));
+  }
+
   /** Records that no caller will finish a transaction, so that `abandoned` returns it. */
   leave(transaction: string): void {
     this.#left.add(transaction);

@@ -18,6 +18,7 @@ import {
   type PackedChange,
   type Request,
   type WalkBatch,
+  type StagedSelection,
 } from '../messages.js';
 import { divideDescriptors } from './files/descriptors.js';
 import { createFile, syncAndClose, unlinkIfThere } from './files/file-steps.js';
@@ -281,13 +282,13 @@ export class ThreadCalls {
     return root.inVolume(volume, `read ${volume}/${path}/xl.meta`, () => readMeta(root, directory, { inline, only }));
   }
 
-  #listStaged(abandoned: readonly string[], only?: string): StagedTransaction[] {
+  #listStaged(abandoned: readonly string[], selection: StagedSelection): StagedTransaction[] {
     for (const transaction of abandoned) {
       this.#writers.drop(transaction);
       this.#area.forget(transaction);
     }
     this.#root.check();
-    return listStaged(this.#root, this.#area, this.#removals, only);
+    return listStaged(this.#root, this.#area, this.#removals, selection);
   }
 
   /**

@@ -232,7 +232,8 @@ async function evidenceOf(
     if (responses[set.drives.indexOf(drive)]?.kind === 'meta') await drive.readXlMeta(volume, path, { inline: false });
     // Check the unfinished transactions before the heal journal. A transaction stays in the drive's list until its
     // journal entries are written, so in this order a missed change shows in at least one of the two.
-    if ((await drive.listStaged()).some((staged) => staged.volume === volume && staged.path === path)) return undefined;
+    const unsettled = await drive.listStaged({ committedOf: { volume, path } });
+    if (unsettled.some((staged) => staged.volume === volume && staged.path === path)) return undefined;
     return { ofKey: await drive.missedBy({ volume, path }), ofBucket: await drive.missedBy({ volume, path: '' }) };
   });
   if (responses.some((response, slot) => !isSilent(response) && outcomes[slot]?.value === undefined)) return undefined;

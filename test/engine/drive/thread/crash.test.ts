@@ -350,7 +350,7 @@ describe('after a kill at any file call', () => {
           const { isDead, acknowledged, before } = await runUntilKilled(scenario, calls);
           const where = `killed at call ${calls}, ${[...acknowledged].join(', ') || 'nothing'} acknowledged`;
           const next = new Process(root);
-          const found: StagedTransaction[] = await next.call('listStaged', [[]]);
+          const found: StagedTransaction[] = await next.call('listStaged', [[], {}]);
           const seen = JSON.stringify(await contents(next));
           const isThere = seen === JSON.stringify(scenario.after);
           expect(

@@ -15,6 +15,7 @@ import type { StagedTransaction } from '../../drive.js';
 import { unlessErrno } from '../../failures.js';
 import { pathExists, namesIn } from '../files/file-steps.js';
 import { linkTarget } from '../files/object-folder.js';
+import type { StagedSelection } from '../../messages.js';
 import type { Removals } from '../files/removals.js';
 import { WHOLE_FILE_BYTES, type DriveRoot } from '../files/root.js';
 import type { SpareUse } from '../files/spare-files.js';
@@ -178,19 +179,24 @@ function linkOf(path: (member: string) => string, metaMember: string): string | 
  * Implements `Drive.listStaged`. In the background, removes the work area's files that belong neither to a listed
  * transaction nor to a running one, including those that MinIO left.
  */
-export function listStaged(root: DriveRoot, area: WorkArea, removals: Removals, only?: string): StagedTransaction[] {
+export function listStaged(
+  root: DriveRoot,
+  area: WorkArea,
+  removals: Removals,
+  { only, running = [] }: StagedSelection,
+): StagedTransaction[] {
   const staged: StagedTransaction[] = [];
   for (const [id, members] of root.inVolume(SYSTEM_VOLUME, 'list transactions', () =>
     byTransaction(namesIn(root.tmp).filter((name) => only === undefined || name.startsWith(`${only}.`))),
   )) {
-    if (area.isLive(id)) continue;
+    if (area.isLive(id) && !running.includes(id)) continue;
     const state =
       id === ''
         ? undefined
         : root.inVolume(SYSTEM_VOLUME, `read transaction ${id}`, () => readStagedState(root, area, id, members));
     if (state === undefined) {
       // Ignore errors. The next start removes whatever is left.
-      for (const member of members)
+      for (const member of area.isLive(id) ? [] : members)
         removals.tree(`${root.tmp}/${id === '' ? '' : `${id}.`}${member}`).catch(() => undefined);
       continue;
     }
