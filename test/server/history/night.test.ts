@@ -1,5 +1,6 @@
 import { readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import * as sdk from '@aws-sdk/client-s3';
 import { expect, it } from 'vitest';
 
@@ -193,6 +194,13 @@ it.each(SEEDS)(
     const { problems = [], samples = [] } = (await new Admin(ownClient(late)).info()).mts?.history ?? {};
     expect(summary(problems)).toEqual(diary.filter((line) => /(lasts|ended)$/.test(line)));
     await until(async () => samples.length > 0 || (await localHistory(late.drives, {})).samples.length > 0, 'a sample');
+
+    // A drive that was unplugged catches up some time after its return. Until then, its node has only one copy.
+    const hasTwoCopies = async ({ drives }: TestNode): Promise<boolean> => {
+      const [first, second] = await Promise.all(drives.map((drive) => localHistory([drive], {})));
+      return isDeepStrictEqual(first?.events, second?.events);
+    };
+    for (const node of cluster.nodes) await until(() => hasTwoCopies(node), `both drives of ${node.host} are equal`);
 
     await Promise.all(cluster.nodes.map((node) => node.kill()));
     // The first half of each file is overwritten on one drive, and the second half is torn off on the other.

@@ -1,5 +1,5 @@
 /** The size of the history under floods, and its files on drives that fail. */
-import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 
@@ -79,7 +79,7 @@ it("the cluster history sums up a million deletions, a flapping drive and a floo
     clock.pass(1000);
   }
   problems.update('drives', [offline('/disk3')], () => false);
-  await until(async () => (await disks.stored({ drive: '/disk3' })).length > 0);
+  await until(async () => existsSync(disks.folder(0)) && (await disks.stored({ drive: '/disk3' })).length > 0);
   await history.close();
 
   const events = await disks.stored({});
