@@ -1,5 +1,5 @@
 // @module-tag long
-/** A node dies before each file call of a transaction that deletes several versions of a key. */
+/** A node dies before each file call of a transaction that deletes versions of a key. */
 import { expect, it } from 'vitest';
 
 import { Clients } from '../support/simulation/clients.js';
@@ -13,8 +13,20 @@ import { IS_SOAK, sampled, scaled } from '../support/soak.js';
 const BUCKET = { name: 'versioned', keepsOlder: true };
 const VERSIONS = 4;
 
+interface Deletion {
+  /** The key's versions before the deletion. */
+  readonly written?: number;
+  readonly deleted: number;
+  readonly losesPower: boolean;
+  /** How much longer each call takes on the disk at whose call the node dies. The other disks are then ahead of it. */
+  readonly slowMs?: number;
+}
+
 /** Returns the number of file calls at which the node has died. */
-async function deleteWithCrashes(clients: Clients, deleted: number, losesPower: boolean): Promise<number> {
+async function deleteWithCrashes(
+  clients: Clients,
+  { written = VERSIONS, deleted, losesPower, slowMs = 0 }: Deletion,
+): Promise<number> {
   const { cluster, contents } = clients;
   const [name = ''] = cluster.names;
   const victim = cluster.disksOf(name).at(-1)!;
@@ -29,7 +41,7 @@ async function deleteWithCrashes(clients: Clients, deleted: number, losesPower: 
     const key = `key-${left}`;
     keys.push(key);
     await clients.withoutFailures('before the deletion', async () => {
-      for (let count = 0; count < VERSIONS; count++) await clients.put(cluster.process(name)!, BUCKET, key);
+      for (let count = 0; count < written; count++) await clients.put(cluster.process(name)!, BUCKET, key);
     });
     await clients.sleep(500);
     let hasDied = false;
@@ -39,9 +51,11 @@ async function deleteWithCrashes(clients: Clients, deleted: number, losesPower: 
       throw new Error('the process is dead');
     };
     victim.fuse = { left, burn };
-    await clients.removeVersions(cluster.process(name)!, BUCKET, key, VERSIONS - deleted, VERSIONS);
+    victim.slowMs = slowMs;
+    await clients.removeVersions(cluster.process(name)!, BUCKET, key, written - deleted, written);
     await clients.sleep(500);
     victim.fuse = undefined;
+    victim.slowMs = 0;
     if (!hasDied) return left;
     cluster.start(name);
     await untilServing();
@@ -52,10 +66,12 @@ async function deleteWithCrashes(clients: Clients, deleted: number, losesPower: 
   }
 }
 
-const CASES = sampled<ClusterShape & { readonly deleted: number; readonly losesPower: boolean }>(
+const CASES = sampled<ClusterShape & Deletion>(
   [
     { nodes: 1, drivesPerNode: 4, deleted: 3, losesPower: true },
     { nodes: 4, drivesPerNode: 1, deleted: VERSIONS, losesPower: false },
+    { nodes: 4, drivesPerNode: 1, written: 1, deleted: 1, losesPower: true },
+    { nodes: 1, drivesPerNode: 4, written: 1, deleted: 1, losesPower: true, slowMs: 10 },
   ],
   [
     { nodes: 1, drivesPerNode: 8, deleted: VERSIONS, losesPower: true },
@@ -74,18 +90,18 @@ const RUNS = [
 it.each(RUNS)(
   'a crash while $deleted versions are deleted on $nodes nodes leaves each version readable or gone (power: $losesPower, seed $seed)',
   { timeout: 300_000 },
-  async ({ seed, deleted, losesPower, ...shape }) => {
+  async ({ seed, nodes, drivesPerNode, ...deletion }) => {
     const world = new World(seed);
-    const cluster = new Cluster(world, shape);
+    const cluster = new Cluster(world, { nodes, drivesPerNode });
     const history = new History();
     const clients = new Clients(cluster, history, [BUCKET]);
     const leave = installGlobals(world, cluster.files);
     try {
       let hasEnded = false;
-      const crashes = deleteWithCrashes(clients, deleted, losesPower);
+      const crashes = deleteWithCrashes(clients, deletion);
       void crashes.catch(() => undefined).then(() => (hasEnded = true));
       expect(await world.run(() => hasEnded, 6_000_000)).toBe(true);
-      expect(await crashes).toBeGreaterThan(5);
+      expect(await crashes).toBeGreaterThan(deletion.deleted > 1 ? 5 : 2);
     } finally {
       leave();
     }

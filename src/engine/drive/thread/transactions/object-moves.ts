@@ -107,27 +107,32 @@ export class ObjectMoves {
   }
 
   /**
-   * Removes a deleted object's empty directories and the files in the work area that record its removal; returns the
-   * deepest remaining directory.
+   * Makes a removal durable. If no data dir has to go first, the object's empty directories are removed now, so that
+   * removals in one directory share the sync of that directory.
    */
-  removeEmptyDirectories(transaction: string, state: StagedState): string {
-    const directory = pruneDirectories(this.tools.root, state.objectDirectory, this.tools.root.folderOf(state.volume));
-    this.tools.area.unlink(transaction, [state.metaMember, 'removed']);
-    return directory;
+  finishRemoval(state: StagedState): Promise<void> {
+    if (state.replaced.length > 0) return this.#syncRemoval(state, state.objectDirectory);
+    state.isPruned = true;
+    return this.#pins.during([state.objectDirectory], () => this.#syncRemoval(state, this.#prune(state)));
   }
 
-  /**
-   * `removeEmptyDirectories` and then `syncRemoval`. In this order the sync also covers the removal of the
-   * transaction's files in `tmp`, so that a power failure cannot bring them back.
-   */
-  clearAndSync(transaction: string, state: StagedState): Promise<void> {
-    return this.#pins.during([state.objectDirectory, this.tools.area.path(transaction, 'removed')], () =>
-      this.syncRemoval(state, this.removeEmptyDirectories(transaction, state)),
+  /** Removes a deleted object's empty directories, and the files in the work area that record its removal. */
+  clearRemoval(transaction: string, state: StagedState): Promise<void> {
+    const { area } = this.tools;
+    if (state.isPruned !== true) this.#prune(state);
+    return this.#pins.during([area.path(transaction, 'removed')], () =>
+      Promise.resolve(area.unlink(transaction, [state.metaMember, 'removed'])),
     );
   }
 
+  /** Returns the deepest directory that remains. */
+  #prune({ objectDirectory, volume }: StagedState): string {
+    const { root } = this.tools;
+    return pruneDirectories(root, objectDirectory, root.folderOf(volume));
+  }
+
   /** Makes a removal durable by syncing its directory or, if that was removed since, the nearest existing parent. */
-  async syncRemoval(state: StagedState, directory: string): Promise<void> {
+  async #syncRemoval(state: StagedState, directory: string): Promise<void> {
     const volumeDirectory = this.tools.root.folderOf(state.volume);
     for (let path = directory; ; path = dirname(path)) {
       try {

@@ -97,6 +97,8 @@ export interface StagedState {
   readonly usesSpareFile?: boolean;
   /** The object did not exist, so its directory probably does not either. */
   readonly isNew: boolean;
+  /** True once the empty directories of a removed object are gone. */
+  isPruned?: boolean;
   isVisible: boolean;
   isDurable: boolean;
 }

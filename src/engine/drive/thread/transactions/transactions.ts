@@ -206,8 +206,7 @@ export class Transactions {
       if (state.removesObject) {
         this.#moves.moveToWorkArea(transaction, state);
         state.isVisible = true;
-        if (leavesTrace || state.notes.length > 0) await this.#moves.syncRemoval(state, state.objectDirectory);
-        else await this.#moves.clearAndSync(transaction, state);
+        await this.#moves.finishRemoval(state);
       } else {
         spares.withSpace(state.spareUse, () => this.#moves.moveIntoPlace(transaction, state));
         state.isVisible = true;
@@ -220,7 +219,10 @@ export class Transactions {
       area.forget(transaction);
       throw error;
     });
-    const isSettled = !leavesTrace && state.notes.length === 0 && !state.hasLink && state.displaced.size === 0;
+    // A removal always leaves its files until `settle`. It is staged without a sync, so a slower drive that loses power
+    // keeps the object and no record of the removal. Without these files, its copy would look like a lost object.
+    const hasFiles = state.removesObject || state.notes.length > 0 || state.hasLink || state.displaced.size > 0;
+    const isSettled = !leavesTrace && !hasFiles;
     if (isSettled) this.#forget(transaction);
     return isSettled;
   }
@@ -264,7 +266,7 @@ export class Transactions {
       for (const member of state.displaced) await this.#moves.removeTree(area.path(transaction, member));
       // Remove the transaction's links last, so that recovery can finish the cleanup after a crash.
       area.unlink(transaction, state.notes);
-      if (state.removesObject) this.#moves.removeEmptyDirectories(transaction, state);
+      if (state.removesObject) await this.#moves.clearRemoval(transaction, state);
       else if (state.hasLink) area.unlink(transaction, [...linkedDataDirs(area, transaction, state), 'target']);
       this.#forget(transaction);
     };
