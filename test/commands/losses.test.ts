@@ -146,6 +146,8 @@ it.each([
   for (const Key of ['docs/a b+c', 'docs/deleted']) await s3.putObject({ Bucket: 'data', Key, Body: 'newest' });
   await expect.poll(() => hasSettled('a b+c') && hasSettled('deleted')).toBe(true);
   expect((await mts('mirror --overwrite a/data ./copy')).code).toBe(0);
+  await mts('mb --with-versioning a/history');
+  expect((await mts('mirror --versions a/data a/history')).code).toBe(0);
   await s3.putObject({ Bucket: 'data', Key: 'docs/intact', Body: 'changed' });
 
   files.forEach((path, index) => writeFileSync(path, earlier[index]!));
@@ -156,6 +158,8 @@ it.each([
     expect(stderr).not.toContain('Use `--overwrite`');
     expect(copies()).toEqual({ 'a b+c': 'newest', deleted: 'newest', intact: 'changed' });
   }
+  expect((await mts('mirror --versions --overwrite a/data a/history')).stderr).toContain('mts cluster losses');
+  expect((await mts('cat a/history/docs/deleted')).stdout).toBe('newest');
 });
 
 it('a mirror of a whole server keeps the copy of a lost bucket, and empties that of a deleted one', async () => {
@@ -196,7 +200,6 @@ it('names lost keys only to a user who may list them', async () => {
   const list = (query: Record<string, string>) =>
     s3.request({ method: 'GET', bucket: 'data', query: { 'list-type': '2', 'mts-lost': 'true', ...query } });
   try {
-    expect(await s3.identify()).toBe('mts');
     expect(await s3.lostKeys('data', 'docs/')).toEqual(['docs/intact']);
     await expect(s3.lostKeys('data', 'private/')).rejects.toMatchObject({ code: 'AccessDenied' });
     // The policy allows this listing, which shows only the top level.

@@ -250,7 +250,7 @@ export const S3_ERRORS = {
   XMtsObjectLost: {
     status: 409,
     message:
-      'Too few drives have the newest version of this key, and the server cannot confirm that it was deleted. See `mts cluster losses`.',
+      'Too few drives have the newest version of this key, and the server cannot confirm that it was deleted. Try again when all drives are online, or see `mts cluster losses`.',
   },
   XMinioStorageFull: {
     status: 507,

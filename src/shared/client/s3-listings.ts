@@ -69,12 +69,8 @@ export class S3Listings extends S3Connection {
     return this.#firstFilled(options, (each) => this.#uploads(bucket, each));
   }
 
-  /**
-   * The keys with this prefix whose current version is lost, in byte order. Only mts keeps such a list, so this sends no
-   * request unless an earlier response has shown that the server is mts.
-   */
+  /** The keys with this prefix whose current version is lost, in byte order. Only mts keeps such a list. */
   async lostKeys(bucket: string, prefix: string, signal?: AbortSignal): Promise<string[]> {
-    if (this.product !== 'mts') return [];
     const keys = new Set<string>();
     const request = { method: 'GET', bucket, query: { 'list-type': '2', 'mts-lost': 'true' } } as const;
     let marker: Marker | undefined;

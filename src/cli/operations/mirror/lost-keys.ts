@@ -28,10 +28,14 @@ export class LostKeys {
     private readonly signal: AbortSignal,
   ) {}
 
-  /** The known losses in one bucket of the source, in byte order. A lost folder object (`dir/`) held no data. */
+  /**
+   * The known losses in one bucket of the source, in byte order.
+   * A lost folder object (`dir/`) is left out, because it held no data. Call this after a response of the server, which
+   * shows whether it is mts.
+   */
   async listed(bucket: string): Promise<ReadonlySet<string>> {
     const { source, signal } = this;
-    if (source.kind === 'local') return new Set();
+    if (source.kind === 'local' || source.s3.product !== 'mts') return new Set();
     const known = this.#lists.get(bucket);
     if (known !== undefined && monotonicMs() - (known.receivedMs ?? Infinity) < LIST_AGE_MAX_MS) return known.keys;
     const keys: Promise<ReadonlySet<string>> = source.s3

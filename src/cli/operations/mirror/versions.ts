@@ -31,6 +31,7 @@ import {
 } from './histories.js';
 import { KnownPairs } from './known-pairs.js';
 import { bucketNames, copyItemFor, versionEntry } from './listing.js';
+import { LostKeys } from './lost-keys.js';
 import { MirrorFilter, type Mirror } from './options.js';
 import { Outcomes, type MirrorListener } from './outcomes.js';
 import { requireVersioning } from '../objects/rewind.js';
@@ -128,6 +129,7 @@ function timesOf(versions: readonly VersionEntry[]): string[] {
 class HistoryCopier {
   readonly #content: ContentComparison;
   readonly #properties: PropertyComparison;
+  readonly #lostKeys: LostKeys;
 
   constructor(
     private readonly mirror: BucketMirror,
@@ -136,6 +138,7 @@ class HistoryCopier {
     // Compare strictly: a version that cannot be read must not be taken for a missing one.
     this.#content = new ContentComparison(mirror.source, mirror.target, known, mirror.context, true);
     this.#properties = new PropertyComparison(mirror, known);
+    this.#lostKeys = new LostKeys(mirror.source, mirror.options.signal);
   }
 
   /** Stops at the first failure, so that no version arrives before an older one. */
@@ -181,6 +184,8 @@ class HistoryCopier {
     // The target's current version is not the copy of the source's latest: it was written on the target, or the source
     // has removed it. That is fine if the two are alike. Otherwise --overwrite copies the latest version again, on top.
     if (history.copies.includes(current) && (await areAlike(name, latest, current, this.#content))) return;
+    const loss = await this.#lostKeys.check(name);
+    if (loss instanceof Error) throw loss;
     if (this.mirror.options.isOverwriting) return this.#write(name, latest);
     this.#conflict(name);
   }

@@ -378,7 +378,7 @@ describe('selection', () => {
       listed.push(...page.entries.map(({ key }) => key));
       return page;
     };
-    const paged = Object.create(s3, { listObjects: { value: listObjects } }) as S3;
+    const paged = Object.create(s3, { listObjects: { value: listObjects }, product: { value: 'other' } }) as S3;
     await mirror({ ...remote(), s3: paged } as Location, folder('down'), { exclude: ['tmp/*'], isDryRun: true });
     expect(listed).toEqual(['a', 'tmp/1', 'tmp0', 'y', 'z']);
   });
@@ -511,6 +511,7 @@ describe('removal', () => {
           return { ...page, entries: page.entries.slice(0, 1), next: undefined };
         },
       },
+      product: { value: 'other' },
       head: { value: s3.head.bind(s3) },
       get: { value: s3.get.bind(s3) },
       plainUrl: { value: s3.plainUrl.bind(s3) },
