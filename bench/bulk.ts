@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { forEachParallel, sum } from '../src/shared/base/index.js';
-import { PoolsClient } from '../src/shared/client/admin/index.js';
+import { Admin, PoolsClient } from '../src/shared/client/admin/index.js';
 import { writeZip } from '../src/shared/encoding/index.js';
 import type { TestCluster, TestNode } from '../test/support/cluster/harness.js';
 import { Site } from '../test/support/servers/replication-site.js';
@@ -227,6 +227,9 @@ async function replicate(subject: Subject): Promise<number> {
 
 async function decommission(subject: Subject): Promise<number> {
   await subject.restart({ poolCount: 2 });
+  // A MinIO node serves before it has connected to all drives, and then cannot store the start of a decommission.
+  const admin = new Admin(subject.site.s3);
+  await until(async () => (await admin.info()).backend?.offlineDisks === 0, 'all drives are online');
   const pools = new PoolsClient(subject.site.s3);
   const [first] = await pools.list();
   const [rate] = await Promise.all([
