@@ -258,18 +258,22 @@ export function createStore(options: StoreOptions): Store {
       settings.invalidate(bucket);
       void quotas.bucketChanged(bucket);
     },
-    reported: {
-      changed: () => activity.change(),
-      damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
-      healNow: (set, volume, path) => notices.healNow(set, volume, path),
-      replaced: (set, bucket, key) => notices.replaced?.(set, bucket, key),
-    },
+    reported: reportsTo(activity, notices),
     importBucket: (bucket, imported) => buckets.import(bucket, imported),
     importVersion: activity.working((source, imported) => importVersion(context, source, imported)),
     importVersions: activity.working((sources) => importVersions(context, sources)),
     expireUploads: (olderThanMs) => expireUploads(context, olderThanMs, (bucket) => settings.read(bucket)),
     runningUploads: context.uploads,
     idle: () => drivesIdle(context),
+  };
+}
+
+function reportsTo(activity: Activity, notices: DamageNotices): Store['reported'] {
+  return {
+    changed: () => activity.change(),
+    damaged: (set, volume, path, scan) => notices.damaged(set, volume, path, scan),
+    healNow: (set, volume, path) => notices.healNow(set, volume, path),
+    replaced: (set, bucket, key) => notices.replaced?.(set, bucket, key),
   };
 }
 
