@@ -53,6 +53,8 @@ it('cluster losses lists the versions that reads and heals found to be lost; a b
     1,
     expect.stringMatching(/data\/large .*only 1 intact[^]*rewritten .*noncurrent[^]*114 versions lost/),
   ]);
+  const own = new S3({ name: 'a', ...address, api: 's3v4', path: 'on', source: '' });
+  expect(await own.lostKeys('data', 'many/').finally(() => own.transport.close())).toEqual(many.toSorted());
   expect((await mts('heal a')).code).toBe(1);
   expect((await mts('cluster losses --acknowledge a/data/many')).stderr).toContain('--yes');
   expect((await mts('cluster losses --acknowledge --yes a/data/many')).stdout).toContain('of 110 versions');

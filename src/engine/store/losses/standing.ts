@@ -36,8 +36,10 @@ export type Standing = 'repaired' | 'replaced' | 'current' | 'noncurrent' | 'unk
  */
 const VERIFIED_BYTES_MAX = 16 * 1024 ** 2;
 
+type Content = Pick<LossRecord, 'size' | 'etag' | 'isDeleteMarker'>;
+
 /** The size and ETag that a client's copy of the version has. The ETag is empty unless it is the MD5 of the content. */
-export function contentOf(entry: XlVersionEntry | undefined): Pick<LossRecord, 'size' | 'etag' | 'isDeleteMarker'> {
+export function contentOf(entry: XlVersionEntry | undefined): Content {
   const version = entry && unlessStorageError(() => decodeVersion(entry), 'metadata-corrupt');
   if (version?.kind !== 'object') return { size: 0, etag: '', isDeleteMarker: version !== undefined };
   const size = sum(version.parts.map((part) => (part.actualSize > 0 ? part.actualSize : part.size)));
@@ -52,6 +54,8 @@ export interface KeyState {
   readonly versions: readonly SurveyedVersion[];
   /** The same versions by ID. Several pools can have one. */
   readonly byId: ReadonlyMap<string, readonly SurveyedVersion[]>;
+  /** The newest intact version with each content. */
+  readonly byContent: ReadonlyMap<string, SurveyedVersion>;
 }
 
 export async function keyStateOf(context: StoreContext, { bucket: volume, key }: LossRecord): Promise<KeyState> {
@@ -62,7 +66,8 @@ export async function keyStateOf(context: StoreContext, { bucket: volume, key }:
     .flatMap((look) => look.versions)
     .filter((one) => !isHidden(entryIn(one)))
     .sort((a, b) => Number(timeOf(b) - timeOf(a)));
-  return { subjects, looks, versions, byId: groupBy(versions, ({ state }) => state.versionId) };
+  const byId = groupBy(versions, ({ state }) => state.versionId);
+  return { subjects, looks, versions, byId, byContent: newestByContent(versions) };
 }
 
 /**
@@ -72,7 +77,7 @@ export async function keyStateOf(context: StoreContext, { bucket: volume, key }:
 export async function standingOf(
   context: StoreContext,
   record: LossRecord,
-  { subjects, looks, versions, byId }: KeyState,
+  { subjects, looks, versions, byId, byContent }: KeyState,
 ): Promise<{ readonly standing: Standing; readonly hasRemains: boolean }> {
   const { bucket: volume, versionId, isBitrot, size } = record;
   const lostNs = BigInt(record.modTimeNs);
@@ -98,13 +103,12 @@ export async function standingOf(
   // A later version makes up for the lost one if it has the same ID, or the same content written since the loss. A new
   // version with other content does not, because a versioned bucket would have kept both.
   const isLater = (one: SurveyedVersion): boolean => timeOf(one) > lostNs;
-  const newCount = versions.findIndex((one) => nsToMs(timeOf(one)) < record.foundMs);
-  const writtenSince = newCount < 0 ? versions : versions.slice(0, newCount);
-  const successors = [
-    ...(byId.get(versionId || NULL_VERSION_ID) ?? []),
-    ...writtenSince.filter((one) => hasContentOf(entryIn(one), record)),
-  ];
-  if (successors.some((one) => isLater(one) && isIntact(one))) return { standing: 'replaced', hasRemains };
+  const isRewritten = contentsLike(record).some((content) => {
+    const one = byContent.get(content);
+    return one !== undefined && isLater(one) && nsToMs(timeOf(one)) >= record.foundMs;
+  });
+  const isOverwritten = byId.get(versionId || NULL_VERSION_ID)?.some((one) => isLater(one) && isIntact(one)) === true;
+  if (isRewritten || isOverwritten) return { standing: 'replaced', hasRemains };
   const needsTier = record.isOnTier === true && same.some((one) => tierLocationOf(one) !== undefined);
   if (!needsTier && same.some((one) => isIntact(one) && timeOf(one) === lostNs)) {
     const verify = async (subject: HealSubject): Promise<boolean> =>
@@ -142,8 +146,19 @@ const timeOf = (version: SurveyedVersion): bigint => entryIn(version).header.mod
 const isIntact = ({ state, intactCount }: SurveyedVersion): boolean =>
   state.kind === 'agreed' && intactCount === undefined;
 
-function hasContentOf(entry: XlVersionEntry, lost: LossRecord): boolean {
-  const { size, etag, isDeleteMarker } = contentOf(entry);
-  if (isDeleteMarker !== lost.isDeleteMarker || size !== lost.size) return false;
-  return etag === lost.etag || etag === '' || lost.etag === '';
+const ANY_ETAG = '*';
+const contentKey = ({ isDeleteMarker, size }: Content, etag: string): string => `${isDeleteMarker} ${size} ${etag}`;
+
+/** The keys in `KeyState.byContent` that may stand for the same content. An empty ETag is unknown, and matches all. */
+function contentsLike(content: Content): string[] {
+  return (content.etag === '' ? [ANY_ETAG] : [content.etag, '']).map((etag) => contentKey(content, etag));
+}
+
+function newestByContent(newestFirst: readonly SurveyedVersion[]): Map<string, SurveyedVersion> {
+  const newest = new Map<string, SurveyedVersion>();
+  for (const version of newestFirst.filter(isIntact).reverse()) {
+    const content = contentOf(entryIn(version));
+    for (const etag of [content.etag, ANY_ETAG]) newest.set(contentKey(content, etag), version);
+  }
+  return newest;
 }
