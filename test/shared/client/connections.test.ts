@@ -30,6 +30,7 @@ const OPERATIONS: Readonly<Record<string, (s3: S3) => Promise<unknown>>> = {
   listObjects: (s3) => s3.listObjects('bkt'),
   listParts: (s3) => s3.listParts('bkt', 'k', 'u'),
   listUploads: (s3) => s3.listUploads('bkt'),
+  lostKeys: (s3) => s3.lostKeys('bkt', ''),
   listVersions: (s3) => s3.listVersions('bkt'),
   locationOf: (s3) => s3.locationOf('bkt'),
   put: (s3) => s3.put('bkt', 'k', BYTES),
