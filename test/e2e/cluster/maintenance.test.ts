@@ -184,7 +184,10 @@ it('a drive that was taken offline can be brought online without a quorum or a l
   const [first, second] = [cluster.node(1), cluster.node(2)];
   const [one, other] = drivesOf(first) as [string, string];
   const third = drivesOf(second)[0]!;
+  const earlierLength = first.output.length;
   for (const drive of [one, other, third]) await at(first).calls.apply({ action: 'offline', drive });
+  // The periodic check of the drives must have noticed the change while the cluster still had a quorum.
+  await until(() => first.output.slice(earlierLength).includes(`drive ${one} is offline: `));
   await Promise.all([cluster.node(3).kill(), cluster.node(4).kill()]);
   expect(await at(second).calls.apply({ action: 'online', drive: one })).toMatchObject({ found: { disk: 'same' } });
   await at(second).calls.apply({ action: 'online', drive: other });

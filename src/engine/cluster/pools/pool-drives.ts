@@ -240,6 +240,7 @@ export class PoolDrives {
     try {
       next = this.#decide(answers);
     } catch (error) {
+      if (error instanceof DrivesMissingError) return this.#slots.readmit(answers, plan.format);
       if (error instanceof UsageError) return;
       throw error;
     }

@@ -6,7 +6,7 @@
 import { errorMessage, isStorageError, shortageOf, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
 import { checkWritable, formatDrive, hasUnfinishedTracker, writeTracker } from '../identity/drive-format.js';
-import type { PoolFormat } from '../identity/pool-format.js';
+import type { FormatResponse, PoolFormat } from '../identity/pool-format.js';
 import type { DriveCondition, DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
@@ -129,6 +129,18 @@ export class PoolSlots {
       if (slotPosition !== undefined)
         this.#sets[slotPosition.setIndex]?.assign(slotPosition.slot, this.drives.all[position]);
     });
+  }
+
+  /** For a pool with too few drives for a new plan: readmits the offline drives that respond with the ID of their slot. */
+  async readmit(answers: readonly FormatResponse[], format: PoolFormat): Promise<void> {
+    const readmitted = this.#plans.map(async (plan, position) => {
+      const [answer, { slotPosition: at }] = [answers[position], plan];
+      const id = at && format.sets[at.setIndex]?.[at.slot];
+      const isBack = answer?.kind === 'formatted' && answer.driveId === id && this.drives.all[position]?.id === id;
+      if (plan.condition !== 'offline' || plan.isToFormat || !isBack) return plan;
+      return this.#applyOne({ ...plan, condition: 'ok', remark: '' }, position, format, true);
+    });
+    this.#plans = await Promise.all(readmitted);
   }
 
   async #applyOne(plan: DrivePlan, position: number, format: PoolFormat, isToHeal: boolean): Promise<DrivePlan> {
