@@ -4,6 +4,7 @@ import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'vitest';
 import type { Store } from '../../../src/engine/store/index.js';
+import { isStorageError } from '../../../src/shared/base/index.js';
 import { clusterHealth, type DriveFacts } from '../../../src/shared/health/index.js';
 import { FaultyDrive } from '../../support/doubles/faulty-drive.js';
 import { FreshDeployment, poolOf, storeOver } from '../../support/drives/deployment.js';
@@ -150,7 +151,8 @@ async function failuresWith(states: readonly State[], hasFullPool: boolean): Pro
   const retrying = (run: () => Promise<unknown>): Promise<unknown> => {
     const startMs = performance.now();
     return run().catch((error: unknown) => {
-      if (performance.now() - startMs < 2000 || !String(error).includes('had the directory of bucket')) throw error;
+      const hasWaited = states.includes('rebuilding') && performance.now() - startMs >= 2000;
+      if (!hasWaited || !isStorageError(error, 'write-quorum')) throw error;
       return run();
     });
   };

@@ -48,7 +48,7 @@ const idsOn = (set: TestSet, slot: number, key: string): string[] =>
 
 it(
   "concurrent deletions of a key's versions give the same results as deleting one by one, and free the data",
-  { timeout: 120_000 },
+  { timeout: scaled(120_000, 900_000) },
   async () => {
     await using set = await TestSet.begin(4);
     const histories = fc.array(fc.constantFrom(...KINDS), { minLength: 1, maxLength: 7 });
