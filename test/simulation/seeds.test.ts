@@ -20,6 +20,7 @@ const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
 /** Seeds that once failed. */
 const FIXED = [93, 654, 9151024, 33, 83, 124, 554, 149, 170, 7708833, 9022992, 61];
 const FIXED_DRILLS = [3961902];
+const FIXED_RESIZES = [11];
 const FIXED_LOSS_DRILLS = [52076, 52084, 52102];
 /** CI runs every second layout, which includes the one with two pools. */
 const GENERATED = Array.from({ length: scaled(1, 20) * LAYOUT_COUNT }, (_, index) => FIRST_SEED + index).filter(
@@ -51,7 +52,9 @@ it.each([...Array.from({ length: scaled(1, 200) }, (_, index) => FIRST_SEED + in
 );
 
 // CI runs seed 5, which grows one node to three.
-it.each(Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + 4 + index))(
+it.each([
+  ...new Set([...Array.from({ length: scaled(1, 300) }, (_, index) => FIRST_SEED + 4 + index), ...FIXED_RESIZES]),
+])(
   'resizing a cluster neither loses nor hides an object, and either completes or reports what it needs to continue (seed %i)',
   { timeout: 900_000 },
   async (seed) => expect(await resizeDrill(new World(seed))).toEqual([]),

@@ -203,6 +203,10 @@ async function checkKnownPools(
   if (refusal !== undefined && waiting !== undefined && pools.some((pool) => pool.members().isPartial))
     return [refusal.message];
   if (refusal !== undefined) throw refusal;
+  // Without a list, any arguments would be accepted, even those that omit the pool with the objects.
+  for (const pool of lists.length === 0 && waiting !== undefined ? pools : [])
+    if (await pool.lacksWitnesses())
+      return [`too many of the drives of "${pool.layout.commandLine}" are offline or being rebuilt`];
   const lost = checkPools(given, lists, withoutPools, resizeHint(given));
   if (isReadOnly !== true) for (const pool of lost) await refusePresentPool(pool, given);
   return [];

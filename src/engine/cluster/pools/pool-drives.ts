@@ -6,6 +6,7 @@
  */
 import { errorMessage, UsageError } from '../../../shared/base/index.js';
 import type { Drive } from '../../drive/index.js';
+import { hasUnfinishedTracker } from '../identity/drive-format.js';
 import { DrivesMissingError, isCertain, planPool, type PoolPlan } from '../identity/format-plan.js';
 import type { PoolList } from '../identity/known-pools.js';
 import type { FormatResponse, NamedLayout, PoolFormat } from '../identity/pool-format.js';
@@ -14,6 +15,7 @@ import { positionOf, type DrivePlan } from '../identity/slot-plan.js';
 import { isOwn, type DriveEndpoint, type PoolLayout } from '../layout/endpoints.js';
 import type { StorageClasses } from '../parity.js';
 import { setChooser } from '../placement.js';
+import { halfOf } from '../quorum.js';
 import { SlottedSet, type Pool } from '../topology.js';
 import { FormatWriter } from './format-writer.js';
 import { OpenDrives } from './open-drives.js';
@@ -172,6 +174,20 @@ export class PoolDrives {
       drives: this.drives.filter((_, position) => plan?.kind !== 'start' || plan.drives[position]?.condition === 'ok'),
       isPartial: this.#responses.some(({ kind }) => kind === 'offline'),
     };
+  }
+
+  /**
+   * True if some drives do not respond, and too few of the others are complete to show that a file does not exist. A
+   * drive that is being rebuilt may simply not have the file yet.
+   */
+  async lacksWitnesses(): Promise<boolean> {
+    if (this.format === undefined || !this.members().isPartial) return false;
+    const trackers = this.drives.map(async (drive, position) => {
+      const answer = this.#responses[position];
+      return answer?.kind === 'formatted' ? hasUnfinishedTracker(drive, answer.driveId) : undefined;
+    });
+    const areRebuilt = await Promise.all(trackers);
+    return areRebuilt.includes(true) && areRebuilt.filter((one) => one === false).length < halfOf(areRebuilt.length);
   }
 
   /** Removes the directories created for a failed start. */
