@@ -1,5 +1,6 @@
 /** Replaces the process's time, randomness and files with those of the simulation while it runs. */
 import crypto from 'node:crypto';
+import { getEventListeners } from 'node:events';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { Decoder } from '@msgpack/msgpack';
@@ -31,6 +32,8 @@ export function installGlobals(world: World, files: FileSystems): () => void {
     if (timer instanceof Timer) timer.scheduled?.cancel();
   };
   const slabs = watchSlabs(world);
+  const any = AbortSignal.any.bind(AbortSignal);
+  const combined: AbortSignal[] = [];
   const restores = [
     replace(Arena.prototype, slabs.arena),
     replace(TransferMemory.prototype, slabs.memory),
@@ -62,6 +65,7 @@ export function installGlobals(world: World, files: FileSystems): () => void {
     replace(Object.getPrototypeOf(Reflect.get(new Decoder(), 'keyDecoder')) as object, { canBeCached: () => false }),
     replace(Math, { random: () => world.chance.fraction() }),
     replace(AbortSignal, {
+      any: (signals: AbortSignal[]) => combined[combined.push(any(signals)) - 1],
       timeout: (delayMs: number) => {
         const controller = new AbortController();
         world.schedule(delayMs, 'time limit', () =>
@@ -79,6 +83,11 @@ export function installGlobals(world: World, files: FileSystems): () => void {
   syncBuiltinESMExports();
   return () => {
     slabs.giveBack();
+    // Node.js keeps a combined signal for as long as it has a listener, and a killed process never removes its
+    // listeners. They would keep the whole run in memory.
+    for (const signal of combined)
+      for (const listener of getEventListeners(signal, 'abort'))
+        signal.removeEventListener('abort', listener as () => void);
     for (const restore of restores) restore();
     syncBuiltinESMExports();
   };
