@@ -43,6 +43,11 @@ describe('with a server', () => {
     await server.mts('rm', 'srv/invoices/2023/a');
     await server.mts('rm', 'srv/invoices/x\u001b[2J\nforged');
     await mtsOn({ url: server.url, ...cleaner }, ['rm', '-r', '--force', 'srv/invoices/2024/']);
+    // Request workers report their deletions to the main process in batches.
+    for (const folder of ['2023', '2024', 'x'])
+      await until(async () =>
+        (await events('--kind', 'objects', '--bucket', `invoices/${folder}`)).join().includes('deleted'),
+      );
   });
   afterAll(async () => {
     await server[Symbol.asyncDispose]();
