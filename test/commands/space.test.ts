@@ -154,6 +154,8 @@ describe.each(sampled([1], [2, 3, 4, 5, 6]))('cluster space, seed %i', (seed) =>
     for (const file of files) plant(drives, file);
     age(files.flatMap((file) => on(dirname(file))));
     renameSync(drives[3]!, join(root, 'unmounted'));
+    // Otherwise the server would create the directory again, and might rebuild the drive before the command runs.
+    writeFileSync(drives[3]!, '');
     expect((await scene.reclaim('--yes')).failures.examples.join()).toContain(drives[3]);
     expect(files.flatMap(on).filter(existsSync)).toHaveLength(6);
   });
