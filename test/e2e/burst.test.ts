@@ -11,7 +11,7 @@ import { CreateBucketCommand, PutBucketPolicyCommand } from '@aws-sdk/client-s3'
 
 import { TestCluster, type TestNode } from '../support/cluster/harness.js';
 import { Burst } from '../support/overload/burst.js';
-import { scaled } from '../support/soak.js';
+import { sampled, scaled } from '../support/soak.js';
 import { Random } from '../support/transfers/random.js';
 
 const FIRST_SEED = Number(process.env['MTS_TEST_SEED'] ?? 1);
@@ -54,7 +54,7 @@ function watch(node: TestNode) {
   return { node, seen, probe, stop, outputLength: node.output.length };
 }
 
-it.each(SEEDS.flatMap((seed) => [1, 2].map((nodes) => ({ nodes, seed }))))(
+it.each(SEEDS.flatMap((seed) => sampled([2], [1]).map((nodes) => ({ nodes, seed }))))(
   'under a random burst of requests, each node stays within 512 MiB and 1,024 file descriptors: $nodes node(s), seed $seed',
   async ({ nodes, seed }) => {
     const drivesPerNode = DRIVE_COUNTS[seed % DRIVE_COUNTS.length]! / nodes;

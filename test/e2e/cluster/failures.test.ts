@@ -24,6 +24,7 @@ import {
   text,
   unfinishedPut,
 } from '../../support/cluster/s3.js';
+import { sampled } from '../../support/soak.js';
 import { until } from '../../support/wait.js';
 
 let cluster: TestCluster;
@@ -345,7 +346,7 @@ describe('a cluster of four machines with one drive each', () => {
   });
 
   it('leaves an upload whose completion is interrupted by a kill either complete or completable by another node', async () => {
-    for (const delayMs of [0, 5, 25]) {
+    for (const delayMs of sampled([5], [0, 25])) {
       const key = `upload-${delayMs}`;
       const upload = await beginUpload(node(2), key, [Buffer.alloc(5 * 1024 * 1024, 1), Buffer.alloc(1000, 2)]);
       const completion = outcomeOf(upload.complete(node(2)));

@@ -42,7 +42,7 @@ async function failuresOf(cases: readonly Case[], parallel = 1): Promise<string>
 }
 
 const isWatch = ({ options }: Case): boolean => options.has('watch');
-const sets = largerSets(SEED, scaled(40, 1000), 'small');
+const sets = largerSets(SEED, scaled(15, 1000), 'small');
 const ofPairs = { mirror: pairs(SEED, 'mirror', !IS_SOAK), cp: pairs(SEED, 'cp', !IS_SOAK) };
 
 test.each(['mirror', 'cp'] as const)(
