@@ -204,9 +204,12 @@ async function checkKnownPools(
     return [refusal.message];
   if (refusal !== undefined) throw refusal;
   // Without a list, any arguments would be accepted, even those that omit the pool with the objects.
-  for (const pool of lists.length === 0 && waiting !== undefined ? pools : [])
-    if (await pool.lacksWitnesses())
-      return [`too many of the drives of "${pool.layout.commandLine}" are offline or being rebuilt`];
+  for (const pool of readPoolList !== undefined && lists.length === 0 ? pools : []) {
+    const shortage = await pool.witnessShortage();
+    if (shortage === undefined) continue;
+    if (waiting !== undefined) return [shortage];
+    throw new UsageError(shortage, 'bring the offline drives back, or replace them if their data is permanently lost');
+  }
   const lost = checkPools(given, lists, withoutPools, resizeHint(given));
   if (isReadOnly !== true) for (const pool of lost) await refusePresentPool(pool, given);
   return [];

@@ -177,17 +177,24 @@ export class PoolDrives {
   }
 
   /**
-   * True if some drives do not respond, and too few of the others are complete to show that a file does not exist. A
-   * drive that is being rebuilt may simply not have the file yet.
+   * User-facing text if some drives do not respond, and too few of the others are complete to show that a file does not
+   * exist. A drive that is being rebuilt may simply not have the file yet.
    */
-  async lacksWitnesses(): Promise<boolean> {
-    if (this.format === undefined || !this.members().isPartial) return false;
+  async witnessShortage(): Promise<string | undefined> {
+    const offline = this.#responses.findIndex(({ kind }) => kind === 'offline');
+    const response = this.#responses[offline];
+    if (this.format === undefined || response?.kind !== 'offline') return undefined;
     const trackers = this.drives.map(async (drive, position) => {
       const answer = this.#responses[position];
       return answer?.kind === 'formatted' ? hasUnfinishedTracker(drive, answer.driveId) : undefined;
     });
     const areRebuilt = await Promise.all(trackers);
-    return areRebuilt.includes(true) && areRebuilt.filter((one) => one === false).length < halfOf(areRebuilt.length);
+    const completeCount = areRebuilt.filter((one) => one === false).length;
+    if (!areRebuilt.includes(true) || completeCount >= halfOf(areRebuilt.length)) return undefined;
+    return (
+      `too many of the drives of "${this.layout.commandLine}" are offline or being rebuilt ` +
+      `(${this.#named.drives[offline] ?? ''}: ${response.reason})`
+    );
   }
 
   /** Removes the directories created for a failed start. */
