@@ -1,5 +1,14 @@
 /** @module-tag long */
-import { existsSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
@@ -162,6 +171,30 @@ it.each([
   }
   expect((await mts('mirror --versions --overwrite a/data a/history')).stderr).toContain('mts cluster losses');
   expect((await mts('cat a/history/docs/deleted')).stdout).toBe('newest');
+});
+
+it('quarantine restore succeeds only if the restored version can be read', async () => {
+  await using scene = await backedUp(false);
+  const { mts, root } = scene;
+  const keys = ['docs/intact', 'private/secret'];
+  const directoriesOf = (key: string): string[] => [1, 2, 3].map((number) => join(root, `d${number}/data`, key));
+  const aside = (path: string): string => join(root, path.replaceAll('/', '-'));
+  for (const path of keys.flatMap(directoriesOf)) renameSync(path, aside(path));
+  await mts('heal -r --remove --force a/data');
+  const lines = (await mts('admin quarantine list --json a')).stdout.trim().split('\n');
+  const entries = lines.map((line) => JSON.parse(line) as { id: string; object: string });
+  const restore = (key: string) => mts(`admin quarantine restore a ${entries.find((one) => one.object === key)!.id}`);
+  const bringBack = (key: string): void =>
+    directoriesOf(key).forEach((path) => cpSync(aside(path), path, { recursive: true }));
+
+  const { code, stderr } = await restore('docs/intact');
+  expect([code, stderr]).toEqual([1, expect.stringContaining('are back in the bucket, but cannot be read')]);
+  bringBack('docs/intact');
+  expect((await mts('cat a/data/docs/intact')).stdout).toBe('new');
+
+  bringBack('private/secret');
+  expect(await restore('private/secret')).toMatchObject({ code: 0 });
+  expect((await mts('cat a/data/private/secret')).stdout).toBe('new');
 });
 
 it('a mirror of a whole server keeps the copy of a lost bucket, and empties that of a deleted one', async () => {

@@ -34,6 +34,7 @@ import { isClosedPool, locate, lockName, objectRef, withLock, type StoreContext 
 import { outcomeOf } from '../outcomes.js';
 import { changeDrive, type LockedObject } from './change-drive.js';
 import { moveVersions, type Move } from './quarantine-move.js';
+import { healObject } from '../repair/heal-object.js';
 import type { DanglingAction, DanglingVersion, QuarantineVersions, Remnant } from '../repair/heal-options.js';
 import {
   contentOf,
@@ -48,7 +49,7 @@ import {
 } from '../repair/quarantine-entry.js';
 import { restoreOrphan } from '../repair/quarantine-orphans.js';
 import type { HealSubject } from '../repair/survey.js';
-import type { Quarantine, QuarantinedObject, RestoreHooks } from './types.js';
+import type { Quarantine, QuarantinedObject, Restored, RestoreHooks } from './types.js';
 import { dataDirsBeside } from '../repair/unreadable.js';
 import { moveWritten } from '../transfer/move-key.js';
 
@@ -187,15 +188,17 @@ export class DriveQuarantine implements Quarantine {
     return found;
   }
 
-  async restore(id: string, hooks: RestoreHooks = {}): Promise<void> {
+  async restore(id: string, hooks: RestoreHooks = {}): Promise<Restored> {
     for (const set of /^[\w-]{1,64}$/.test(id) ? allSets(this.context.deployment) : []) {
       const drives = await holdersOf(set, id);
       const info = await readEntryInfo(drives, id);
       if (info === undefined) continue;
       if (info instanceof Error) throw info;
       const { dataDir } = info;
-      if (dataDir !== undefined)
-        return restoreOrphan(this.context, drives, id, { ...info, dataDir }).finally(this.onChange);
+      if (dataDir !== undefined) {
+        await restoreOrphan(this.context, drives, id, { ...info, dataDir }).finally(this.onChange);
+        return {};
+      }
       if (info.versionId === '') {
         throw new StorageError(
           'precondition-failed',
@@ -203,16 +206,19 @@ export class DriveQuarantine implements Quarantine {
             `are in ${DIRECTORY}/${id} of ${SYSTEM_VOLUME} on ${drives.map(({ endpoint }) => endpoint).join(', ')}`,
         );
       }
-      if (id.startsWith(DROPPED_PREFIX)) return this.#restoreDropped({ set, drives }, id, info, hooks);
+      if (id.startsWith(DROPPED_PREFIX)) {
+        await this.#restoreDropped({ set, drives }, id, info, hooks);
+        return {};
+      }
       const subject = { volume: info.bucket, path: encodeObjectPath(info.object) };
       await withLock(this.context, `${subject.volume}/${subject.path}`, async (lock) => {
-        await rejectIfExists(set, subject, info, { id, drives });
+        await rejectIfExists(set, subject, info, await recordsOf(drives, id));
         for (const drive of drives) {
           await this.#restoreOnDrive({ subject, lock }, drive, id, info.versionId);
           await lock.on(drive).remove(SYSTEM_VOLUME, `${DIRECTORY}/${id}`);
         }
       });
-      return;
+      return checkRestored({ ...subject, context: this.context, set }, info);
     }
     throw new StorageError(
       'object-not-found',
@@ -315,6 +321,8 @@ export class DriveQuarantine implements Quarantine {
     );
     const current = meta?.versions.find(({ header }) => header.versionId === versionId);
     if (current !== undefined && !(hasParts && entryDataDir(current) === dataDir)) return;
+    // The quarantined parts may be damaged, so they never replace parts that a heal or an operator has put back.
+    if (current !== undefined && (await drive.listDir(volume, path)).includes(`${dataDir}/`)) return;
     await changeDrive(drive, this.context.random.uuid(), locked, {
       kind: 'put',
       entry: current ?? withVersionId(entry, versionId),
@@ -324,9 +332,18 @@ export class DriveQuarantine implements Quarantine {
   }
 }
 
+/** A restore only moves files back, so the version may still be on too few drives. */
+async function checkRestored(subject: HealSubject, { bucket, object, versionId }: EntryInfo): Promise<Restored> {
+  const items = await healObject(subject, { isDryRun: true, scan: 'normal' });
+  const item = items.find((one) => one.versionId === versionId);
+  if (item?.outcome === 'ok' || item?.outcome === 'healable') return {};
+  return { unreadable: { name: `${bucket}/${object}`, reason: item?.reason ?? 'no online drive has it' } };
+}
+
 async function recordsOf(drives: readonly Drive[], id: string): Promise<XlVersionEntry[]> {
-  const read = (drive: Drive): Promise<Uint8Array> => drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`);
-  return (await Promise.all(drives.map(read))).flatMap((bytes) => parseXlMeta(bytes).versions);
+  const read = (drive: Drive): Promise<Uint8Array | undefined> =>
+    orUndefined(drive.readFile(SYSTEM_VOLUME, `${DIRECTORY}/${id}/xl.meta`), 'file-not-found');
+  return (await Promise.all(drives.map(read))).flatMap((bytes) => (bytes ? parseXlMeta(bytes).versions : []));
 }
 
 const isSameVersion = (one: XlVersionEntry, other: XlVersionEntry): boolean =>
@@ -436,7 +453,7 @@ async function rejectIfExists(
   set: ErasureSet,
   { volume, path }: Pick<HealSubject, 'volume' | 'path'>,
   info: EntryInfo,
-  remaining: { readonly id: string; readonly drives: readonly Drive[] },
+  records: readonly XlVersionEntry[],
 ): Promise<void> {
   for (const drive of set.drives) {
     if (drive?.state !== 'online') continue;
@@ -451,10 +468,9 @@ async function rejectIfExists(
       );
     const entry = read.ok ? read.value.versions.find(({ header }) => header.versionId === info.versionId) : undefined;
     if (entry === undefined) continue;
-    // Accept the quarantined version itself on a drive that has no quarantine entry left: an interrupted restore put
-    // the version there. Any other version with this ID was written later, and must not be replaced.
-    const isRestored = !remaining.drives.includes(drive) && idOf({ subject: { volume, path }, entry }) === remaining.id;
-    if (!isRestored) {
+    // The quarantined version itself is accepted: it may be on drives that have returned, or a heal or an interrupted
+    // restore has put it back. Any other version with this ID was written later, and must not be replaced.
+    if (!records.some((record) => isSameVersion(record, entry))) {
       throw new StorageError(
         'precondition-failed',
         `${volume}/${info.object} was written again after it was quarantined: delete or rename the new object ` +

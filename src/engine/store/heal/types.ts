@@ -124,6 +124,11 @@ export interface RestoreHooks {
   readonly after?: (bucket: string, key: string, versionId: string) => Promise<void>;
 }
 
+export interface Restored {
+  /** Set if the version's files have left the quarantine, but are too few for a read. `name` is `BUCKET/KEY`. */
+  readonly unreadable?: { readonly name: string; readonly reason: string };
+}
+
 export interface Quarantine {
   /**
    * Counts the versions that site replication has dropped because another site deleted them. `example` is the
@@ -133,7 +138,7 @@ export interface Quarantine {
   /** Newest first. */
   list(): Promise<QuarantinedObject[]>;
   /** Restores an entry to its drives. Throws object-not-found, or precondition-failed if the version was rewritten. */
-  restore(id: string, hooks?: RestoreHooks): Promise<void>;
+  restore(id: string, hooks?: RestoreHooks): Promise<Restored>;
   /**
    * Permanently deletes the entries with these IDs, or those quarantined at least `olderThanMs` ago. Returns their
    * number.

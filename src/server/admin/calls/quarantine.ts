@@ -4,7 +4,7 @@
  * A quarantined version is removed from its bucket, but kept on the drives so that an administrator can restore it.
  * Healing quarantines a version that too few drives hold, for example.
  */
-import { isStorageError, orUndefined } from '../../../shared/base/index.js';
+import { isStorageError, orUndefined, StorageError } from '../../../shared/base/index.js';
 import { isCatchingUp } from '../../../shared/bucket/index.js';
 import type { RestoreHooks } from '../../../engine/store/index.js';
 import type { AdminResponse, AdminRequest, AdminContext } from '../context.js';
@@ -38,10 +38,15 @@ async function restore(context: AdminContext, request: AdminRequest): Promise<Ad
     isCatchingUp: async (bucket) => isCatchingUp(await store.bucketSettings(bucket)),
     after: (...version) => replication.sendAsNew(...version),
   };
-  await healing.quarantine.restore(id, hooks).catch((error: unknown) => {
+  const { unreadable } = await healing.quarantine.restore(id, hooks).catch((error: unknown) => {
     throw isStorageError(error, 'object-not-found') ? new AdminError('XMinioAdminNoSuchQuarantineItem') : error;
   });
-  return { json: { id } };
+  if (unreadable === undefined) return { json: { id } };
+  throw new StorageError(
+    'precondition-failed',
+    `The files of ${unreadable.name} are back in the bucket, but cannot be read (${unreadable.reason}). ` +
+      'Mount the drives that have the rest, then heal the object.',
+  );
 }
 
 async function deleteNamed({ healing }: AdminContext, request: AdminRequest): Promise<AdminResponse> {

@@ -69,12 +69,30 @@ describe('the quarantine', () => {
         drives: [testSet.paths[3]],
       });
 
-      await quarantine.restore(entry!.id);
+      expect(await quarantine.restore(entry!.id)).toMatchObject({ unreadable: { name: `${BUCKET}/dir/key` } });
       expect(files.changed()).toEqual([0, 1, 2]);
       expect(await quarantine.list()).toEqual([]);
       files.restore();
       expect(await testSet.get('dir/key')).toEqual(content(size));
       expect(leftovers(testSet)).toEqual([]);
+    },
+  );
+
+  it.each([5000, 300_000])(
+    'restores a version of %d bytes that is already back on its drives, without replacing its files',
+    async (size) => {
+      await using stuck = await stranded(size);
+      const { testSet, files, quarantine, clock, heal } = stuck;
+      await heal();
+      clock.aheadMs = 61 * MINUTE_MS;
+      await heal();
+      files.restore();
+      const [entry] = await quarantine.list();
+      const quarantined = join(testSet.paths[3]!, '.minio.sys/mts/quarantine', entry!.id);
+      for (const name of readdirSync(quarantined, { recursive: true, encoding: 'utf8' }))
+        if (name.endsWith('part.1')) writeFileSync(join(quarantined, name), 'damaged');
+      expect(await quarantine.restore(entry!.id)).toEqual({});
+      expect([files.changed(), await quarantine.list(), leftovers(testSet)]).toEqual([[], [], []]);
     },
   );
 
