@@ -111,11 +111,11 @@ const clientOf = ({ url }: ServerProcess): S3Client =>
 
 /**
  * Waits until `mts cluster status` reports this state for a drive. Each poll starts a process, which costs half a
- * second of CPU time.
+ * second of CPU time. A drive that has hung stays `slow` for another minute, the period of its mean latency.
  */
 async function expectState({ url }: ServerProcess, drive: string, state: string): Promise<void> {
   await vi.waitFor(async () => expect((await driveStates(url)).get(drive)).toBe(state), {
-    timeout: WAIT_MS,
+    timeout: WAIT_MS + 60_000,
     interval: 2000,
   });
 }
