@@ -21,7 +21,8 @@ const SEEDS = Array.from(
 );
 /** With few drives, uploads run out of memory first, and with many, out of descriptors. */
 const DRIVE_COUNTS = [2, 4, 16];
-const MEMORY_MIB = 512;
+/** The memory that the sizing guide asks for. Each drive has a thread with a heap of its own. */
+const memoryMib = (drives: number): number => 512 + 10 * Math.max(0, drives - 4);
 const FILES_MAX = 1024;
 const ENVIRONMENT = { MTS_MEMORY_BUDGET: '85MiB', MTS_REQUEST_WORKERS: '1', MINIO_API_REQUESTS_DEADLINE: '2s' };
 const PUBLIC = JSON.stringify({
@@ -55,7 +56,7 @@ function watch(node: TestNode) {
 }
 
 it.each(SEEDS.flatMap((seed) => sampled([2], [1]).map((nodes) => ({ nodes, seed }))))(
-  'under a random burst of requests, each node stays within 512 MiB and 1,024 file descriptors: $nodes node(s), seed $seed',
+  'under a random burst of requests, each node stays within its documented memory and 1,024 file descriptors: $nodes node(s), seed $seed',
   async ({ nodes, seed }) => {
     const drivesPerNode = DRIVE_COUNTS[seed % DRIVE_COUNTS.length]! / nodes;
     await using cluster = await TestCluster.prepare({ nodes, drivesPerNode, env: ENVIRONMENT });
@@ -83,7 +84,7 @@ it.each(SEEDS.flatMap((seed) => sampled([2], [1]).map((nodes) => ({ nodes, seed 
 
     for (const { node, seen, outputLength } of watches) {
       expect(node.output.slice(outputLength)).not.toMatch(/EMFILE|offline|missed a write|healing/);
-      expect(peakMib(node)).toBeLessThan(MEMORY_MIB);
+      expect(peakMib(node)).toBeLessThan(memoryMib(drivesPerNode));
       expect(seen.filesMax).toBeLessThan(FILES_MAX);
       expect([...seen.probes]).toEqual(['200, 0 healing']);
       expect(seen.sockets.size).toBe(1);
