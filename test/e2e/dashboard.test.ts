@@ -210,8 +210,11 @@ describe('the dashboard', () => {
       await terminal.shows(/404 .*HeadObject(?: *\n.*)? \/photo/);
 
       terminal.keys('e');
-      await terminal.shows([/History of 7 days/, /created the bucket\s+photos/]);
-      terminal.keys('e');
+      await terminal.shows(/History of 7 days/);
+      // The entries of earlier tests can fill the screen.
+      terminal.keys('/', 'created');
+      await terminal.shows([/Filter: created_/, /created the bucket\s+photos/]);
+      terminal.keys('Enter', 'e');
 
       terminal.resize(200, 60);
       const large = await terminal.shows([/^ mts prod .{185,}$/m, /^>photos +3\.8 MiB +200 obj/m, /^tab panel/m]);
