@@ -2,7 +2,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import LongestFirst from './test/support/setup/longest-first.js';
-import { IS_SOAK } from './test/support/soak.js';
+import { IS_SOAK, scaled } from './test/support/soak.js';
 
 /** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
@@ -88,8 +88,8 @@ export default defineConfig({
       './test/support/setup/cheap-servers.ts',
     ],
     pool: 'forks',
-    // Files that run in parallel slow each other down.
-    testTimeout: 360_000,
+    // Files that run in parallel slow each other down, and at soak depth a test does many times its usual work.
+    testTimeout: scaled(360_000, 1_800_000),
     hookTimeout: 360_000,
     expect: { poll: { timeout: 60_000 } },
     disableConsoleIntercept: true,

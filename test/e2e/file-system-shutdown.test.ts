@@ -161,7 +161,6 @@ it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
       await Promise.all(clients.map((client) => client.verify()));
     }
   },
-  300_000,
 );
 
 it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
@@ -197,5 +196,4 @@ it.runIf(process.getuid?.() === 0).each(FILE_SYSTEMS)(
     expect(original).toMatchObject(await shutDownWhen(isUnderWay));
     expect(await shutDownWhen(() => hasFinishedRebuild(victim.path))).toEqual(original);
   },
-  300_000,
 );
