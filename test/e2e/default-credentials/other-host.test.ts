@@ -88,7 +88,14 @@ describe.runIf(process.getuid?.() === 0)('with a second machine', () => {
     const hello = `1 control ${address}:${ports[1]} ${address}:${ports[0]} process ${Date.now()} ${'0'.repeat(64)}`;
     const headers = ['Connection: Upgrade', 'Upgrade: mts-peer', `x-mts-peer: ${hello}`];
     const [program = '', ...words] = [...hosts.on(1), 'curl', '-si', '-m5', ...headers.flatMap((line) => ['-H', line])];
-    const { output } = await runClient(program, [...words, `http://${address}:${ports[0]}/minio/mts/peer/v1`]);
+    // A request worker answers 307 and closes the connection, so that a node dials again until the main process accepts.
+    let output = '';
+    await expect
+      .poll(async () => {
+        ({ output } = await runClient(program, [...words, `http://${address}:${ports[0]}/minio/mts/peer/v1`]));
+        return output;
+      })
+      .not.toMatch(/^HTTP\/1.1 307/);
     expect(output).toMatch(/^HTTP\/1.1 403/);
   });
 });
