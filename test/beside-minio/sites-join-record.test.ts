@@ -4,11 +4,15 @@ import { expect, it } from 'vitest';
 import { retentionOf } from '../support/models/sites/documents.js';
 import { Member, shortenTimers } from '../support/models/sites/member.js';
 import { WAIT } from '../support/sites/site.js';
+import { scaled } from '../support/soak.js';
+import { RELEASES } from './releases.js';
 import { MINIO } from './servers.js';
 
 const EXPIRY_AND_MARKERS =
   '<LifecycleConfiguration><Rule><ID>both</ID><Status>Enabled</Status><Filter></Filter><Expiration><Days>9</Days></Expiration>' +
   '<DelMarkerExpiration><Days>3</Days></DelMarkerExpiration></Rule></LifecycleConfiguration>';
+const WITHOUT_RETENTION =
+  '<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>';
 
 it('mts reads the bucket settings before MinIO adds it as a site, and restores those that MinIO resets and no client has changed since', async () => {
   shortenTimers();
@@ -45,4 +49,46 @@ it('mts reads the bucket settings before MinIO adds it as a site, and restores t
     ['DelMarkerExpiration'],
     ['Expiration'],
   ]);
+});
+
+// In a join, MinIO rewrites all settings of a bucket several times without a lock. If mts restores a setting at the
+// same time, one of the writes is lost. That would hit about one bucket in ten, so the test has many.
+for (const [index, { program, date }] of RELEASES.entries())
+  it(
+    `every bucket has its default retention and its replication rule as soon as MinIO ${date} has added mts`,
+    { tags: index === 0 ? [] : ['soak'] },
+    async () => {
+      await using old = await Member.start('old', { program });
+      await using next = await Member.start('new');
+      const buckets = Array.from({ length: scaled(25, 150) }, (_, number) => `records-${number}`);
+      for (const bucket of buckets) {
+        await old.makeBucket(bucket, true);
+        await old.putDocument(bucket, '', { 'object-lock': '' }, retentionOf(30));
+      }
+      await old.join([next]);
+      for (const site of [old, next])
+        for (const bucket of buckets) {
+          expect(await site.setting(bucket, 'object-lock'), `${site.name}/${bucket}`).toContain('<Days>30</Days>');
+          expect(await site.setting(bucket, 'replication'), `${site.name}/${bucket}`).toContain('site-repl-');
+        }
+    },
+  );
+
+it('a default retention that a client removes stays removed after mts has added a site to a group with MinIO', async () => {
+  shortenTimers();
+  await using old = await Member.start('old', { program: MINIO });
+  await using first = await Member.start('first');
+  await using second = await Member.start('second');
+  await old.makeBucket('records', true);
+  await old.putDocument('records', '', { 'object-lock': '' }, retentionOf(30));
+  await old.join([first]);
+  await first.join([old, second]);
+
+  await old.putDocument('records', '', { 'object-lock': '' }, WITHOUT_RETENTION);
+  // A change of a user makes each mts site read all of MinIO, which is when it would restore the retention.
+  for (const name of ['earlier', 'later']) {
+    await old.putUser({ accessKey: name, secretKey: 'secret-key-1234' });
+    for (const site of [first, second]) await expect.poll(() => site.iam.users.list(), WAIT).toHaveProperty(name);
+  }
+  for (const site of [old, first, second]) expect(await site.setting('records', 'object-lock')).not.toContain('<Days>');
 });

@@ -141,7 +141,7 @@ export async function joinSites(
   } else if (join.svcAcctSecretKey !== (await recorder.secretKey())) {
     throw new SiteError('This site already replicates with other sites; send the request to one of them');
   }
-  await recordBeforeJoin(context, join.peers, join.svcAcctSecretKey, context.lock);
+  await recordBeforeJoin(context, join, context.lock);
   const wasMember = before === undefined && (await hasSiteKey(context));
   if (before === undefined) {
     if (!join.mtsAligned) await admit(join.peers, context.lock);

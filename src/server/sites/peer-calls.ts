@@ -9,7 +9,7 @@ import type { Held } from '../../engine/cluster/index.js';
 import { SITE_ACCESS_KEY, type Requester } from '../iam/index.js';
 import { S3Error } from '../s3/index.js';
 import { findBucket } from './buckets/identity.js';
-import { restoreAfterJoin } from './buckets/join-record.js';
+import { forgetIfIntact, restoreDuringJoin } from './buckets/join-record.js';
 import { indexOfPending } from './buckets/pending-versions.js';
 import { linkBucket, linkBuckets } from './buckets/rules.js';
 import { SiteError } from './errors.js';
@@ -140,12 +140,14 @@ export class PeerCalls {
     const { bucket = '', operation, mts } = query;
     switch (operation) {
       case 'make-with-versioning':
+        // After a failure here, the next complete read of MinIO restores the bucket.
+        if (mts === undefined) await restoreDuringJoin(context, state, bucket).catch(() => undefined);
         return primary.receiveBucketHint(state, bucket, { isNew: true });
       case 'configure-replication': {
-        // MinIO makes this call after it has reset the bucket's settings on all sites, so restore them now.
+        // MinIO makes this call after it has reset the bucket's settings on all sites.
         const source = mts === undefined ? sourceOf(state, await context.standings.read()) : undefined;
         const minio = source && context.clients.last(source);
-        if (minio !== undefined) await restoreAfterJoin(context, minio, bucket).catch(() => undefined);
+        if (minio !== undefined) await forgetIfIntact(context, minio, bucket).catch(() => undefined);
         await primary.receiveBucketHint(state, bucket);
         if ((await findBucket(context.store, bucket)) === undefined) return;
         await linkBucket(context, bucket);

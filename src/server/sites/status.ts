@@ -10,7 +10,7 @@ import { namesIn } from '../iam/index.js';
 import type { Level, Load, ReplicationStatus, TargetStatus } from '../replication/index.js';
 import { remoteDocument } from './buckets/documents.js';
 import { isLive } from './buckets/identity.js';
-import { hasSiteRule } from './buckets/rules.js';
+import { hasSiteRules } from './buckets/rules.js';
 import { canonicalSetting, settingOf, type SettingType } from './buckets/settings.js';
 import type { SiteContext } from './context.js';
 import type { Delivery } from './delivery.js';
@@ -72,8 +72,8 @@ const mappingAspect = (member: 'UserPolicies' | 'GroupPolicies', counter: string
 });
 
 function sections(state: SiteState): readonly Section[] {
-  const hasRules = (bucket: BucketInfo, { DeploymentID: own }: SiteInfo): boolean =>
-    state.sites.every(({ deploymentID: id }) => id === own || hasSiteRule(bucket, id));
+  const hasRules = (bucket: BucketInfo, site: SiteInfo): boolean =>
+    hasSiteRules(state, { deploymentID: site.DeploymentID }, bucket);
   const settings = SETTING_NAMES.map(([type, counter, mismatch, has]) => {
     const content = ofBucket((bucket) => canonicalSetting(settingOf(type), remoteDocument(settingOf(type), bucket)));
     return { counter, mismatch, has, content };

@@ -2,10 +2,15 @@
  * Protects the bucket settings that MinIO loses in a join, which adds a site to site replication.
  *
  * When MinIO adds a site, it resets the default retention of its buckets and their prefixes that are excluded from
- * versioning. mts records both while MinIO waits for the response to its join request, and restores them afterwards.
+ * versioning. mts records both while MinIO waits for the response to its join request.
+ *
+ * MinIO then takes two steps per bucket, each on all sites at once: `make-with-versioning` resets the settings, and
+ * `configure-replication` adds the replication rules. Both rewrite all settings of the bucket without a lock, so a
+ * setting that mts restores during a step can be lost again. mts therefore restores them between the steps, or else
+ * after the second.
  */
 import { randomUUID } from 'node:crypto';
-import { forEachParallel } from '../../../shared/base/index.js';
+import { forEachParallel, pause } from '../../../shared/base/index.js';
 import {
   NEW_VERSIONING_DOCUMENTS,
   OBJECT_LOCK_DOCUMENT,
@@ -15,14 +20,16 @@ import {
 } from '../../../shared/bucket/index.js';
 import { isS3Error } from '../../../shared/client/index.js';
 import { SITE_ACCESS_KEY } from '../../iam/index.js';
-import { storedDocument } from '../../../shared/encoding/index.js';
+import { storedDocument, type SchemaOutput } from '../../../shared/encoding/index.js';
 import type { SiteContext } from '../context.js';
-import { readMessage, siteInfoSchema } from '../messages.js';
+import { SiteError } from '../errors.js';
+import { readMessage, siteInfoSchema, type BucketInfo, type joinSchema } from '../messages.js';
 import { PROBE_TIMEOUT_MS, type Peer, type PeerClient } from '../peer.js';
-import { OWN_PREFIX, type Site } from '../state.js';
+import { OWN_PREFIX, type SiteState } from '../state.js';
 import { remoteDocument } from './documents.js';
 import { bucketOn, isLive } from './identity.js';
 import { ignoreNoBucket, putOnMinio, readOnMinio, writeOnMinio } from './minio-calls.js';
+import { hasSiteRules } from './rules.js';
 import { canonicalSetting, expiryRules, settingOf, SETTINGS, type Setting } from './settings.js';
 import { unshared, type Held } from '../../../engine/cluster/index.js';
 
@@ -30,6 +37,9 @@ const PREFIX = `${OWN_PREFIX}before-join/`;
 const CONCURRENT_READS = 16;
 /** How long the recorded settings are kept. By then MinIO has reset every bucket, or never will. */
 const RECORD_MS = 24 * 3_600_000;
+const RESET_POLLS = 100;
+const RESET_POLL_MS = 20;
+const RESTORE_WRITES_MAX = 6;
 const RULE_ID_PREFIX_LENGTH_MAX = 50;
 
 const RESET_DOCUMENTS: Readonly<Partial<Record<Setting['type'], string>>> = {
@@ -51,8 +61,7 @@ const stored = storedDocument({
 /** Throws a SiteError if the settings of a site cannot be read. */
 export async function recordBeforeJoin(
   context: SiteContext,
-  sites: readonly Site[],
-  secretKey: string,
+  { peers: sites, svcAcctSecretKey: secretKey, mtsAligned: isAddedByMts }: SchemaOutput<typeof joinSchema>,
   lock: Held,
 ): Promise<void> {
   const { documents, clients, deploymentId } = context;
@@ -60,7 +69,8 @@ export async function recordBeforeJoin(
   for (const site of sites.filter(({ deploymentID }) => deploymentID !== deploymentId))
     await clients.using({ ...site, accessKey: SITE_ACCESS_KEY, secretKey }, async (client) => {
       if (!(await isMinio(client))) return;
-      const buckets = await client.s3.listBuckets(client.signal);
+      // If mts adds the site, MinIO resets nothing. With a record, a setting that a client removes would be restored.
+      const buckets = isAddedByMts ? [] : await client.s3.listBuckets(client.signal);
       await forEachParallel(buckets, CONCURRENT_READS, ({ name }) => record(context, client, name, lock));
       if (sites.some((one) => one['replicate-ilm-expiry'])) await protectMarkerRules(context, client);
     });
@@ -116,27 +126,64 @@ async function record(context: SiteContext, client: PeerClient, bucket: string, 
     await documents.write(PREFIX + bucket, stored.encode({ atMs: clock.now(), settings }), lock);
 }
 
+type Recorded = Readonly<Record<string, string>>;
+
+/** The recorded settings that MinIO has reset in this bucket. */
+const lostSettings = (recorded: Recorded, remote: BucketInfo | undefined): Setting[] =>
+  RESET_SETTINGS.filter(
+    (setting) => setting.type in recorded && isLive(remote) && isReset(setting, remoteDocument(setting, remote)),
+  );
+
+const forget = ({ documents }: SiteContext, bucket: string): Promise<void> =>
+  documents.remove(PREFIX + bucket, unshared('the record has no further use'));
+
+/** Restores the settings that MinIO has reset, and deletes the record. All sites then copy the settings from MinIO. */
+async function restore(context: SiteContext, minio: Peer, bucket: string, recorded: Recorded): Promise<void> {
+  // The settings are read again after each write, because MinIO's periodic healing can rewrite the bucket meanwhile.
+  for (let writes = 0; ; writes++) {
+    const [lost] = lostSettings(recorded, await bucketOn(minio, bucket));
+    if (lost === undefined) return forget(context, bucket);
+    if (writes === RESTORE_WRITES_MAX)
+      throw new SiteError(`Site ${minio.site.name} does not keep the ${lost.resource} setting of the bucket ${bucket}`);
+    await context.clients.callingMinio(() => putOnMinio(minio, bucket, lost, Buffer.from(recorded[lost.type] ?? '')));
+  }
+}
+
 /**
- * Restores the recorded settings on MinIO where it has reset them. All sites then copy them from there.
- * @param passed the one bucket to restore, once MinIO has finished with it; its record is then deleted. By default,
- * all recorded buckets are checked.
+ * Waits until every MinIO site has reset the bucket, and restores it. Call this before responding to
+ * `make-with-versioning`, because MinIO begins its next step only after that response. If a site does not reset the
+ * bucket in time, the record is left for `restoreAfterJoin`.
  */
-export async function restoreAfterJoin(context: SiteContext, minio: Peer, passed?: string): Promise<void> {
-  const { documents, clients, clock } = context;
-  const restore = async (name: string, isFinal: boolean): Promise<void> => {
-    const before = await documents.load(PREFIX + name, stored);
-    if (before === undefined) return;
-    const remote = await bucketOn(minio, name);
-    let isRestored = false;
-    for (const setting of RESET_SETTINGS) {
-      const text = before.settings[setting.type];
-      if (text === undefined || !isLive(remote) || !isReset(setting, remoteDocument(setting, remote))) continue;
-      await clients.callingMinio(() => putOnMinio(minio, name, setting, Buffer.from(text)));
-      isRestored = true;
-    }
-    if (isRestored || isFinal) await documents.remove(PREFIX + name, unshared('the record has no further use'));
-  };
-  if (passed !== undefined) return restore(passed, true);
-  for await (const { path, changedMs } of documents.list(PREFIX))
-    await restore(path.slice(PREFIX.length), clock.now() - changedMs > RECORD_MS);
+export async function restoreDuringJoin(context: SiteContext, { peers }: SiteState, bucket: string): Promise<void> {
+  const { documents, clients, signal } = context;
+  const before = await documents.load(PREFIX + bucket, stored);
+  if (before === undefined) return;
+  const minios = (await clients.others(peers)).filter(({ isMts }) => !isMts);
+  const [first] = minios;
+  for (let polls = 0; first !== undefined && polls < RESET_POLLS; polls++) {
+    const remotes = await Promise.all(minios.map((minio) => bucketOn(minio, bucket)));
+    if (remotes.every((remote) => lostSettings(before.settings, remote).length > 0))
+      return restore(context, first, bucket, before.settings);
+    await pause(RESET_POLL_MS, signal);
+  }
+}
+
+/** Restores the buckets that `restoreDuringJoin` has missed, once MinIO has added their replication rules. */
+export async function restoreAfterJoin(context: SiteContext, state: SiteState, minio: Peer): Promise<void> {
+  const { documents, clock } = context;
+  for await (const { path, changedMs } of documents.list(PREFIX)) {
+    const [bucket, before] = [path.slice(PREFIX.length), await documents.load(path, stored)];
+    if (before === undefined) continue;
+    const remote = await bucketOn(minio, bucket);
+    const isFinished = isLive(remote) && hasSiteRules(state, minio.site, remote);
+    if ((isFinished && lostSettings(before.settings, remote).length > 0) || clock.now() - changedMs > RECORD_MS)
+      await restore(context, minio, bucket, before.settings);
+  }
+}
+
+/** Deletes the record of a bucket that MinIO has passed, unless a setting is still to be restored. */
+export async function forgetIfIntact(context: SiteContext, minio: Peer, bucket: string): Promise<void> {
+  const before = await context.documents.load(PREFIX + bucket, stored);
+  if (before !== undefined && lostSettings(before.settings, await bucketOn(minio, bucket)).length === 0)
+    await forget(context, bucket);
 }

@@ -6,10 +6,10 @@ import { isS3Error, md5Header, readText } from '../../../shared/client/index.js'
 import type { SiteContext } from '../context.js';
 import type { BucketChange } from '../messages.js';
 import { policyFor, type Peer, type PeerClient } from '../peer.js';
-import { sitesExcept, type SiteState } from '../state.js';
+import type { SiteState } from '../state.js';
 import { remoteDocument, withExpiry } from './documents.js';
 import { findBucket, isLive } from './identity.js';
-import { hasSiteRule } from './rules.js';
+import { hasSiteRules } from './rules.js';
 import { canonicalSetting, decodeSettings, SETTINGS, type Setting } from './settings.js';
 
 export async function changeOnMinio(peer: Peer, change: BucketChange): Promise<void> {
@@ -79,13 +79,12 @@ export async function writeOnMinio(
  * Makes a MinIO peer add the replication rules that its buckets lack. MinIO adds the rules for a new site by itself
  * only if the site was added through that MinIO.
  */
-export async function linkOnMinio({ store, signal }: SiteContext, { sites }: SiteState, peer: Peer): Promise<void> {
+export async function linkOnMinio({ store, signal }: SiteContext, state: SiteState, peer: Peer): Promise<void> {
   const { Buckets: buckets } = await peer.client.info(peer.site, { buckets: 'true' });
-  const others = sitesExcept(sites, [peer.site]);
   const [versioning] = SETTINGS;
   for (const [name, remote] of buckets) {
     signal.throwIfAborted();
-    if (!isLive(remote) || others.every(({ deploymentID }) => hasSiteRule(remote, deploymentID))) continue;
+    if (!isLive(remote) || hasSiteRules(state, peer.site, remote)) continue;
     if ((await findBucket(store, name)) === undefined) continue;
     if (!canonicalSetting(versioning, remoteDocument(versioning, remote)).includes('Enabled'))
       await putOnMinio(peer, name, versioning, Buffer.from(NEW_VERSIONING_DOCUMENTS.enabled));

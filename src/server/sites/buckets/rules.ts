@@ -28,8 +28,12 @@ export const defaultArn = (bucket: string, peer: Site): string =>
 export const siteArn = (settings: BucketSettings, peer: Site): string | undefined =>
   replicationRules(settings).find(({ id }) => id === siteRuleId(peer.deploymentID))?.arn;
 
-export const hasSiteRule = ({ replicationConfig }: BucketInfo, deploymentId: string): boolean =>
-  Buffer.from(replicationConfig, 'base64').includes(siteRuleId(deploymentId));
+/** True if the bucket that a site has listed has a rule for each of the other sites. */
+export const hasSiteRules = ({ sites }: SiteState, own: Pick<Site, 'deploymentID'>, bucket: BucketInfo): boolean =>
+  sites.every(
+    ({ deploymentID: id }) =>
+      id === own.deploymentID || Buffer.from(bucket.replicationConfig, 'base64').includes(siteRuleId(id)),
+  );
 
 /**
  * Enables versioning and gives the bucket exactly the site rules of the current peers. Other rules stay.

@@ -241,7 +241,7 @@ export class Following {
     const isPartial = identities.paths !== undefined;
     const own = isPartial ? [] : (await context.store.listBuckets()).map(({ name }) => name);
     let failure: Error | undefined;
-    if (!source.peer.isMts) await restoreAfterJoin(context, source.peer);
+    if (!source.peer.isMts) await restoreAfterJoin(context, source.view.state, source.peer);
     for (const name of new Set([...buckets.keys(), ...own])) {
       context.signal.throwIfAborted();
       try {
