@@ -32,6 +32,8 @@ import { MINIO } from './servers.js';
 
 const SEED = process.env['MTS_TEST_SEED'];
 const ROUNDS = SEED === undefined ? scaled(2, 40) : 15;
+/** This call only reads. It is a PUT because its body lists the accounts. */
+const READING_PUT = '/minio/admin/v3/mts/retired-secrets';
 
 /** Passes one request at a time, and calls `afterWrite` before the client gets the response to a write. */
 async function pausingProxy(
@@ -50,7 +52,7 @@ async function pausingProxy(
         'response',
       )) as [IncomingMessage];
       const bytes = await buffer(response);
-      if (method !== 'GET' && method !== 'HEAD') await afterWrite(`${method} ${path}`);
+      if (method !== 'GET' && method !== 'HEAD' && path !== READING_PUT) await afterWrite(`${method} ${path}`);
       outgoing.writeHead(response.statusCode!, response.headers).end(bytes);
     });
   });
