@@ -89,7 +89,11 @@ export class ServerProcess implements AsyncDisposable {
       certificates,
       flags,
     );
-    await server.start(probe);
+    await server.start(probe).catch(async (error: unknown) => {
+      // The caller never gets this server. Left running, it would slow down all later tests.
+      await server.end('SIGKILL');
+      throw error;
+    });
     server.#proxy = await proxy?.(server.port);
     return server;
   }
