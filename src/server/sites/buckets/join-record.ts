@@ -141,7 +141,10 @@ const forget = ({ documents }: SiteContext, bucket: string): Promise<void> =>
 async function restore(context: SiteContext, minio: Peer, bucket: string, recorded: Recorded): Promise<void> {
   // The settings are read again after each write, because MinIO's periodic healing can rewrite the bucket meanwhile.
   for (let writes = 0; ; writes++) {
-    const [lost] = lostSettings(recorded, await bucketOn(minio, bucket));
+    const remote = await bucketOn(minio, bucket);
+    // Keep the record, because MinIO also leaves out a bucket whose settings it cannot read at the moment.
+    if (!isLive(remote)) return;
+    const [lost] = lostSettings(recorded, remote);
     if (lost === undefined) return forget(context, bucket);
     if (writes === RESTORE_WRITES_MAX)
       throw new SiteError(`Site ${minio.site.name} does not keep the ${lost.resource} setting of the bucket ${bucket}`);
@@ -175,15 +178,18 @@ export async function restoreAfterJoin(context: SiteContext, state: SiteState, m
     const [bucket, before] = [path.slice(PREFIX.length), await documents.load(path, stored)];
     if (before === undefined) continue;
     const remote = await bucketOn(minio, bucket);
-    const isFinished = isLive(remote) && hasSiteRules(state, minio.site, remote);
-    if ((isFinished && lostSettings(before.settings, remote).length > 0) || clock.now() - changedMs > RECORD_MS)
+    const isExpired = clock.now() - changedMs > RECORD_MS;
+    const isFinished = isExpired || (isLive(remote) && hasSiteRules(state, minio.site, remote));
+    if (isFinished && lostSettings(before.settings, remote).length > 0)
       await restore(context, minio, bucket, before.settings);
+    else if (isExpired) await forget(context, bucket);
   }
 }
 
 /** Deletes the record of a bucket that MinIO has passed, unless a setting is still to be restored. */
 export async function forgetIfIntact(context: SiteContext, minio: Peer, bucket: string): Promise<void> {
   const before = await context.documents.load(PREFIX + bucket, stored);
-  if (before !== undefined && lostSettings(before.settings, await bucketOn(minio, bucket)).length === 0)
-    await forget(context, bucket);
+  if (before === undefined) return;
+  const remote = await bucketOn(minio, bucket);
+  if (isLive(remote) && lostSettings(before.settings, remote).length === 0) await forget(context, bucket);
 }
