@@ -147,7 +147,10 @@ async function restore(context: SiteContext, minio: Peer, bucket: string, record
     const [lost] = lostSettings(recorded, remote);
     if (lost === undefined) return forget(context, bucket);
     if (writes === RESTORE_WRITES_MAX)
-      throw new SiteError(`Site ${minio.site.name} does not keep the ${lost.resource} setting of the bucket ${bucket}`);
+      throw new SiteError(
+        `Site ${minio.site.name} reset the ${lost.resource} setting of the bucket ${bucket} in a join, and ` +
+          'mts could not restore it; set it again on that site',
+      );
     await context.clients.callingMinio(() => putOnMinio(minio, bucket, lost, Buffer.from(recorded[lost.type] ?? '')));
   }
 }
