@@ -386,6 +386,7 @@ export class S3Connection {
         expectsContinue: this.#expectsContinue && isLarge(body),
         body: isStream ? signed || chunks : body,
       });
+      this.#outage?.responded(answer.status);
       this.#learn(productOfHeaders(answer.headers));
       if (answer.status < 200 || answer.status >= 300) {
         const text = (await this.#read(answer, request)).toString();

@@ -18,6 +18,16 @@ describe.concurrent('an outage of the server', () => {
     await withServer(replies, use, {}, LONG);
   });
 
+  it('is waited for if the server has so far answered only the request that identifies it', async ({ expect }) => {
+    const replies = [answer(426), cut, cut, cut, cut, cut, answer(200)];
+    const use = async (s3: S3, requests: readonly unknown[]): Promise<void> => {
+      await s3.identify();
+      await put(s3);
+      expect(requests).toHaveLength(replies.length);
+    };
+    await withServer(replies, use, {}, LONG);
+  });
+
   it('is not waited for if the server has never answered', async ({ expect }) => {
     const use = async (s3: S3, requests: readonly unknown[]): Promise<void> => {
       await expect(put(s3)).rejects.toMatchObject({ status: 502 });
