@@ -47,8 +47,11 @@ export const SELECTION_FAULTS: readonly Fault[] = [
     name: 'no fault',
     largeInCi: 'download',
     sizes: sizesWithoutFault,
-    options: ({ command }) =>
-      command === 'watch' || command === 'mirror' ? { hasOldTarget: true, isRemoving: true } : {},
+    options: ({ command, size }) => {
+      // The `mixed` input of `pipe` is empty, and `pipe` refuses to replace content with empty input.
+      if (command === 'pipe' && size === 'mixed') return { hasOldTarget: false };
+      return command === 'watch' || command === 'mirror' ? { hasOldTarget: true, isRemoving: true } : {};
+    },
     mustSucceed: true,
     arm: nothing,
   },

@@ -129,7 +129,9 @@ export async function checkChanges(trees: Trees): Promise<void> {
   expect(await trees.state()).toEqual(effect.state);
   if (blocked.length === 0) {
     expect(stepsOf(dry)).toEqual(stepsOf(real));
-    if (late === undefined) expect(dry.summary).toEqual({ ...real.summary, retries: 0, dryRun: true });
+    // A dry run prints no retry command, even if entries fail.
+    const predicted = { ...real.summary, retries: 0, retryCommand: undefined, dryRun: true };
+    if (late === undefined) expect(dry.summary).toEqual(predicted);
     return;
   }
 
