@@ -1,6 +1,6 @@
 /**
- * Signs a request body in chunks (`STREAMING-AWS4-HMAC-SHA256-PAYLOAD`), for uploads over plain HTTP whose hash is not
- * known in advance. The signature of each chunk covers the signature of the previous one.
+ * Signs a request body in chunks (`STREAMING-AWS4-HMAC-SHA256-PAYLOAD`), for uploads whose hash is not known in
+ * advance. The signature of each chunk covers the signature of the previous one.
  */
 import { amzDate, EMPTY_SHA256, hmacHex, sha256Hex, signingKey, type SigningContext } from './sign.js';
 

@@ -183,13 +183,23 @@ export class S3Connection {
     return this.#routes.endpointRegion;
   }
 
-  /** True if streamed bodies are signed in chunks, and the server is known to check each chunk's SHA-256. */
-  get hasVerifiedChunks(): boolean {
-    return this.#signsChunks && CHECKS_CHUNKS.includes(this.#product);
+  /** True if a streamed body can be signed in chunks, and the server is known to check each chunk's SHA-256. */
+  get checksChunks(): boolean {
+    return this.#canSignChunks && CHECKS_CHUNKS.includes(this.#product);
   }
 
-  get #signsChunks(): boolean {
-    return this.alias.api !== 's3v2' && this.#credentials.accessKey !== '' && this.#endpoint.protocol === 'http:';
+  /** Like `checksChunks`, but true only over plain HTTP, where every streamed body is signed in chunks. */
+  get hasVerifiedChunks(): boolean {
+    return this.checksChunks && this.#endpoint.protocol === 'http:';
+  }
+
+  get #canSignChunks(): boolean {
+    return this.alias.api !== 's3v2' && this.#credentials.accessKey !== '';
+  }
+
+  #signsChunks(body: S3Body | undefined): boolean {
+    if (body === undefined || body instanceof Uint8Array) return false;
+    return this.#canSignChunks && (this.#endpoint.protocol === 'http:' || body.isSigned === true);
   }
 
   /** A hash of the encryption settings that `S3Options.encryption` has for this object; empty if it has none. */
@@ -327,7 +337,7 @@ export class S3Connection {
    */
   #mayBeCorrupted({ body, attempts }: S3Request, { code }: S3Error): boolean {
     if (body === undefined || attempts !== undefined) return false;
-    const isChunked = !(body instanceof Uint8Array) && this.#signsChunks;
+    const isChunked = this.#signsChunks(body);
     return (
       code === 'XAmzContentSHA256Mismatch' || (code === 'SignatureDoesNotMatch' && isChunked && this.#servedCount > 0)
     );
@@ -416,7 +426,7 @@ export class S3Connection {
     const isAnonymous =
       this.#credentials.accessKey === '' || (request.plainPath !== undefined && UNSIGNED_PATH.test(request.plainPath));
     const isStream = body !== undefined && !(body instanceof Uint8Array);
-    const isChunked = isStream && !isAnonymous && this.#signsChunks;
+    const isChunked = isStream && !isAnonymous && this.#signsChunks(body);
     const size = body === undefined ? undefined : body instanceof Uint8Array ? body.byteLength : body.sizeBytes;
     const length: Record<string, string> =
       size === undefined

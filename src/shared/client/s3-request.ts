@@ -20,6 +20,8 @@ export type S3Body =
       open(): AsyncIterable<Uint8Array>;
       read?(): AsyncIterable<Uint8Array>;
       readonly isFast?: boolean;
+      /** Sign the chunks also over TLS. Over plain HTTP, they are always signed. */
+      readonly isSigned?: boolean;
     };
 
 export interface S3Request {

@@ -59,6 +59,7 @@ export class MemoryS3 {
   /** The bodies of all responses. A real body would hold a connection until it is destroyed. */
   readonly bodies = new Set<Readable>();
   readonly support = new Support();
+  checksChunks = false;
   hasVerifiedChunks = false;
   isVersioned = false;
   throttledCount = 0;

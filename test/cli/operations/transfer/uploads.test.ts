@@ -100,6 +100,29 @@ describe('an upload', () => {
   });
 
   it.each([
+    ['only until the bucket has returned an MD5 as ETag', undefined, [true, false, false]],
+    ['always if the bucket encrypts with SSE-KMS', 'aws:kms', [true, true, true]],
+  ])('over TLS is sent in signed chunks %s', async (_, algorithm, expected) => {
+    const scene = new Scene(`f=${LARGE}`);
+    const { put } = scene.x;
+    const headers = { 'x-amz-server-side-encryption': algorithm };
+    const sent = vi.spyOn(scene.x, 'put').mockImplementation(async (...call) => ({ ...(await put(...call)), headers }));
+    scene.x.checksChunks = true;
+    for (const key of ['k', 'l', 'm']) expect(await run(scene, 'f', `x/b/${key}`)).toBe('copied');
+    expect(sent.mock.calls.map(([, , body]) => 'isSigned' in body && body.isSigned)).toEqual(expected);
+  });
+
+  it('over TLS with an encryption flag is sent in signed chunks, although the bucket has returned MD5s as ETags', async () => {
+    const scene = new Scene(`f=${LARGE}`);
+    scene.x.checksChunks = true;
+    await run(scene, 'f', 'x/b/plain');
+    const sent = vi.spyOn(scene.x, 'put');
+    vi.spyOn(scene.x, 'encryptionStamp').mockReturnValue('key');
+    await run(scene, 'f', 'x/b/secret');
+    expect(sent.mock.calls.map(([, , body]) => body)).toMatchObject([{ isSigned: true }]);
+  });
+
+  it.each([
     ['in one request', 'f', { isMultipartDisabled: true }],
     ['on the server', 'x/b/other', {}],
   ])(

@@ -5,6 +5,7 @@
 import { assert, forEachParallel, OBJECT_SIZE_MAX, PUT_SIZE_MAX, UsageError } from '../../../../shared/base/index.js';
 import {
   checksumHeader,
+  isEtagMd5,
   isS3Error,
   originHeaders,
   type Headers,
@@ -136,10 +137,11 @@ export class ObjectSink implements Sink {
   async write({ number }: PartRange, reader: RangeReader): Promise<void> {
     const { target, context } = this;
     const upload = this.#upload;
-    if (upload === undefined) this.#etag = (await sendRange(target, reader, this.#put, context)).etag;
+    if (upload === undefined)
+      this.#etag = (await sendRange(target, reader, this.#put, this.#isEncrypted, context)).etag;
     else if (this.#isBuffered) await context.bufferedUploads.run(() => this.#sendBuffered(upload, reader));
     else {
-      const sent = await sendRange(target, reader, upload.sender(number), context);
+      const sent = await sendRange(target, reader, upload.sender(number), this.#isEncrypted, context);
       const [segment] = await reader.segments();
       assert(segment, 'a range has a digest');
       upload.add(number, sent, segment);
@@ -154,6 +156,11 @@ export class ObjectSink implements Sink {
 
   async abort(mayResume: boolean): Promise<void> {
     await this.#upload?.abort(mayResume);
+  }
+
+  get #isEncrypted(): boolean {
+    const { s3, bucket, key } = this.target;
+    return !isEtagMd5(this.options.headers) || s3.encryptionStamp(bucket, key) !== '';
   }
 
   get #originHeaders(): Headers | undefined {

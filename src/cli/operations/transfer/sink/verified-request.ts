@@ -1,6 +1,13 @@
 /** Sends an object or a part so that the server cannot store other bytes unnoticed. */
 import { hash } from 'node:crypto';
-import { isS3Error, md5OfEtag, withRetry, type S3Body, type Written } from '../../../../shared/client/index.js';
+import {
+  isEtagMd5,
+  isS3Error,
+  md5OfEtag,
+  withRetry,
+  type S3Body,
+  type Written,
+} from '../../../../shared/client/index.js';
 import { digestOf } from '../digests.js';
 import type { TransferContext } from '../context.js';
 import { Repeatable } from '../errors.js';
@@ -33,27 +40,35 @@ export async function sendBytes(bytes: Uint8Array, send: Send, context: Transfer
 /**
  * Sends a range as a stream. Its MD5 is known only afterwards, so it is compared with the returned ETag instead of
  * being sent as Content-MD5. That is not needed if the server checks the signature of each chunk.
+ * @param isEncrypted the upload requests an encryption whose ETags may be no MD5s
  */
 export function sendRange(
   { s3, bucket }: ObjectLocation,
   reader: RangeReader,
   send: Send,
+  isEncrypted: boolean,
   context: TransferContext,
 ): Promise<Sent> {
   const attempt = async (): Promise<Sent> => {
     const checksum = await context.checksum?.compute(reader.preview());
+    // With SSE-KMS or SSE-C the ETag is no MD5, and only a response shows whether the server applies SSE-KMS by
+    // default. Signed chunks cost both sides CPU time, so over TLS they are used only while the ETag may be useless.
+    const mayBeEncrypted = isEncrypted || !s3.support.lacks(bucket, 'default SSE-KMS');
+    const isSigned = s3.hasVerifiedChunks || (mayBeEncrypted && s3.checksChunks);
     // If the server neither verifies signed chunks nor returns MD5s as ETags, read the range once beforehand to send a
     // Content-MD5 (`proof`).
-    const comparesEtag = !s3.hasVerifiedChunks && !s3.support.lacks(bucket, 'MD5 as ETag');
-    const needsProof = !s3.hasVerifiedChunks && !comparesEtag;
+    const comparesEtag = !isSigned && !s3.support.lacks(bucket, 'MD5 as ETag');
+    const needsProof = !isSigned && !comparesEtag;
     const body = {
       sizeBytes: partSize(reader.range),
       open: () => reader.chunks(comparesEtag),
       read: () => reader.preview(),
       isFast: reader.isFast,
+      isSigned,
     };
     const proof = needsProof ? contentMd5(await digestOf('md5', reader.preview())) : {};
     let written = await send(body, { ...checksum?.headers, ...proof }, false);
+    if (!isEncrypted && isEtagMd5(written.headers)) s3.support.learn(bucket, 'default SSE-KMS');
     const md5 = await reader.md5();
     const stored = written.etag === '' ? '' : md5OfEtag(written.etag, written.headers);
     if (md5 !== undefined && stored !== undefined && stored !== md5) {
