@@ -38,17 +38,11 @@ export class OutageClock {
   /** Reads and writes are tracked separately, because a cluster that has lost its write quorum still serves reads. */
   readonly #reads: Service = { answeredCount: 0, failing: undefined };
   readonly #writes: Service = { answeredCount: 0, failing: undefined };
-  #wasReached = false;
 
   constructor(
     private readonly url: string,
     private readonly options: OutageOptions,
   ) {}
-
-  /** Records the status of any response. A server that has never worked is not waited for: its URL may be wrong. */
-  responded(status: number): void {
-    this.#wasReached ||= !OUTAGE_STATUSES.has(status);
-  }
 
   /** Records a success, or a refusal that does not indicate an outage. */
   answered(method: string): void {
@@ -70,7 +64,7 @@ export class OutageClock {
         return undefined;
       }
       const askedMs = error instanceof S3Error ? error.retryAfterMs : undefined;
-      if (askedMs === undefined && !this.#wasReached) return undefined;
+      if (askedMs === undefined && this.#reads.answeredCount + this.#writes.answeredCount === 0) return undefined;
       const nowMs = monotonicMs();
       // Start a new outage if the last failure is long ago. The server may have been fine in between, as when `mirror
       // --watch` is idle.

@@ -294,7 +294,9 @@ export class S3Connection {
     const { attempts: stated, onRetry } = this.#options;
     const base = stated === undefined ? REQUEST_RETRY : RETRY_DEFAULT;
     const { method, bucket = '', body, attempts = stated ?? REQUEST_RETRY.attempts } = request;
-    const outage = request.attempts === undefined && request.plainPath === undefined ? this.#outage : undefined;
+    // Admin calls do not wait for a server. The request that identifies a server does, because transfers send it.
+    const isAdminCall = request.plainPath !== undefined && request.plainPath !== PROBE_PATH;
+    const outage = request.attempts === undefined && !isAdminCall ? this.#outage : undefined;
     const policy = { ...base, attempts, judge: outage?.watch(method), onRetry };
     let [reroutes, turns, resends, servedCount] = [0, 0, 0, this.#servedCount];
     let sent = request;
@@ -396,7 +398,6 @@ export class S3Connection {
         expectsContinue: this.#expectsContinue && isLarge(body),
         body: isStream ? signed || chunks : body,
       });
-      this.#outage?.responded(answer.status);
       this.#learn(productOfHeaders(answer.headers));
       if (answer.status < 200 || answer.status >= 300) {
         const text = (await this.#read(answer, request)).toString();

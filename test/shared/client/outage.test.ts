@@ -28,6 +28,15 @@ describe.concurrent('an outage of the server', () => {
     await withServer(replies, use, {}, LONG);
   });
 
+  it('is waited for by the request that identifies the server', async ({ expect }) => {
+    const replies = [answer(200), cut, cut, cut, cut, cut, answer(200, '', { server: 'MinIO' })];
+    const use = async (s3: S3): Promise<void> => {
+      await put(s3);
+      expect(await s3.identify()).toBe('minio');
+    };
+    await withServer(replies, use, {}, LONG);
+  });
+
   it('is not waited for if the server has never answered', async ({ expect }) => {
     const use = async (s3: S3, requests: readonly unknown[]): Promise<void> => {
       await expect(put(s3)).rejects.toMatchObject({ status: 502 });
