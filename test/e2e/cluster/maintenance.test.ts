@@ -3,7 +3,7 @@
  * Concurrent operators take drives and nodes out of service while nodes are killed and drives vanish. The set has eight
  * drives on four nodes with EC:4, so writes need five drives and three nodes.
  */
-import { existsSync, renameSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -131,7 +131,11 @@ it(
 
       // A node that was down must learn the commands that it missed, and must not revive a cordon or offline state that
       // has ended.
-      for (const drive of vanished) if (!existsSync(pathOf(drive))) renameSync(`${pathOf(drive)}.away`, pathOf(drive));
+      for (const path of [...vanished].map(pathOf)) {
+        // The node may have created the directory again, to rebuild it as a new drive.
+        if (existsSync(path)) rmSync(`${path}.away`, { recursive: true, maxRetries: 5 });
+        else renameSync(`${path}.away`, path);
+      }
       vanished.clear();
       // Taking a failed drive offline did not reduce the quorum, so more than three drives may be offline now. Bring
       // the surplus online.
