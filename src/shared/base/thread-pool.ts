@@ -41,6 +41,8 @@ export class ThreadPool<Client extends object> {
       this.#clients.delete(thread),
     );
     const client = this.connect(thread);
+    // Adding a `message` listener references a worker again, so this must follow `connect`.
+    thread.worker.unref();
     this.#clients.set(thread, client);
     return client;
   }
@@ -65,7 +67,6 @@ export class PooledThread {
     this.worker = options.start();
     // Without a listener, an error in an idle thread would end the process.
     this.onFailure(leavePool);
-    this.worker.unref();
   }
 
   get jobCount(): number {

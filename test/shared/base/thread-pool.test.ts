@@ -1,7 +1,9 @@
+import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
 import { expect, it, onTestFinished } from 'vitest';
 import { ThreadClient, ThreadPool } from '../../../src/shared/base/index.js';
+import { WAIT_MS } from '../../support/wait.js';
 
 /** Responds with its thread ID, or throws. */
 const SCRIPT = `
@@ -58,4 +60,14 @@ it('a thread pool stops its first thread after a separate idle timeout, and keep
   const { workers, request } = openPool(2, 3_600_000, 1);
   const [, second] = await Promise.all([request(), request(), once(workers[0]!, 'exit')]);
   expect(await request()).toBe(second);
+});
+
+it('a thread that has never received a request does not keep the process alive', () => {
+  const program = `
+    import { Worker } from 'node:worker_threads';
+    import { ThreadClient, ThreadPool } from '${new URL('../../../dist/src/shared/base/index.js', import.meta.url).href}';
+    const start = () => new Worker(${JSON.stringify(SCRIPT)}, { eval: true, execArgv: [] });
+    new ThreadPool({ name: 'test', threadCountMax: 1, start }, (thread) => new ThreadClient(thread)).pick();`;
+  const options = { encoding: 'utf8', timeout: WAIT_MS } as const;
+  expect(spawnSync(process.execPath, ['--input-type=module', '-e', program], options)).toMatchObject({ status: 0 });
 });
