@@ -59,7 +59,12 @@ function sourceProblem(
   return remains ? 'wrong success: the source still exists' : undefined;
 }
 
-function targetProblem({ spec }: Scene, subject: Subject, copy: State, { hasSucceeded }: Outcome): string | undefined {
+function targetProblem(
+  { spec, cli }: Scene,
+  subject: Subject,
+  copy: State,
+  { hasSucceeded }: Outcome,
+): string | undefined {
   const { old, rival, states, visibleStates } = subject;
   if (!subject.isSelected || prints(spec) || spec.command === 'rm')
     return isSame(copy, old) ? undefined : `loss: a target outside the selection is ${describe(copy, subject)}`;
@@ -69,6 +74,13 @@ function targetProblem({ spec }: Scene, subject: Subject, copy: State, { hasSucc
     ...(rival === undefined ? [] : [rival]),
   ];
   if (!isAmong(copy, [old, ...copiesOf(states)])) return `loss: the target is ${describe(copy, subject)}`;
+  // `mirror` leaves a source that keeps changing to its next run, and says so.
+  if (
+    spec.command === 'mirror' &&
+    states.length > 3 &&
+    cli.stderr.includes(`${subject.source}\` is left to the next run`)
+  )
+    return undefined;
   // The copy of a source that was deleted later may stay.
   const expected = copiesOf(visibleStates.includes(undefined) ? states : visibleStates);
   if (hasSucceeded && !isAmong(copy, expected)) return `wrong success: the target is ${describe(copy, subject)}`;
