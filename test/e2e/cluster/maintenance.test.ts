@@ -73,6 +73,16 @@ it(
       const drives = nodes.flatMap(drivesOf).filter((drive) => !out.includes(drive) && !vanished.has(drive));
       return nodes.length >= 3 && drives.length >= 5;
     };
+    /** An object that was written to five drives and is not healed yet has only three shards once a node is killed. */
+    const keysWithoutQuorum = (out: readonly string[]): string[] => {
+      const drives = running()
+        .flatMap(drivesOf)
+        .filter((drive) => !out.includes(drive))
+        .map(pathOf);
+      const shardsOf = (key: string): number =>
+        drives.filter((path) => existsSync(`${path}/test1/${key}/xl.meta`)).length;
+      return [...load.acknowledged.keys()].filter((key) => shardsOf(key) < 4);
+    };
     const counts = { applied: 0, refused: 0 };
 
     const faults = Array.from({ length: ROUNDS / FAULTS.length }, () => random.shuffled(FAULTS)).flat();
@@ -95,6 +105,7 @@ it(
       const before = await agreed();
       const hadQuorum = hasQuorum(before);
       if (hadQuorum) for (const node of running()) await until(async () => (await node.health('cluster')) === 200);
+      const causedByFault = new Set(keysWithoutQuorum(before).map((key) => `GET ${key}: SlowDownRead`));
       load.failures.length = 0;
       load.start(hadQuorum ? running().slice(0, 2) : []);
 
@@ -126,7 +137,8 @@ it(
       }
       if (hadQuorum && isUndisturbed) {
         expect(hasQuorum(after), trace.join('\n')).toBe(true);
-        expect(load.failures, trace.join('\n')).toEqual([]);
+        const failures = load.failures.filter((failure) => !causedByFault.has(failure));
+        expect(failures, trace.join('\n')).toEqual([]);
       }
 
       // A node that was down must learn the commands that it missed, and must not revive a cordon or offline state that
