@@ -133,11 +133,12 @@ export class S3Connection {
   }
 
   /** Like `product`, but asks a server whose responses have not shown it. Needs no permission. Throws ConnectionError. */
-  async identify(signal?: AbortSignal): Promise<Product> {
+  async identify(signal?: AbortSignal, attempts?: number): Promise<Product> {
     if (this.#product !== 'unknown' || this.#isProbed) return this.#product;
-    await this.request({ method: 'GET', plainPath: PROBE_PATH, signal }).catch((error: unknown) => {
+    await this.request({ method: 'GET', plainPath: PROBE_PATH, signal, attempts }).catch((error: unknown) => {
       if (!isS3Error(error)) throw error;
       this.#isProbed = !isTransientStatus(error.status);
+      if (this.#isProbed) this.#outage?.answered('GET');
     });
     return this.#product;
   }
@@ -183,14 +184,17 @@ export class S3Connection {
     return this.#routes.endpointRegion;
   }
 
-  /** True if a streamed body can be signed in chunks, and the server is known to check each chunk's SHA-256. */
-  get checksChunks(): boolean {
-    return this.#canSignChunks && CHECKS_CHUNKS.includes(this.#product);
+  /** True if all streamed bodies are signed in chunks, and the server is known to check each chunk's SHA-256. */
+  get hasVerifiedChunks(): boolean {
+    return this.#canSignChunks && this.#endpoint.protocol === 'http:' && CHECKS_CHUNKS.includes(this.#product);
   }
 
-  /** Like `checksChunks`, but true only over plain HTTP, where every streamed body is signed in chunks. */
-  get hasVerifiedChunks(): boolean {
-    return this.checksChunks && this.#endpoint.protocol === 'http:';
+  /** True if the connection uses TLS, and the server is known to check the chunks of a body with `isSigned`. */
+  async checksChunksOverTls(signal: AbortSignal): Promise<boolean> {
+    if (!this.#canSignChunks || this.#endpoint.protocol === 'http:') return false;
+    // One attempt that may fail: a proxy may close the connection for every admin path, and still pass uploads on.
+    await this.identify(signal, 1).catch(() => signal.throwIfAborted());
+    return CHECKS_CHUNKS.includes(this.#product);
   }
 
   get #canSignChunks(): boolean {

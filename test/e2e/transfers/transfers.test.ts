@@ -29,9 +29,18 @@ const corruptedEncryptedUpload: Case = {
   flags: [],
   fault: NETWORK_FAULTS.find(({ name }) => name === 'an upload is corrupted')!,
 };
+/** The upload is the first request of the command, so no response has shown which software the server runs. */
+const corruptedFirstUpload: Case = {
+  ...corruptedEncryptedUpload,
+  seed: -2,
+  command: 'cp',
+  route: 'upload',
+  isRecursive: true,
+  flags: ['--enc-kms', 'two/target--2=test'],
+};
 const generated = Array.from({ length: scaled(CI_SEEDS, 8 * ROUND_SIZE) }, (_, seed) => caseOf(seed));
 
-for (const spec of [corruptedEncryptedUpload, ...generated]) {
+for (const spec of [corruptedEncryptedUpload, corruptedFirstUpload, ...generated]) {
   test.concurrent(`a transfer under a fault loses and corrupts nothing, seed ${spec.seed}: ${describeCase(spec)}`, async ({
     expect,
   }) => {

@@ -1,3 +1,5 @@
+import { once } from 'node:events';
+import { createServer, type AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { withRetry, type S3 } from '../../../src/shared/client/index.js';
 import { answer, withServer, type Reply } from '../../support/doubles/fake-server.js';
@@ -97,4 +99,14 @@ it.each([
     await s3.put('bkt', 'k', Buffer.from('x'));
     expect(requests).toHaveLength(2);
   });
+});
+
+it('an upload over TLS does not wait or fail if a proxy drops the request that identifies the server', async () => {
+  const connections = new Set<unknown>();
+  await using proxy = createServer((socket) => connections.add(socket.destroy()));
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  const url = `https://127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  const use = async (s3: S3): Promise<void> =>
+    expect([await s3.checksChunksOverTls(new AbortController().signal), connections.size]).toEqual([false, 1]);
+  await withServer([], use, { url }, LONG);
 });

@@ -59,7 +59,6 @@ export class MemoryS3 {
   /** The bodies of all responses. A real body would hold a connection until it is destroyed. */
   readonly bodies = new Set<Readable>();
   readonly support = new Support();
-  checksChunks = false;
   hasVerifiedChunks = false;
   isVersioned = false;
   throttledCount = 0;
@@ -124,6 +123,8 @@ export class MemoryS3 {
       this.bodies.add(body);
       return { ...head, body, firstByte, bodyBytes: bytes.length };
     });
+
+  checksChunksOverTls = (): Promise<boolean> => Promise.resolve(false);
 
   put = async (bucket: string, key: string, body: S3Body, { headers = {} }: WriteOptions = {}): Promise<Written> =>
     this.#write(`${bucket}/${key}`, await bytesOf(body), headers, { headers });

@@ -107,14 +107,14 @@ describe('an upload', () => {
     const { put } = scene.x;
     const headers = { 'x-amz-server-side-encryption': algorithm };
     const sent = vi.spyOn(scene.x, 'put').mockImplementation(async (...call) => ({ ...(await put(...call)), headers }));
-    scene.x.checksChunks = true;
+    vi.spyOn(scene.x, 'checksChunksOverTls').mockResolvedValue(true);
     for (const key of ['k', 'l', 'm']) expect(await run(scene, 'f', `x/b/${key}`)).toBe('copied');
     expect(sent.mock.calls.map(([, , body]) => 'isSigned' in body && body.isSigned)).toEqual(expected);
   });
 
   it('over TLS with an encryption flag is sent in signed chunks, although the bucket has returned MD5s as ETags', async () => {
     const scene = new Scene(`f=${LARGE}`);
-    scene.x.checksChunks = true;
+    vi.spyOn(scene.x, 'checksChunksOverTls').mockResolvedValue(true);
     await run(scene, 'f', 'x/b/plain');
     const sent = vi.spyOn(scene.x, 'put');
     vi.spyOn(scene.x, 'encryptionStamp').mockReturnValue('key');

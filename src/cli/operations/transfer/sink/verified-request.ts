@@ -54,7 +54,7 @@ export function sendRange(
     // With SSE-KMS or SSE-C the ETag is no MD5, and only a response shows whether the server applies SSE-KMS by
     // default. Signed chunks cost both sides CPU time, so over TLS they are used only while the ETag may be useless.
     const mayBeEncrypted = isEncrypted || !s3.support.lacks(bucket, 'default SSE-KMS');
-    const isSigned = s3.hasVerifiedChunks || (mayBeEncrypted && s3.checksChunks);
+    const isSigned = s3.hasVerifiedChunks || (mayBeEncrypted && (await s3.checksChunksOverTls(context.signal)));
     // If the server neither verifies signed chunks nor returns MD5s as ETags, read the range once beforehand to send a
     // Content-MD5 (`proof`).
     const comparesEtag = !isSigned && !s3.support.lacks(bucket, 'MD5 as ETag');
