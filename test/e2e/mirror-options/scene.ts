@@ -207,7 +207,9 @@ export class Scene implements Setting, AsyncDisposable {
     const flags = [...options].flatMap((name) => {
       const value = values[name];
       if (value?.includes('\n') !== true) return [`--${name}`, ...(value === undefined ? [] : [value])];
-      fs.writeFileSync(this.path(name), name === 'files-from0' ? value.replaceAll('\n', '\0') : value);
+      // Write the file once. A watch that is starting would read it while it is truncated.
+      if (!fs.existsSync(this.path(name)))
+        fs.writeFileSync(this.path(name), name === 'files-from0' ? value.replaceAll('\n', '\0') : value);
       return [`--${name}`, this.path(name)];
     });
     if (command === 'cp') flags.push('--recursive');
