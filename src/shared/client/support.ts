@@ -29,7 +29,7 @@ export type Feature = keyof typeof REFUSABLE;
 /**
  * Features that `attempt` does not handle. The code that uses one detects its absence and reports that with `learn`.
  */
-type Trait = 'ranges' | 'MD5 as ETag' | 'default SSE-KMS' | 'DeleteObjects' | 'bodies without Content-MD5';
+type Trait = 'ranges' | 'MD5 as ETag' | 'opaque ETags' | 'DeleteObjects' | 'bodies without Content-MD5';
 
 /** The features that a request leaves out, each with the reason. */
 export type Omitted = ReadonlyMap<Feature, string>;

@@ -44,7 +44,7 @@ type Listing = NonNullable<Parameters<S3['listObjects']>[1]>;
 /** Runs `work` asynchronously, so that an exception becomes a rejection, as with a real request. */
 const later = <T>(work: () => T): Promise<T> => Promise.resolve().then(work);
 
-async function bytesOf(body: S3Body): Promise<Buffer> {
+export async function bytesOf(body: S3Body): Promise<Buffer> {
   const chunks: Buffer[] = [];
   for await (const chunk of body instanceof Uint8Array ? [body] : body.open()) chunks.push(Buffer.from(chunk));
   return Buffer.concat(chunks);

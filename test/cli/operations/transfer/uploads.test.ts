@@ -7,7 +7,8 @@ import { parseRateLimit } from '../../../../src/cli/operations/transfer/index.js
 import { ObjectSink } from '../../../../src/cli/operations/transfer/sink/object-sink.js';
 import { streamSource } from '../../../../src/cli/operations/transfer/source/other-sources.js';
 import { transfer } from '../../../../src/cli/operations/transfer/transfer.js';
-import { s3Error } from '../../../support/doubles/memory-s3.js';
+import type { WriteOptions } from '../../../../src/shared/client/index.js';
+import { bytesOf, s3Error } from '../../../support/doubles/memory-s3.js';
 import { copy } from '../../../support/clients/copy.js';
 import { matching, Scene } from './scene.js';
 import { LARGE, PART, RANGES, RESET, run, sessionsOf } from './scene-copies.js';
@@ -89,24 +90,75 @@ describe('an upload', () => {
     },
   );
 
-  it('is repeated with Content-MD5 if the returned ETag is not its MD5, and later uploads send Content-MD5 at once', async () => {
+  const KMS = { 'x-amz-server-side-encryption': 'aws:kms' };
+  const NO_MD5 = '0'.repeat(32);
+  const hasContentMd5 = (options?: WriteOptions): boolean => 'content-md5' in (options?.headers ?? {});
+
+  it.each([
+    ['only until the bucket has returned an MD5 as ETag', {}, [true, false, false]],
+    ['always if the ETags are no MD5s', { etag: NO_MD5 }, [true, true, true]],
+    ['always if the bucket encrypts with SSE-KMS', { etag: NO_MD5, headers: KMS }, [true, true, true]],
+  ])('to a server that does not check chunks is sent once, with Content-MD5 %s', async (_, response, expected) => {
     const scene = new Scene(`f=${LARGE}`);
     const { put } = scene.x;
     const sent = vi
       .spyOn(scene.x, 'put')
-      .mockImplementation(async (...call) => ({ ...(await put(...call)), etag: '0'.repeat(32) }));
-    for (const key of ['k', 'l']) expect(await run(scene, 'f', `x/b/${key}`, { keepsExisting: true })).toBe('copied');
-    expect(sent.mock.calls.map(([, , , options]) => 'content-md5' in options!.headers!)).toEqual([false, true, true]);
+      .mockImplementation(async (...call) => ({ ...(await put(...call)), ...response }));
+    for (const key of ['k', 'l', 'm']) expect(await run(scene, 'f', `x/b/${key}`)).toBe('copied');
+    expect(sent.mock.calls.map(([, , , options]) => hasContentMd5(options))).toEqual(expected);
   });
 
   it.each([
-    ['only until the bucket has returned an MD5 as ETag', undefined, [true, false, false]],
-    ['always if the bucket encrypts with SSE-KMS', 'aws:kms', [true, true, true]],
-  ])('over TLS is sent in signed chunks %s', async (_, algorithm, expected) => {
+    ['is not its MD5', { etag: NO_MD5 }],
+    ['has another form than an MD5', { etag: 'opaque' }],
+    ['is that of SSE-KMS', { etag: NO_MD5, headers: KMS }],
+  ])(
+    'is repeated with Content-MD5 if the returned ETag %s, and later uploads send Content-MD5 at once',
+    async (_, response) => {
+      const scene = new Scene(`f=${LARGE}`);
+      await run(scene, 'f', 'x/b/first');
+      const { put } = scene.x;
+      const sent = vi
+        .spyOn(scene.x, 'put')
+        .mockImplementation(async (...call) => ({ ...(await put(...call)), ...response }));
+      for (const key of ['k', 'l']) expect(await run(scene, 'f', `x/b/${key}`, { keepsExisting: true })).toBe('copied');
+      expect(sent.mock.calls.map(([, , , options]) => hasContentMd5(options))).toEqual([false, true, true]);
+    },
+  );
+
+  it.each([
+    ['applies by default', '', [false, true, true, true]],
+    ['is asked to apply', 'key', [true, true, true]],
+  ])(
+    'has a Content-MD5 for each part if the server does not check chunks and %s SSE-KMS',
+    async (_, stamp, expected) => {
+      const scene = new Scene(`f=${LARGE}`);
+      vi.spyOn(scene.x, 'encryptionStamp').mockReturnValue(stamp);
+      const sent = vi.spyOn(scene.x, 'uploadPart').mockImplementation(async (_bucket, _key, _id, _number, body) => {
+        await bytesOf(body);
+        return { etag: NO_MD5, versionId: undefined, headers: KMS };
+      });
+      vi.spyOn(scene.x, 'completeUpload').mockResolvedValue({
+        etag: `${NO_MD5}-3`,
+        versionId: undefined,
+        headers: KMS,
+      });
+      vi.spyOn(scene.x, 'head').mockResolvedValue({ sizeBytes: LARGE.length } as never);
+      expect(await run(scene, 'f', 'x/b/k', {}, RANGES)).toBe('copied');
+      expect(sent.mock.calls.map((call) => hasContentMd5(call.at(5) as WriteOptions))).toEqual(expected);
+    },
+  );
+
+  it.each([
+    ['only until the bucket has returned an MD5 as ETag', {}, [true, false, false]],
+    ['always if the bucket encrypts with SSE-KMS', { headers: KMS }, [true, true, true]],
+    ['always if the ETags have another form than an MD5', { etag: `${NO_MD5}-1` }, [true, true, true]],
+  ])('over TLS is sent in signed chunks %s', async (_, response, expected) => {
     const scene = new Scene(`f=${LARGE}`);
     const { put } = scene.x;
-    const headers = { 'x-amz-server-side-encryption': algorithm };
-    const sent = vi.spyOn(scene.x, 'put').mockImplementation(async (...call) => ({ ...(await put(...call)), headers }));
+    const sent = vi
+      .spyOn(scene.x, 'put')
+      .mockImplementation(async (...call) => ({ ...(await put(...call)), ...response }));
     vi.spyOn(scene.x, 'checksChunksOverTls').mockResolvedValue(true);
     for (const key of ['k', 'l', 'm']) expect(await run(scene, 'f', `x/b/${key}`)).toBe('copied');
     expect(sent.mock.calls.map(([, , body]) => 'isSigned' in body && body.isSigned)).toEqual(expected);

@@ -124,26 +124,23 @@ describe.each([
 
 describe('an upload over HTTP whose ETag is not its MD5', () => {
   it.each([
-    ['is repeated with Content-MD5 if the server may ignore chunk signatures', 'Other', [false, true]],
-    ['is sent once if the server checks chunk signatures', 'MinIO', [false]],
-  ])(
-    'is repeated with Content-MD5 unless the server is known to verify chunk signatures: it %s',
-    async (_, server, expected) => {
-      const path = join(root, `file-${serial++}`);
-      writeFileSync(path, DATA);
-      const withMd5: boolean[] = [];
-      const reply: Reply = ({ method, headers }, response) => {
-        if (method === 'PUT') {
-          expect(headers['x-amz-content-sha256']).toBe('STREAMING-AWS4-HMAC-SHA256-PAYLOAD');
-          withMd5.push('content-md5' in headers);
-        }
-        response.writeHead(200, { server, etag: '0'.repeat(32) }).end();
-      };
-      await withServer([reply], async (s3) => {
-        await s3.headBucket('bucket');
-        await copy(local(path), remote(s3, 'key'), contextIn(join(root, 'config')));
-      });
-      expect(withMd5).toEqual(expected);
-    },
-  );
+    ['with Content-MD5 if the server may ignore chunk signatures', 'Other', [true]],
+    ['without Content-MD5 if the server checks chunk signatures', 'MinIO', [false]],
+  ])('is sent once, %s', async (_, server, expected) => {
+    const path = join(root, `file-${serial++}`);
+    writeFileSync(path, DATA);
+    const withMd5: boolean[] = [];
+    const reply: Reply = ({ method, headers }, response) => {
+      if (method === 'PUT') {
+        expect(headers['x-amz-content-sha256']).toBe('STREAMING-AWS4-HMAC-SHA256-PAYLOAD');
+        withMd5.push('content-md5' in headers);
+      }
+      response.writeHead(200, { server, etag: '0'.repeat(32) }).end();
+    };
+    await withServer([reply], async (s3) => {
+      await s3.headBucket('bucket');
+      await copy(local(path), remote(s3, 'key'), contextIn(join(root, 'config')));
+    });
+    expect(withMd5).toEqual(expected);
+  });
 });

@@ -137,11 +137,11 @@ export class ObjectSink implements Sink {
   async write({ number }: PartRange, reader: RangeReader): Promise<void> {
     const { target, context } = this;
     const upload = this.#upload;
-    if (upload === undefined)
-      this.#etag = (await sendRange(target, reader, this.#put, this.#isEncrypted, context)).etag;
+    const kind = { isEncrypted: this.#isEncrypted, isPart: upload !== undefined };
+    if (upload === undefined) this.#etag = (await sendRange(target, reader, this.#put, kind, context)).etag;
     else if (this.#isBuffered) await context.bufferedUploads.run(() => this.#sendBuffered(upload, reader));
     else {
-      const sent = await sendRange(target, reader, upload.sender(number), this.#isEncrypted, context);
+      const sent = await sendRange(target, reader, upload.sender(number), kind, context);
       const [segment] = await reader.segments();
       assert(segment, 'a range has a digest');
       upload.add(number, sent, segment);

@@ -1,13 +1,6 @@
 /** Sends an object or a part so that the server cannot store other bytes unnoticed. */
 import { hash } from 'node:crypto';
-import {
-  isEtagMd5,
-  isS3Error,
-  md5OfEtag,
-  withRetry,
-  type S3Body,
-  type Written,
-} from '../../../../shared/client/index.js';
+import { isS3Error, md5OfEtag, withRetry, type S3Body, type Written } from '../../../../shared/client/index.js';
 import { digestOf } from '../digests.js';
 import type { TransferContext } from '../context.js';
 import { Repeatable } from '../errors.js';
@@ -25,9 +18,8 @@ export interface Sent {
   readonly checksum: Readonly<Record<string, string>> | undefined;
 }
 
-const contentMd5 = (hex: string): Record<string, string> => ({
-  'content-md5': Buffer.from(hex, 'hex').toString('base64'),
-});
+const contentMd5 = (hex: string | undefined): Record<string, string> =>
+  hex === undefined ? {} : { 'content-md5': Buffer.from(hex, 'hex').toString('base64') };
 
 /** Sends bytes from memory with a Content-MD5, so that the server rejects them if they arrive corrupted. */
 export async function sendBytes(bytes: Uint8Array, send: Send, context: TransferContext): Promise<Sent> {
@@ -37,28 +29,36 @@ export async function sendBytes(bytes: Uint8Array, send: Send, context: Transfer
   return { etag, checksum: checksum?.element };
 }
 
+interface RangeUpload {
+  /** The upload requests an encryption whose ETags may be no MD5s. */
+  readonly isEncrypted: boolean;
+  /** The range is a part of a multipart upload, so a repeated request leaves no additional version. */
+  readonly isPart: boolean;
+}
+
 /**
- * Sends a range as a stream. Its MD5 is known only afterwards, so it is compared with the returned ETag instead of
- * being sent as Content-MD5. That is not needed if the server checks the signature of each chunk.
- * @param isEncrypted the upload requests an encryption whose ETags may be no MD5s
+ * Sends a range as a stream, which is verified in one of three ways:
+ * - The server checks the signature of each chunk.
+ * - The returned ETag is compared with the MD5 of what was sent.
+ * - The server checks a Content-MD5. That is the last resort, because the range must be read twice.
  */
 export function sendRange(
   { s3, bucket }: ObjectLocation,
   reader: RangeReader,
   send: Send,
-  isEncrypted: boolean,
+  { isEncrypted, isPart }: RangeUpload,
   context: TransferContext,
 ): Promise<Sent> {
   const attempt = async (): Promise<Sent> => {
     const checksum = await context.checksum?.compute(reader.preview());
-    // With SSE-KMS or SSE-C the ETag is no MD5, and only a response shows whether the server applies SSE-KMS by
-    // default. Signed chunks cost both sides CPU time, so over TLS they are used only while the ETag may be useless.
-    const mayBeEncrypted = isEncrypted || !s3.support.lacks(bucket, 'default SSE-KMS');
-    const isSigned = s3.hasVerifiedChunks || (mayBeEncrypted && (await s3.checksChunksOverTls(context.signal)));
-    // If the server neither verifies signed chunks nor returns MD5s as ETags, read the range once beforehand to send a
-    // Content-MD5 (`proof`).
-    const comparesEtag = !isSigned && !s3.support.lacks(bucket, 'MD5 as ETag');
-    const needsProof = !isSigned && !comparesEtag;
+    // An opaque ETag, as with SSE-KMS or SSE-C, verifies nothing. Only a response shows whether the bucket returns such
+    // ETags. Signed chunks cost both sides CPU time, so over TLS they are used only while the ETag may be opaque.
+    const isOpaque = isEncrypted || s3.support.lacks(bucket, 'MD5 as ETag');
+    const mayBeOpaque = isOpaque || !s3.support.lacks(bucket, 'opaque ETags');
+    const isSigned = s3.hasVerifiedChunks || (mayBeOpaque && (await s3.checksChunksOverTls(context.signal)));
+    // If the ETag turns out to be opaque, the request is repeated. Only a part takes that risk in an unknown bucket.
+    const comparesEtag = !isSigned && !(isPart ? isOpaque : mayBeOpaque);
+    const md5Before = isSigned || comparesEtag ? undefined : await digestOf('md5', reader.preview());
     const body = {
       sizeBytes: partSize(reader.range),
       open: () => reader.chunks(comparesEtag),
@@ -66,17 +66,14 @@ export function sendRange(
       isFast: reader.isFast,
       isSigned,
     };
-    const proof = needsProof ? contentMd5(await digestOf('md5', reader.preview())) : {};
-    let written = await send(body, { ...checksum?.headers, ...proof }, false);
-    if (!isEncrypted && isEtagMd5(written.headers)) s3.support.learn(bucket, 'default SSE-KMS');
-    const md5 = await reader.md5();
-    const stored = written.etag === '' ? '' : md5OfEtag(written.etag, written.headers);
-    if (md5 !== undefined && stored !== undefined && stored !== md5) {
-      // Either the data was corrupted in transit or the ETag is not an MD5. Send it again with Content-MD5, which the
-      // server verifies. If the ETag still differs, remember that this bucket's ETags are no MD5s.
-      written = await send(body, { ...checksum?.headers, ...contentMd5(md5) }, true);
-      if (written.etag !== md5) s3.support.learn(bucket, 'MD5 as ETag');
-    }
+    let written = await send(body, { ...checksum?.headers, ...contentMd5(md5Before) }, false);
+    const md5 = (await reader.md5()) ?? md5Before;
+    const isEtagWrong = (): boolean => md5 !== undefined && written.etag.toLowerCase() !== md5;
+    // Either the data was corrupted in transit or the ETag is not an MD5. Send it again for the server to verify.
+    if (comparesEtag && isEtagWrong()) written = await send(body, { ...checksum?.headers, ...contentMd5(md5) }, true);
+    if (!isEncrypted && md5OfEtag(written.etag, written.headers) !== undefined)
+      s3.support.learn(bucket, 'opaque ETags');
+    if (!isEncrypted && isEtagWrong()) s3.support.learn(bucket, 'MD5 as ETag');
     return { etag: written.etag, checksum: checksum?.element };
   };
   return withRetry(attempt, context.signal, context.retry).catch((error: unknown) => {
