@@ -10,15 +10,15 @@
  * `<slot>` is the position in the erasure set of the drive that missed the write.
  */
 import { createHash } from 'node:crypto';
-import { lstatSync, mkdirSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 
 import { SYSTEM_VOLUME } from '../../../shared/format/index.js';
-import { DRIVE_DIRECTORY_MODE } from '../../../shared/platform/index.js';
 import { createLink, readLink } from './files/links.js';
 import type { ChangedName, MissedChanges } from '../drive.js';
 import { guarded, isErrno } from '../failures.js';
 import { namesIn, unlinkIfThere } from './files/file-steps.js';
 import { checkName, checkPath } from './files/names.js';
+import { makeFolder } from './files/object-folder.js';
 import type { Removals } from './files/removals.js';
 import type { DriveRoot } from './files/root.js';
 
@@ -109,7 +109,7 @@ export class MissedChangeLog {
     } catch (error) {
       if (isErrno(error, 'EEXIST')) return;
       if (!isErrno(error, 'ENOENT')) throw error;
-      mkdirSync(directory, { recursive: true, mode: DRIVE_DIRECTORY_MODE });
+      makeFolder(directory, this.root.folderOf(SYSTEM_VOLUME));
       createLink(content, `${directory}/${name}`);
       this.#counts.set(slot, 1);
     }

@@ -1,4 +1,4 @@
-import { mkdtempSync, mkdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -31,4 +31,10 @@ it('if the journal of the writes that a drive missed exceeds its limit, it marks
   expect(notes.list(10)).toEqual([]);
   noteKeys(notes, 1);
   expect(notes.list(10)).toMatchObject([{ slot: 1, isAll: false, count: 1 }]);
+});
+
+it('the journal creates nothing in the empty mount point of a drive that was unmounted after its identity was checked', () => {
+  rmSync(join(folder, '.minio.sys'), { recursive: true });
+  expect(() => noteKeys(open(), 1)).toThrow('record a missed write');
+  expect(readdirSync(folder)).toEqual([]);
 });
