@@ -3,7 +3,7 @@
  * Concurrent operators take drives and nodes out of service while nodes are killed and drives vanish. The set has eight
  * drives on four nodes with EC:4, so writes need five drives and three nodes.
  */
-import { existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, renameSync, symlinkSync, unlinkSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 
@@ -100,6 +100,9 @@ it(
       if (fault === 'drive') {
         const drive = random.pick(drivesOf(victim));
         renameSync(pathOf(drive), `${pathOf(drive)}.away`);
+        // A dangling link keeps the node from recreating the directory as a new drive. The model does not know that
+        // such a drive is empty, and would soon empty more drives than the parity allows.
+        symlinkSync('nowhere', pathOf(drive));
         vanished.add(drive);
       }
       const before = await agreed();
@@ -144,9 +147,8 @@ it(
       // A node that was down must learn the commands that it missed, and must not revive a cordon or offline state that
       // has ended.
       for (const path of [...vanished].map(pathOf)) {
-        // The node may have created the directory again, to rebuild it as a new drive.
-        if (existsSync(path)) rmSync(`${path}.away`, { recursive: true, maxRetries: 5 });
-        else renameSync(`${path}.away`, path);
+        unlinkSync(path);
+        renameSync(`${path}.away`, path);
       }
       vanished.clear();
       // Taking a failed drive offline did not reduce the quorum, so more than three drives may be offline now. Bring
