@@ -215,7 +215,7 @@ export class TestNode {
     });
     this.#outputSinceLaunch = '';
     const keep = (chunk: Buffer): void => {
-      this.#output = (this.#output + chunk.toString()).slice(-200_000);
+      this.#output += chunk.toString();
       if (child === this.#child) this.#outputSinceLaunch = (this.#outputSinceLaunch + chunk.toString()).slice(-200_000);
     };
     child.stdout.on('data', keep);
