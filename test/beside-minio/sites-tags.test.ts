@@ -117,9 +117,13 @@ it('an mts site keeps its new tags if a second MinIO site, which has not receive
   await expectTags([site], 'job', 'state=first');
 });
 
-it.each(['MinIO', 'mts'])(
+// mts leaves MinIO's removal to MinIO. Its own removal waits until the other site has sent its tags with their time.
+it.each([
+  ['MinIO', 'delivered'],
+  ['mts', 'waiting'],
+])(
   'an mts site that delivers a delayed removal of tags to a MinIO site does not remove the tags that were set there since (removal made on %s)',
-  async (remover) => {
+  async (remover, outcome) => {
     shortenTimers();
     await using old = await Member.start('old', { program: MINIO });
     await using late = await Member.start('late', { program: MINIO });
@@ -132,21 +136,27 @@ it.each(['MinIO', 'mts'])(
     await settled(sites);
     await expectTags(sites, 'job', 'state=second');
     const { deploymentID } = (await site.sites.sites()).sites!.find(({ name }) => name === 'late')!;
-    const isFailing = async (): Promise<boolean> =>
-      (await site.targets('docs')).some(({ arn, failing }) => arn.includes(deploymentID) && failing.count > 0);
+    const delivery = async (): Promise<string> => {
+      const { failing, lastError } = (await site.targets('docs')).find(({ arn }) => arn.includes(deploymentID))!;
+      if (failing.count === 0) return 'delivered';
+      return lastError?.message.includes('has not sent yet') === true ? 'waiting' : 'failing';
+    };
     late.gateway.refuses = /^(HEAD|PUT) \/docs\/job/;
     await (remover === 'mts' ? site : old).untag('docs', 'job');
     await expectTags([old, site], 'job', undefined);
-    await expect.poll(isFailing, WAIT).toBe(true);
+    await expect.poll(delivery, WAIT).toBe('failing');
     old.gateway.isCut = true;
     site.gateway.isCut = true;
     await late.tag('docs', 'job', versionId, { state: 'later' });
 
     // Only mts reaches it, because MinIO's own late removal would clear the tags too.
     late.gateway.refuses = /^(HEAD|PUT) \/docs\/job[^]*user-agent: MinIO/i;
-    await expect.poll(isFailing, WAIT).toBe(false);
-
+    await expect.poll(delivery, WAIT).toBe(outcome);
     expect(await tagsOn([late], 'job')).toEqual(['state=later']);
+
+    site.gateway.isCut = false;
+    await expectTags([late, site], 'job', 'state=later');
+    await expect.poll(delivery, WAIT).toBe('delivered');
   },
 );
 

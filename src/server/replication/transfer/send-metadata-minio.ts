@@ -157,13 +157,16 @@ function isContested(
 }
 
 /**
- * True if the tags must wait until MinIO has sent its own change. An encrypted version cannot be copied onto itself, so
- * MinIO cannot be asked to compare the times. Only MinIO's replication request to this server, which carries the time
- * of MinIO's change, shows which side's tags are later.
+ * True if the tags must wait until MinIO has sent its own change. That replication request carries the time of MinIO's
+ * change, and so shows which side's tags are later. Otherwise `settleByTime` asks MinIO, but it cannot in two cases:
+ * - An encrypted version cannot be copied onto itself.
+ * - For a removal, the answer is whether MinIO still has its tags after the copy. An attempt of MinIO to replicate the
+ *   version also writes them back, so later tags would look earlier and be removed.
  */
 function awaitsTargetTags({ object, isLate, isSite }: MinioUpdate, version: ObjectVersion, head: ObjectHead): boolean {
+  const canAsk = object.encryption === undefined && tagsOf(version) !== '';
   const sendsBack = isSite || isReplica(version);
-  return object.encryption !== undefined && sendsBack && hasUnsent(head) && isLate(changeTimeNs(version, 'tags'));
+  return !canAsk && sendsBack && hasUnsent(head) && isLate(changeTimeNs(version, 'tags'));
 }
 
 interface Conflict {
