@@ -45,13 +45,15 @@ afterAll(() => cluster[Symbol.asyncDispose]());
 /** The content of every file below a folder, by path. */
 function contentOf(folder: string): Map<string, string> {
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return new Map();
-  const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
-  return new Map(
-    files.map((entry) => [
-      join(entry.parentPath, entry.name).slice(folder.length),
-      readFileSync(join(entry.parentPath, entry.name)).toString('latin1'),
-    ]),
-  );
+  try {
+    const files = readdirSync(folder, { recursive: true, withFileTypes: true }).filter((entry) => entry.isFile());
+    const paths = files.map((entry) => join(entry.parentPath, entry.name));
+    return new Map(paths.map((path) => [path.slice(folder.length), readFileSync(path, 'latin1')]));
+  } catch (error) {
+    // A node removes the data of an overwritten version after it has responded, so a listed file can vanish.
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return contentOf(folder);
+    throw error;
+  }
 }
 
 const partOf = (folder: string): string => {
