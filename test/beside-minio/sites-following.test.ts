@@ -102,6 +102,8 @@ it.each(RELEASES)(
     await old.join([other, next]);
     await settled(old, other, next);
     const sites = [old, other, next];
+    // Every 30 s the other MinIO heals from a snapshot. MinIO accepts its outdated policies even after a later change.
+    old.gateway.discards = /peer\/iam-item[^]*user-agent: MinIO/i;
     await addUsers(next, 'ada');
     await next.s3.createBucket('docs');
     await next.putDocument('docs', '', { policy: '' }, publicPolicy('docs'));
