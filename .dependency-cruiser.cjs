@@ -16,7 +16,7 @@ const pages = '^src/server/console/app/';
 
 /** These files also run in browsers, so they are imported without their module's index. */
 const portable =
-  '^src/shared/(health/|space/|(base/(error-text|errors|parallel|sanitize|shell|sizes|values|wildcard)|bucket/anonymous|history/events|client/(admin/(job-|data-|maintenance-|primary-)?types|identities/simulation))\\.ts$)';
+  '^src/shared/(health/|space/|(base/(error-text|errors|parallel|sanitize|shell|sizes|values|wildcard)|bucket/anonymous|history/events|client/(admin/heal-results|admin/(job-|data-|maintenance-|primary-)?types|identities/simulation))\\.ts$)';
 
 /** The package's entry point starts the server in a thread, without loading it. */
 const embedded = '^src/server/main/embedded/index\\.ts$';

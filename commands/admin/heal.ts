@@ -27,7 +27,7 @@ export default class AdminHeal extends AdminCommand<typeof AdminHeal> {
     'With only an alias, shows what is being healed, the time left, and what prevents healing. It fails if a drive is offline or ' +
     'cannot be healed, or if a version is lost. With -r, checks every object under the path and rebuilds missing data; ' +
     '--scan deep also finds corrupted data. Without -r, heals only the bucket or object that the path names. If a heal of the same path is ' +
-    'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal. A heal that ends early fails.\n' +
+    'already running, the command attaches to it. Offline drives are skipped. Press Ctrl-C to stop the heal. The command fails if the heal ends early, or if another client received some of its results.\n' +
     `${EXIT_HELP}`;
   static override args = { target: defaultAlias([], 'ALIAS[/BUCKET[/PREFIX]]') };
   static override flags = {

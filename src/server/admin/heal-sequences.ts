@@ -38,6 +38,8 @@ export interface SequenceStatus extends SequenceStart {
   readonly detail: string;
   readonly settings: unknown;
   readonly items: readonly NumberedItem[];
+  /** The number of results that all polls have taken, including `items`. */
+  readonly resultsSent: number;
 }
 
 export class HealSequences {
@@ -182,7 +184,7 @@ class HealSequence implements SequenceStart {
     this.#wake?.();
     const state = this.isRunning ? 'running' : this.#wasStopped || this.#detail !== '' ? 'stopped' : 'finished';
     const { token, startedMs, settings } = this;
-    return { token, startedMs, settings, state, detail: this.#detail, items };
+    return { token, startedMs, settings, state, detail: this.#detail, items, resultsSent: this.#lastId };
   }
 
   async stop(): Promise<void> {

@@ -3,6 +3,7 @@
  * It prints nothing and knows no command. The admin APIs are loaded on demand, so that small commands start quickly.
  */
 export { acceptsReplicas, hasPeerSites, minioRelease, requireJoinable, unknownLifecycleElement } from './abilities.js';
+export { missedHealResults } from './admin/heal-results.js';
 export { literalPattern } from './admin/pattern.js';
 export * from './alias.js';
 export { silenceSdk } from './amazon.js';

@@ -2,6 +2,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { runHeal } from '../../../src/cli/operations/cluster/heal-run.js';
 import { Admin } from '../../../src/shared/client/admin/admin.js';
 import { jsonObjects } from '../../../src/shared/client/admin/json-stream.js';
 import type { LogLine, TraceLine } from '../../../src/shared/client/admin/types.js';
@@ -182,6 +183,14 @@ describe('a heal', () => {
         objectSize: 200_000,
       },
     ]);
+  });
+
+  it('is reported as incomplete if another client fetched its results', async () => {
+    const settings = { recursive: true, dryRun: true, remove: false, scanMode: 2 } as const;
+    const { token, items } = await runHeal(admin, 'photos', settings, { force: false });
+    await expect.poll(async () => (await admin.pollHeal('photos', token)).Summary).toBe('finished');
+    expect((await items.next()).value).toEqual([]);
+    expect((await items.next()).value).toEqual({ detail: expect.stringMatching(/lacks [1-9]\d* results?/) as string });
   });
 
   it('with an unknown token or conflicting flags is refused', async () => {

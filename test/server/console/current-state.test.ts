@@ -314,16 +314,32 @@ describe('jobs and healing', () => {
 
   it('a running heal is still shown after the user leaves the page or reloads it', async () => {
     const page = await open('cluster/healing');
-    await page.route(/clientToken/, (route) => route.fulfill({ json: { Summary: 'running', Items: null } }));
+    // With page.route, a poll that is sent while the page unloads could reach the server, and take the results.
+    await page.evaluate(`{
+      const send = fetch;
+      const running = async () => Response.json({ Summary: 'running', Items: null });
+      fetch = (url, options) => (url.includes('clientToken') ? running() : send(url, options));
+    }`);
     await button(page, 'Start healing').click();
     await page.getByText('Healing…').waitFor();
     await link(page, 'Jobs').click();
     await link(page, 'Healing').click();
     await page.getByText('Healing…').waitFor();
-    await page.goto('about:blank');
-    await page.unrouteAll({ behavior: 'ignoreErrors' });
-    await show(page, 'cluster/healing');
+    await page.reload();
     await refreshUntil(page, page.getByText(/Finished\. [1-9]\d* checked/));
+    expect(await page.getByText('These totals lack').count()).toBe(0);
+  });
+
+  it('the totals of a heal are marked as incomplete if a response with results was lost', async () => {
+    const page = await open('cluster/healing');
+    await page.route(/clientToken/, async (route) => {
+      const response = await route.fetch();
+      const { Items } = (await response.json()) as { Items: unknown };
+      await (Items === null ? route.fulfill({ response }) : route.abort());
+    });
+    await button(page, 'Start healing').click();
+    await refreshUntil(page, page.getByText('Finished. 0 checked'));
+    expect(await page.getByText(/These totals lack [1-9]\d* result/).count()).toBe(1);
   });
 
   it('the disk space page explains used space that no category accounts for, and shows the usage of each bucket and advice on freeing space', async () => {

@@ -1,7 +1,13 @@
 /** Follows a heal on a server: yields its items as they arrive and returns its final status. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { backoffMs } from '../../../shared/base/index.js';
-import { isS3Error, type Admin, type HealResultItem, type HealSettings } from '../../../shared/client/index.js';
+import { backoffMs, plural } from '../../../shared/base/index.js';
+import {
+  isS3Error,
+  missedHealResults,
+  type Admin,
+  type HealResultItem,
+  type HealSettings,
+} from '../../../shared/client/index.js';
 
 const POLL_MS = 1000;
 /** Short, because a small heal has results almost immediately. */
@@ -22,7 +28,7 @@ export interface HealRun {
 }
 
 export interface HealEnd {
-  /** Why the heal ended early; empty only if it has finished. */
+  /** Why the heal or its report is incomplete; empty only if the heal has finished and no result was missed. */
   readonly detail: string;
 }
 
@@ -71,6 +77,7 @@ async function* follow(
     // MinIO reports an unknown heal as finished, with Go's zero time as its start.
     return status?.Summary === 'finished' && status.StartTime.startsWith('0001-') ? undefined : status;
   };
+  let [received, missed] = [0, 0];
   for (let polls = 1; ; polls += 1) {
     await sleep(backoffMs(polls, { firstMs: POLL_FIRST_MS, maxMs: POLL_MS }), undefined, { signal });
     const status = await poll();
@@ -84,11 +91,17 @@ async function* follow(
     // The final response includes all items since the previous poll.
     const items = status.Items ?? [];
     if (bucket !== '' && items.some(isAbsentBucket)) return noBucket;
+    received += items.length;
+    missed = Math.max(missed, missedHealResults(status, received));
     yield items;
     if (summary === 'running' || summary === 'not started') continue;
     // In a dry run, this error is MinIO's only sign of a missing bucket.
     if (bucket !== '' && detail.includes('returned volume not found')) return noBucket;
     if (summary !== 'finished' || detail !== '') return { detail: detail || STOPPED };
+    if (missed > 0)
+      return {
+        detail: `it ran to its end, but the report lacks ${plural(missed, 'result')} that went to another client or to a lost connection; run it again`,
+      };
     if (admin.s3.product === 'mts') return { detail: '' };
     await sleep(MINIO_FORGETS_MS, undefined, { signal });
     return { detail: (await poll()) === undefined ? FORGOTTEN : '' };

@@ -129,6 +129,7 @@ function wireStatus(status: SequenceStatus): object {
     Settings: status.settings,
     Items: status.items.length === 0 ? null : status.items.map(wireItem),
     ...(status.detail !== '' && { Detail: status.detail }),
+    mts: { resultsSent: status.resultsSent },
   };
 }
 

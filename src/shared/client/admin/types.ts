@@ -456,6 +456,8 @@ export interface HealStatus {
   readonly Settings?: Partial<HealSettings> | null;
   readonly Items: readonly HealResultItem[] | null;
   readonly Detail?: string;
+  /** `resultsSent` counts the results that the server has sent to any client, including `Items`. */
+  readonly mts?: { readonly resultsSent?: number };
 }
 
 export interface TraceLine {

@@ -134,6 +134,11 @@ describe('a heal', () => {
     ['MinIO calls it finished while it stops it', [status('finished', null), forgotten], 'may be incomplete'],
     ['it has joined a dry run', [json({ Summary: 'running', Settings: { dryRun: true } })], 'other options'],
     ['it has joined the heal of one pool', [json({ Summary: 'running', Settings: { pool: 0 } })], 'other options'],
+    [
+      'the first two results of MinIO went to another client',
+      [status('running', [{ ...item, resultId: 3 }]), status('finished', null)],
+      'the report lacks 2 results',
+    ],
     ['no drive has the bucket', [status('finished', [absent])], 'the bucket `b` does not exist'],
   ])(
     'is not reported as finished if it was stopped, lost or ran with other options, and the result says why: %s',

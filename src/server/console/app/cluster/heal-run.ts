@@ -4,6 +4,7 @@
  * and stores the totals in sessionStorage so that they survive a page reload.
  */
 import { errorMessage } from '../../../../shared/base/error-text.js';
+import { missedHealResults } from '../../../../shared/client/admin/heal-results.js';
 import type { HealResultItem, HealStart, HealStatus } from '../../../../shared/client/admin/types.js';
 import { adminRequest } from '../base/admin.js';
 import { Cell } from '../base/cell.js';
@@ -19,6 +20,8 @@ export interface HealRun {
   readonly looked: number;
   readonly healed: number;
   readonly failed: number;
+  /** Results that this tab never received, and that the totals therefore lack. */
+  readonly missed: number;
   readonly failures: readonly Pick<HealResultItem, 'resultId' | 'bucket' | 'object' | 'detail'>[];
 }
 
@@ -37,7 +40,7 @@ export async function startHeal(bucket: string, isDeep: boolean): Promise<void> 
   // If a heal is already running for this path, the server returns its token. Keep the totals if it is the heal that
   // `healRun` already tracks.
   if (token === healRun.value?.token) return;
-  const totals = { looked: 0, healed: 0, failed: 0, failures: [] };
+  const totals = { looked: 0, healed: 0, failed: 0, missed: 0, failures: [] };
   healRun.set({ user: session.value?.user, path, token, summary: 'running', detail: '', ...totals });
   void poll();
 }
@@ -57,6 +60,7 @@ async function withNewResults(run: HealRun): Promise<HealRun> {
       looked: run.looked + items.length,
       healed: run.healed + items.filter((item) => !wasWhole(item) && isWhole(item)).length,
       failed: run.failed + failures.length,
+      missed: Math.max(run.missed, missedHealResults(status, run.looked + items.length)),
       failures: [...run.failures, ...failures].slice(0, SHOWN_FAILURES),
     };
   } catch (error) {

@@ -146,13 +146,24 @@ function HealNow(): JSX.Element {
 }
 
 function HealResults({ run }: { readonly run: HealRun }): JSX.Element {
-  const { summary, detail, looked, healed, failed, failures } = run;
+  const { summary, detail, looked, healed, failed, missed, failures } = run;
   return (
     <div role="status">
       <p>
         <b>{summary === 'running' ? t('Healing…') : summary === 'finished' ? t('Finished.') : t('Stopped.')}</b>{' '}
         {t('{looked} checked, {healed} healed, {failed} still degraded.', { looked, healed, failed })} {detail}
       </p>
+      {missed > 0 && (
+        <p class="problem">
+          <Icon name="warning" />
+          <span>
+            {t(
+              'These totals lack {count|result|results} that went to another client or to a lost connection. Heal again for complete totals.',
+              { count: missed },
+            )}
+          </span>
+        </p>
+      )}
       <ul class="hint">
         {failures.map((item) => (
           <li key={item.resultId}>

@@ -285,6 +285,8 @@ export const MESSAGES = {
   'The website configuration and its routing rules are deleted. Public objects stay public.':
     '网站配置及其路由规则将被删除。公开的对象仍保持公开。',
   'These environment variables override the values below:': '以下环境变量会覆盖下方的值：',
+  'These totals lack {count|result|results} that went to another client or to a lost connection. Heal again for complete totals.':
+    '这些统计缺少 {count} 条结果，它们被发送给了其他客户端或因连接中断而丢失。请再次修复以获得完整的统计。',
   'This applies to every key that starts with the prefix. No credentials are needed.':
     '这适用于以该前缀开头的所有对象键，且无需凭证。',
   'This bucket has Object Lock, so it can only be deleted when it is empty.':
