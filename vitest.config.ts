@@ -7,11 +7,15 @@ import { IS_SOAK, scaled } from './test/support/soak.js';
 /** Tests run the built program: the code that users run, with its worker threads. */
 const built = [{ find: /^(?:\.\.\/)+(src|commands)\/(.*\.js)$/, replacement: join(import.meta.dirname, 'dist/$1/$2') }];
 
-/** These need an idle machine: in failovers clients retry only twice, and a starved client gets less read-ahead. */
+/**
+ * These need an idle machine: in failovers clients retry only twice, a starved client gets less read-ahead, and a
+ * starved node misses its pings while the profiler starts.
+ */
 const timed = [
   'test/e2e/cluster/failures.test.ts',
   'test/e2e/cluster/balanced.test.ts',
   'test/engine/store/transfer-round-trips.test.ts',
+  'test/cli/doctor/profile.test.ts',
 ];
 
 /** CPU-bound and run at the lowest priority: the only file that may run beside the timed ones. */

@@ -1,5 +1,5 @@
 /**
- * Top lists, speed tests, profiles and support bundles, on two nodes with request workers.
+ * Top lists, speed tests and support bundles, on two nodes with request workers.
  * @module-tag long
  */
 import { readdirSync, readFileSync } from 'node:fs';
@@ -83,17 +83,6 @@ it('measures every drive and the network, and leaves no file', async () => {
   expect((await mts('perf', '--drives', '--file-size', '17GiB')).stderr).toContain('filesize must be');
   expect((await mts('perf', '--drives', '--file-size', '1MiB')).stderr).toContain('--file-size must be at least 4');
   expect((await mts('perf', '--drives', '--op', 'get')).code).toBe(1);
-});
-
-it('profiles the main process and the workers of each node', async () => {
-  const file = join(cluster.root, 'profile.zip');
-  expect((await mts('admin', 'profile', '-d', '300ms', '-o', file)).code).toBe(0);
-  const entries = await readZip(readFileSync(file));
-  expect(entries).toHaveLength(6);
-  for (const { bytes } of entries) expect(JSON.parse(Buffer.from(bytes).toString())).toHaveProperty('samples');
-  expect((await mts('admin', 'profile', '-d', '6m')).stderr).toContain('duration must be');
-  for (const output of [cluster.root, join(cluster.root, 'missing/profile.zip')])
-    expect((await mts('admin', 'profile', '-d', '5m', '-o', output)).stderr).toContain('Unable to write');
 });
 
 it('saves a support bundle without secrets', async () => {
